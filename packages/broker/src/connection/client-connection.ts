@@ -10,7 +10,6 @@ import {
   CLOSE_CONNECTION,
   NO_RESPONSE,
   type Handler,
-  type PartSender,
   type RequestContext,
 } from '../handlers/handler.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
@@ -27,6 +26,7 @@ import {
   isProduceRequest,
   type DecodedRequest,
 } from './decode-request.ts';
+import { LongPolls } from './long-polls.ts';
 import type { RequestBudget } from './request-budget.ts';
 import { RequestIntake } from './request-intake.ts';
 import type { ServeRequest } from './serve-request.ts';
@@ -72,9 +72,7 @@ export class ClientConnection {
   #principal: Principal;
   readonly #responses: ResponseQueue;
   readonly #intake: RequestIntake;
-  readonly #closeListeners = new Set<() => void>();
-  /** Called when the next request arrives, while a request is answered in parts. */
-  #nextRequestListener: (() => void) | undefined;
+  readonly #longPolls: LongPolls;
   #isFlushScheduled = false;
   #isDraining = false;
   #isClosed = false;
@@ -88,6 +86,7 @@ export class ClientConnection {
     this.#clientHost = `/${hostOf(options.connection.remoteAddress)}`;
     this.#lastReceivedMs = options.clock.monotonicMs();
     this.#responses = new ResponseQueue(options);
+    this.#longPolls = new LongPolls(this.#responses);
     this.#intake = new RequestIntake({
       ...options,
       responses: this.#responses,
@@ -118,8 +117,7 @@ export class ClientConnection {
   stopReading(): void {
     this.#isDraining = true;
     this.#intake.stop();
-    // Long polls return immediately with the records that they have.
-    this.#endWaits();
+    this.#longPolls.end();
     this.#scheduleFlush();
   }
 
@@ -138,13 +136,7 @@ export class ClientConnection {
     this.#intake.close();
     this.#responses.noteUnsent(0);
     this.#responses.clear();
-    this.#endWaits();
-  }
-
-  #endWaits(): void {
-    const listeners = [...this.#closeListeners];
-    this.#closeListeners.clear();
-    for (const listener of listeners) listener();
+    this.#longPolls.end();
   }
 
   #onBytes(chunk: Uint8Array, owned: boolean): void {
@@ -229,7 +221,7 @@ export class ClientConnection {
       closeReason: undefined,
     };
     this.#responses.add(pending);
-    this.#nextRequestListener?.();
+    this.#longPolls.requestArrived();
     return pending;
   }
 
@@ -310,39 +302,10 @@ export class ClientConnection {
       quota: pending.quota,
       connection: this.#options.number,
       listenerName: this.#options.listenerName,
-      onClosed: this.#whenClosed,
-      sender: pending.handler.isLongPoll ? this.#senderOf(pending) : undefined,
+      onClosed: this.#longPolls.onEnd,
+      sender: pending.handler.isLongPoll ? this.#longPolls.senderOf(pending) : undefined,
     };
   }
-
-  #senderOf(request: PendingRequest): PartSender {
-    const responses = this.#responses;
-    const canSend = (): boolean => !this.#isClosed && !this.#isDraining;
-    return {
-      correlationId: request.correlationId,
-      send: (response) => canSend() && responses.sendPart(request, response),
-      get isInterrupted() {
-        return responses.last !== request;
-      },
-      onInterrupted: (listener) => {
-        const remove = this.#whenClosed(listener);
-        this.#nextRequestListener = listener;
-        return () => {
-          remove();
-          if (this.#nextRequestListener === listener) this.#nextRequestListener = undefined;
-        };
-      },
-    };
-  }
-
-  readonly #whenClosed = (listener: () => void): (() => void) => {
-    if (this.#isClosed || this.#isDraining) {
-      void Promise.resolve().then(listener);
-      return () => {};
-    }
-    this.#closeListeners.add(listener);
-    return () => this.#closeListeners.delete(listener);
-  };
 
   #complete(request: PendingRequest, result: unknown): void {
     if (this.#isClosed) return;

@@ -1,0 +1,90 @@
+/**
+ * Tells the long polls of one connection when they must stop waiting, and lets them send their response in parts. A
+ * long poll is a request that waits at the broker, such as a Fetch without new records.
+ */
+import type { PartSender } from '../handlers/handler.ts';
+import type { PendingRequest, ResponseQueue } from './response-queue.ts';
+
+export class LongPolls {
+  readonly responses: ResponseQueue;
+  readonly #endListeners = new Set<() => void>();
+  /** Called when the next request arrives, while a request is answered in parts. */
+  #nextRequestListener: (() => void) | undefined;
+  #hasEnded = false;
+
+  constructor(responses: ResponseQueue) {
+    this.responses = responses;
+  }
+
+  /** Whether the connection is closed, or is about to close. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  senderOf(request: PendingRequest): PartSender {
+    return new RequestParts(this, request);
+  }
+
+  requestArrived(): void {
+    this.#nextRequestListener?.();
+  }
+
+  /** All long polls return immediately with what they have. */
+  end(): void {
+    this.#hasEnded = true;
+    const listeners = [...this.#endListeners];
+    this.#endListeners.clear();
+    for (const listener of listeners) listener();
+  }
+
+  /** Returns a function that removes the listener. The listener never runs during this call. */
+  readonly onEnd = (listener: () => void): (() => void) => {
+    if (this.#hasEnded) {
+      void Promise.resolve().then(listener);
+      return () => {};
+    }
+    this.#endListeners.add(listener);
+    return () => this.#endListeners.delete(listener);
+  };
+
+  /** Like `onEnd`, but the next request of the client also calls the listener. */
+  onEndOrNextRequest(listener: () => void): () => void {
+    const remove = this.onEnd(listener);
+    this.#nextRequestListener = listener;
+    return () => {
+      remove();
+      if (this.#nextRequestListener === listener) this.#nextRequestListener = undefined;
+    };
+  }
+}
+
+/**
+ * This must be a class, and not an object literal with a getter. V8 stores the getter of each such literal in the old
+ * generation of the heap. The getter would keep the request and the megabytes of its response alive until the next full
+ * garbage collection, which halves the throughput of consumers.
+ */
+class RequestParts implements PartSender {
+  readonly #polls: LongPolls;
+  readonly #request: PendingRequest;
+
+  constructor(polls: LongPolls, request: PendingRequest) {
+    this.#polls = polls;
+    this.#request = request;
+  }
+
+  get correlationId(): number {
+    return this.#request.correlationId;
+  }
+
+  get isInterrupted(): boolean {
+    return this.#polls.responses.last !== this.#request;
+  }
+
+  send(response: readonly Uint8Array[]): boolean {
+    return !this.#polls.hasEnded && this.#polls.responses.sendPart(this.#request, response);
+  }
+
+  onInterrupted(listener: () => void): () => void {
+    return this.#polls.onEndOrNextRequest(listener);
+  }
+}
