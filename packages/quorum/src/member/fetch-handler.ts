@@ -104,17 +104,18 @@ export class FetchHandler {
 
   #hasNews(fetchOffset: Offset, knownHighWatermark: Offset): boolean {
     const { log, highWatermark } = this.#core;
-    return log.flushedOffset > fetchOffset || highWatermark > knownHighWatermark;
+    return log.logEndOffset > fetchOffset || highWatermark > knownHighWatermark;
   }
 
+  /** Also returns records that the leader has not flushed yet, so that all members flush at the same time. */
   async #read(leadership: Leadership, from: Offset, maxBytes: number): Promise<FetchResponse> {
     const { log } = this.#core;
     if (leadership !== this.#leadership) return this.#error(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    if (from >= log.flushedOffset || maxBytes <= 0) return this.#response({});
+    if (from >= log.logEndOffset || maxBytes <= 0) return this.#response({});
     const read = await log.read(from, {
       maxBytes: Math.min(maxBytes, FETCH_BYTES_MAX),
       atLeastOneBatch: true,
-      below: log.flushedOffset,
+      below: log.logEndOffset,
     });
     if (leadership !== this.#leadership) return this.#error(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     if (read.status === 'outOfRange') return this.#error(ErrorCode.OFFSET_OUT_OF_RANGE);

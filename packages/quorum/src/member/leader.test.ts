@@ -37,6 +37,21 @@ describe('a leader', () => {
     expect(tookMs.at(-1)).toBeLessThan(2 * FETCH_TIMEOUT_MS);
   });
 
+  it('sends a change to the followers while it flushes, and commits it after its own flush', async () => {
+    const quorum = await startedQuorum();
+    const leader = quorum.leader!;
+    const release = leader.disk.hold('sync');
+    const proposed = leader.member!.propose([create('/early')]);
+    const { logEndOffset } = leader.member!.snapshot;
+    const haveFlushed = () => others(quorum).every((it) => it.log!.flushedOffset === logEndOffset);
+    expect(await quorum.runUntil(haveFlushed, WAIT_MS)).toBe(true);
+    await quorum.run(100);
+    expect(leader.log!.flushedOffset).toBeLessThan(logEndOffset);
+    expect(leader.member!.snapshot.highWatermark).toBeLessThan(logEndOffset);
+    release();
+    expect(await resolved(quorum, proposed)).toMatchObject({ status: 'committed' });
+  });
+
   it('is never a member with a full disk, because records that are only in memory do not count', async () => {
     for (let seed = 1; seed <= 9; seed++) {
       const quorum = await startedQuorum({ seed });

@@ -135,12 +135,16 @@ export class Leadership {
   ): Promise<Outcome> | undefined {
     if (this.#proposals === undefined) return undefined;
     if (sessionId !== undefined) this.#sessionClock.touch(sessionId);
-    return this.#proposals.propose(ops, sessionId);
+    const outcome = this.#proposals.propose(ops, sessionId);
+    this.#releaseFetches();
+    return outcome;
   }
 
   /** Appends a control batch. Resolves when it is committed. The leader must be active. */
   appendControl(batch: Uint8Array): Promise<Outcome> {
-    return this.#proposals!.appendControl(batch);
+    const outcome = this.#proposals!.appendControl(batch);
+    this.#releaseFetches();
+    return outcome;
   }
 
   /** Called by `voterChanges`. */
@@ -179,7 +183,11 @@ export class Leadership {
   /** Called when the log has flushed more records. */
   flushed(): void {
     this.#advance();
-    this.waiting.moved(this.#options.log.flushedOffset, this.#highWatermark);
+  }
+
+  /** Answers the waiting fetches of replicas that lack new records or the new high watermark. */
+  #releaseFetches(): void {
+    this.waiting.moved(this.#options.log.logEndOffset, this.#highWatermark);
   }
 
   /**
@@ -193,7 +201,8 @@ export class Leadership {
 
   /**
    * Advances the high watermark, but only to records of this epoch. Only flushed records count, also in the leader's
-   * own log.
+   * own log. The followers may flush sooner than the leader. The high watermark then waits for the leader, because a
+   * snapshot of the tree must not be ahead of the log on its disk.
    */
   #advance(): void {
     if (this.#isStopped) return;
@@ -203,7 +212,7 @@ export class Leadership {
         ? log.flushedOffset
         : this.progress.endOffsetOf(voter),
     );
-    const held = majorityOffset(endOffsets);
+    const held = offset(Math.min(majorityOffset(endOffsets), log.flushedOffset));
     // Records of an older epoch are not committed when a majority has them. They are committed together with a later
     // record of this epoch (Raft, section 5.4.2).
     if (held <= this.startOffset) return;
@@ -219,7 +228,7 @@ export class Leadership {
     }
     if (this.#proposals !== undefined) events.applied();
     else if (held > this.startOffset) events.epochStartCommitted();
-    this.waiting.moved(log.flushedOffset, held);
+    this.#releaseFetches();
     if (!this.voterChanges.isPending && !isVoterIn(voters.latest, self.id, self.directoryId))
       events.removed();
   }

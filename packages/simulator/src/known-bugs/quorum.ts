@@ -69,6 +69,11 @@ export const QUORUM_BUGS: readonly KnownBug[] = [
         find: '? log.flushedOffset : this.progress.endOffsetOf(voter)',
         replace: '? log.logEndOffset : this.progress.endOffsetOf(voter)',
       },
+      {
+        file: LEADERSHIP,
+        find: 'Math.min(majorityOffset(endOffsets), log.flushedOffset)',
+        replace: 'majorityOffset(endOffsets)',
+      },
     ],
   },
   {
