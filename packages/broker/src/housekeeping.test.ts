@@ -1,5 +1,6 @@
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
+import { SEALS_PER_CHECKPOINT } from './replicas/replica-checkpoints.ts';
 import { api } from './testing/api.ts';
 import { collectingLogger } from './testing/collecting-logger.ts';
 import { ManualClock } from '@odradek/ports/testing';
@@ -81,6 +82,21 @@ describe('checkpoints', () => {
     expect(disk.files.has('replication-offset-checkpoint')).toBe(true);
     const after = await crash();
     expect((await fetchFrom(after.connect(), 'words', 0)).values).toEqual(['a', 'b']);
+    await after.stop();
+  });
+
+  it('are also written after many sealed segments, so that a start after a crash scans only a few', async () => {
+    const { client, disk, crash } = await withClock();
+    const segments = 10 * SEALS_PER_CHECKPOINT;
+    await createTopic(client, 'words', 1, { 'segment.ms': '1' });
+    for (let n = 0; n < segments; n++)
+      await produce(client, 'words', [`word ${n}`], { timestampMs: 1_000 + 10 * n });
+    expect([...disk.files.keys()].filter((it) => /^words.*log$/.test(it))).toHaveLength(segments);
+    const readsBefore = disk.counters.reads;
+    const after = await crash();
+    expect(disk.counters.reads - readsBefore).toBeLessThan(2 * SEALS_PER_CHECKPOINT);
+    const last = await fetchFrom(after.connect(), 'words', segments - 1);
+    expect(last.values).toEqual([`word ${segments - 1}`]);
     await after.stop();
   });
 

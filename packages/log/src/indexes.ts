@@ -91,7 +91,6 @@ export async function readIndexes(
   const offsets = OffsetIndex.load(baseOffset, offsetBytes, sizeBytes);
   const times = TimeIndex.load(baseOffset, timeBytes, endOffset);
   if (offsets === undefined || times === undefined) return undefined;
-  if (sizeBytes - (offsets.last?.position ?? 0) > INDEX_GAP_BYTES_MAX) return undefined;
   return (await areConsistent(segment, offsets, times)) ? { offsets, times } : undefined;
 }
 
@@ -99,7 +98,7 @@ export async function readIndexes(
  * Checks that the last entries match existing batches, and that no batch after the last indexed one has a later
  * timestamp than the time index. This detects indexes that were saved before the segment reached its final size.
  */
-async function areConsistent(
+export async function areConsistent(
   segment: Segment,
   offsets: OffsetIndex,
   times: TimeIndex,
@@ -108,6 +107,7 @@ async function areConsistent(
   const indexed = offsets.last;
   const max = times.last;
   const from = indexed?.position ?? 0;
+  if (sizeBytes - from > INDEX_GAP_BYTES_MAX) return false;
   let firstBatchEnd = -1;
   let maxTimestampMs = -1;
   let isMaxFound = max === undefined;

@@ -84,6 +84,7 @@ export interface LogState extends LogContents {
   /** The revision of the leader epochs that is in leader-epoch-checkpoint. */
   savedEpochsRevision: number;
   pendingSeals: number;
+  readonly onSealed: () => void;
   /** Only 'open' accepts appends. */
   phase: LogPhase;
   /** The last reported recovery point. It does not change while a checkpoint file is outdated. */

@@ -9,6 +9,7 @@ import { indexesOf, rebuildIndexes, scanFrom } from './indexes.ts';
 import { DECOMPRESSED_BYTES_MAX } from './limits.ts';
 import { repeatOnChange } from './log-state.ts';
 import type { LogState } from './log-state.ts';
+import { maxTimestampOf } from './max-timestamp.ts';
 import { STOP } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { TimestampOffset } from './time-index.ts';
@@ -56,8 +57,7 @@ async function findTimestamp(
 ): Promise<FoundOffset | undefined> {
   for (const segment of [...log.segments]) {
     if (segment.sizeBytes === 0) continue;
-    await indexesOf(log, segment);
-    if (segment.maxTimestamp!.timestampMs < timestampMs) continue;
+    if ((await maxTimestampOf(log, segment)).timestampMs < timestampMs) continue;
     const found = await findTimestampIn(log, segment, timestampMs);
     if (found !== undefined) return found.offset < below ? found : undefined;
   }
@@ -96,8 +96,7 @@ async function findMaximum(log: LogState): Promise<FoundOffset | undefined> {
   let latest: { segment: Segment; max: TimestampOffset } | undefined;
   for (const segment of [...log.segments]) {
     if (segment.sizeBytes === 0) continue;
-    if (segment.maxTimestamp === undefined) await indexesOf(log, segment);
-    const max = segment.maxTimestamp!;
+    const max = await maxTimestampOf(log, segment);
     if (latest === undefined || max.timestampMs > latest.max.timestampMs) latest = { segment, max };
   }
   if (latest === undefined || latest.max.timestampMs < 0) return undefined;

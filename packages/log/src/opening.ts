@@ -16,6 +16,7 @@ import { Writer } from './writer.ts';
 /** Receives the events of a log. PartitionLog documents them. */
 export interface LogListener {
   onFlushed(flushedOffset: Offset): void;
+  onSealed(): void;
   onVolumeFull(): void;
   onFailed(error: Error): void;
 }
@@ -87,6 +88,7 @@ export function startParts(
     highWatermark: logStartOffset,
     savedEpochsRevision: 0,
     pendingSeals: 0,
+    onSealed: () => listener().onSealed(),
     recoveryPoint: logEndOffset,
     firstDirtyOffset: options.firstDirtyOffset ?? logStartOffset,
     cleanEndOffset: options.cleanShutdown === true ? logEndOffset : offset(-1),

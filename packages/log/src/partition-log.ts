@@ -45,6 +45,8 @@ export class PartitionLog {
    * cover many appends. The offset grows with each call, except after a truncation.
    */
   onFlushed: (flushedOffset: Offset) => void = () => {};
+  /** Called when a full segment and its indexes are on disk. The recovery point can then move past the segment. */
+  onSealed: () => void = () => {};
   /** Called when the log starts to wait for disk space or for a free file handle. */
   onVolumeFull: () => void = () => {};
   /** Called once. The log accepts no more appends, so the replica must go offline. */

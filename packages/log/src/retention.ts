@@ -5,11 +5,11 @@
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
-import { indexesOf } from './indexes.ts';
 import { isDeleted } from './log-config.ts';
 import { activeSegment, sizeBytesOf } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import { roll, saveLeaderEpochsInBackground } from './sealing.ts';
+import { maxTimestampOf } from './max-timestamp.ts';
 import { largestTimestampMsOf } from './segment.ts';
 import type { Segment } from './segment.ts';
 
@@ -65,8 +65,7 @@ function isTooOld(log: LogState): Condition {
   if (retentionMs < 0) return () => false;
   const nowMs = log.ports.clock.wallTimeMs();
   return async (segment) => {
-    // The timestamp comes from an index file, so it must be verified: indexesOf checks the last entry against the log.
-    if (segment.maxTimestamp === undefined) await indexesOf(log, segment);
+    await maxTimestampOf(log, segment);
     return nowMs - largestTimestampMsOf(segment) > retentionMs;
   };
 }

@@ -42,6 +42,7 @@ async function seal(log: LogState, segment: Segment, snapshot: Snapshot): Promis
   log.pendingSeals--;
   segment.isSealed = true;
   log.ports.resources.indexes.used(segment);
+  log.onSealed();
 }
 
 export interface Snapshot {

@@ -37,6 +37,11 @@ export interface Volume {
    */
   readSmall(name: string): Promise<Uint8Array | undefined>;
   /**
+   * Like `readSmall`, but returns only the last `length` bytes, or the whole file if it is shorter. Absent if the
+   * adapter cannot do this faster than `readSmall`.
+   */
+  readEnd?(name: string, length: number): Promise<Uint8Array | undefined>;
+  /**
    * Returns the size of the disk or of the storage quota, and what is left of it. Absent if the host does not provide
    * these numbers.
    */

@@ -23,6 +23,12 @@ const LOSS_EFFECTS: Readonly<Record<string, string>> = {
 /** Removals are collected for this time. Then the files are written once, without the removed logs. */
 const REMOVALS_DELAY_MS = 1_000;
 
+/**
+ * A start after a crash scans all segments beyond the recovery points, and writes their indexes again. So the recovery
+ * points are written after this many sealed segments, even if their interval is not over.
+ */
+export const SEALS_PER_CHECKPOINT = 32;
+
 interface HostedLog {
   readonly topic: string;
   readonly partition: number;
@@ -50,11 +56,15 @@ export class ReplicaCheckpoints {
   #removals = 0;
   #waiting: { readonly removal: number; readonly done: () => void }[] = [];
   #timer: TimerHandle | undefined;
+  /** Segments that were sealed since the recovery points were written. */
+  #seals = 0;
+  #isClosed = false;
 
   /**
    * Writes the offsets up to which each log is flushed and cleaned. If these files are lost, recovery only reads more.
    */
   readonly writeRecoveryPoints = coalesce(async () => {
+    this.#seals = 0;
     await this.#write(RECOVERY_POINTS, this.#recoveryPoints, (log) => log.recoveryPoint);
     await this.#write(FIRST_DIRTY, this.#firstDirty, (log) => log.firstDirtyOffset);
   });
@@ -70,6 +80,12 @@ export class ReplicaCheckpoints {
   readonly writeLogStarts = coalesce(() =>
     this.#write(LOG_STARTS, this.#logStarts, (log) => log.logStartOffset),
   );
+
+  readonly segmentSealed = (): void => {
+    if (++this.#seals !== SEALS_PER_CHECKPOINT || this.#isClosed) return;
+    // The periodic write tries again, and reports the error if there is still one.
+    this.writeRecoveryPoints().catch(() => {});
+  };
 
   constructor(options: {
     readonly clock: Clock;
@@ -157,8 +173,9 @@ export class ReplicaCheckpoints {
     for (const { done } of ready) done();
   }
 
-  /** Stops the writes that follow removals. */
+  /** Stops the writes that follow removals and sealed segments. */
   close(): void {
+    this.#isClosed = true;
     if (this.#timer !== undefined) this.#clock.clearTimeout(this.#timer);
     this.#waiting = [];
   }

@@ -146,6 +146,7 @@ export class ReplicaFiles {
         throw error;
       });
       log.onFailed = (error) => actor.send({ type: 'log.failed', ...failureOf(error) });
+      log.onSealed = checkpoints.segmentSealed;
       // Background work may have failed before `onFailed` was set.
       if (log.failure !== undefined) log.onFailed(log.failure);
       // The configuration may have changed while the log was being opened.

@@ -5,10 +5,11 @@
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
-import { firstTimestampMs, indexesOf } from '../indexes.ts';
+import { firstTimestampMs } from '../indexes.ts';
 import { isCompacted } from '../log-config.ts';
 import { activeSegment, segmentIndexOf, sizeBytesOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
+import { maxTimestampOf } from '../max-timestamp.ts';
 import { firstTimestampMsOf, largestTimestampMsOf } from '../segment.ts';
 import type { Segment } from '../segment.ts';
 
@@ -53,7 +54,7 @@ async function firstYoungerThan(
   timeMs: number,
 ): Promise<Offset | undefined> {
   for (const segment of segments) {
-    if (segment.maxTimestamp === undefined) await indexesOf(log, segment);
+    await maxTimestampOf(log, segment);
     if (largestTimestampMsOf(segment) > timeMs) return segment.baseOffset;
   }
   return undefined;

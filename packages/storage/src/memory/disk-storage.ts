@@ -1,5 +1,5 @@
 /** Contains the files of a simulated disk, and decides what a simulated crash leaves of them. */
-import { VolumeError, type Random } from '@odradek/ports';
+import { VolumeError, type BufferPool, type Random } from '@odradek/ports';
 import { FileTable } from './file-table.ts';
 import { MemoryFileState, type SyncMark, type TornTail } from './memory-file-state.ts';
 
@@ -26,6 +26,7 @@ interface Replacement {
  */
 export class DiskStorage {
   readonly random: Random;
+  readonly buffers: BufferPool | undefined;
   capacityBytes: number;
   readonly counters: MemoryCounters = {
     appends: 0,
@@ -46,7 +47,8 @@ export class DiskStorage {
   readonly #removed = new Map<string, MemoryFileState>();
   readonly #replacing = new Set<Replacement>();
 
-  constructor(random: Random, location: string, capacityBytes: number) {
+  constructor(random: Random, location: string, capacityBytes: number, buffers?: BufferPool) {
+    this.buffers = buffers;
     this.random = random;
     this.#location = location;
     this.capacityBytes = capacityBytes;

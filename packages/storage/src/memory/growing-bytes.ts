@@ -1,4 +1,5 @@
 /** A byte array that can grow. It stores the content of a file on a simulated disk (memory-disk.ts). */
+import type { BufferPool } from '@odradek/ports';
 
 /** Size of a piece. Bytes are not copied any more when the first piece has this size. */
 const PIECE_BYTES = 1024 * 1024;
@@ -45,15 +46,13 @@ export class GrowingBytes {
     return (this.#pieces[0] = grown);
   }
 
-  /** Returns a copy of the bytes [from, to), fewer if there are fewer. */
-  slice(from: number, to: number = this.#sizeBytes): Uint8Array {
+  /** Returns a copy of the bytes [from, to), fewer if there are fewer. `buffers` provides the memory for the copy. */
+  slice(from: number, to: number = this.#sizeBytes, buffers?: BufferPool): Uint8Array {
     const end = Math.min(to, this.#sizeBytes);
     if (from >= end) return new Uint8Array(0);
     const first = Math.floor(from / PIECE_BYTES);
     const last = Math.floor((end - 1) / PIECE_BYTES);
-    const start = first * PIECE_BYTES;
-    if (first === last) return this.#pieces[first]!.slice(from - start, end - start);
-    const bytes = new Uint8Array(end - from);
+    const bytes = buffers?.take(end - from) ?? new Uint8Array(end - from);
     for (let index = first; index <= last; index++) {
       const at = index * PIECE_BYTES;
       const part = this.#pieces[index]!.subarray(Math.max(0, from - at), end - at);

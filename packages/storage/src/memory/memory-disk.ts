@@ -2,7 +2,7 @@
  * Simulates a disk in memory. Tests and the simulator can cut the power of the disk, make its operations fail, and
  * damage its files.
  */
-import { VolumeError, type Random, type VolumeErrorKind, type VolumeTraits } from '@odradek/ports';
+import { VolumeError, type BufferPool, type Random, type VolumeErrorKind, type VolumeTraits } from '@odradek/ports';
 import type { Volume } from '@odradek/ports';
 import { DiskStorage, type MemoryCounters } from './disk-storage.ts';
 import { FaultPlan, type MemoryOperation, type Pace } from './fault-plan.ts';
@@ -24,6 +24,8 @@ export interface MemoryDiskOptions {
    * order, with two exceptions: reads may overtake other operations, and appends run concurrently with earlier syncs.
    */
   readonly pace?: Pace;
+  /** Memory for large reads. Without it, each read allocates a new buffer. */
+  readonly buffers?: BufferPool;
 }
 
 export interface MemoryVolume extends Volume {
@@ -60,7 +62,7 @@ export class MemoryDisk {
   readonly #faults: FaultPlan;
   #mount: MemoryMount<MemoryDisk> | undefined;
 
-  constructor({ random, traits, capacityBytes = Infinity, pace }: MemoryDiskOptions) {
+  constructor({ random, traits, capacityBytes = Infinity, pace, buffers }: MemoryDiskOptions) {
     this.random = random;
     this.traits = {
       durability: 'none',
@@ -68,7 +70,7 @@ export class MemoryDisk {
       location: 'memory',
       ...traits,
     };
-    this.#storage = new DiskStorage(random, this.traits.location, capacityBytes);
+    this.#storage = new DiskStorage(random, this.traits.location, capacityBytes, buffers);
     this.#faults = new FaultPlan(pace);
   }
 

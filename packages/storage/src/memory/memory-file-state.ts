@@ -2,7 +2,7 @@
  * Contains the bytes of a file on a simulated disk. Reads return all written bytes, whether they were synced or not. A
  * simulated power failure may destroy the bytes that were not synced.
  */
-import type { Random } from '@odradek/ports';
+import type { BufferPool, Random } from '@odradek/ports';
 import { GrowingBytes } from './growing-bytes.ts';
 
 /** A disk loses unsynced data in units of this size. */
@@ -56,8 +56,8 @@ export class MemoryFileState {
     this.#bytes.append(chunk);
   }
 
-  read(position: number, length: number): Uint8Array {
-    return this.#bytes.slice(position, position + length);
+  read(position: number, length: number, buffers?: BufferPool): Uint8Array {
+    return this.#bytes.slice(position, position + length, buffers);
   }
 
   truncate(sizeBytes: number): void {

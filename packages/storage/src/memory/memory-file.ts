@@ -95,6 +95,7 @@ export class MemoryFile implements AppendFile {
     const bytes = this.#state.read(
       position,
       Math.max(0, Math.min(length, this.#sizeBytes - position)),
+      this.#host.storage.buffers,
     );
     const { counters } = this.#host.storage;
     counters.reads += 1;

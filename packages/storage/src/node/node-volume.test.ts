@@ -45,6 +45,13 @@ describe('a folder as a volume', () => {
     expect(usableBytes).toBeLessThanOrEqual(totalBytes);
   });
 
+  it('reads the end of a small file', async () => {
+    await volume.replace('a/index', text('0123456789'));
+    expect(await volume.readEnd!('a/index', 3)).toEqual(text('789'));
+    expect(await volume.readEnd!('a/index', 30)).toEqual(text('0123456789'));
+    expect(await volume.readEnd!('a/missing', 3)).toBeUndefined();
+  });
+
   it('gives other users no access to its files', async () => {
     const file = await volume.open('topic-0/0.log');
     await file.append([text('x')]);

@@ -183,12 +183,16 @@ class NodeVolume implements Volume {
     });
   }
 
-  async readSmall(name: string): Promise<Uint8Array | undefined> {
+  readSmall(name: string): Promise<Uint8Array | undefined> {
+    return this.readEnd(name, Infinity);
+  }
+
+  async readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
     this.#assertOpen();
     this.#assertValidName(name);
     return this.#tasks.run(name, async () => {
       try {
-        return await this.#smallFiles.read(name);
+        return await this.#smallFiles.read(name, length);
       } catch (error) {
         if (isErrorOf(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return undefined;
         throw volumeError(error, `read of ${this.#path(name)}`, name);

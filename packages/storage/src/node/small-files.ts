@@ -1,5 +1,5 @@
 /**
- * Reads and replaces small files of a broker, such as checkpoint files. A file is always read or replaced as a whole.
+ * Reads and replaces small files of a broker, such as checkpoint files. A file is always replaced as a whole.
  * After a crash it has either the old or the new content.
  */
 import { join } from 'node:path';
@@ -45,8 +45,9 @@ export class SmallFiles {
     }
   }
 
-  read(name: string): Promise<Uint8Array> {
-    return this.#openFiles.run(() => this.#readWhole(name));
+  /** Returns the last `length` bytes, or the whole file if it is shorter. */
+  read(name: string, length: number): Promise<Uint8Array> {
+    return this.#openFiles.run(() => this.#readEnd(name, length));
   }
 
   async #writeDraft(draft: string, content: Uint8Array): Promise<void> {
@@ -72,14 +73,14 @@ export class SmallFiles {
     }
   }
 
-  async #readWhole(name: string): Promise<Uint8Array> {
+  async #readEnd(name: string, length: number): Promise<Uint8Array> {
     const fd = await this.#io.open(join(this.#location, name), 'r');
     try {
       const stats = await this.#io.fstat(fd);
       const sizeBytes = Number(stats.size);
       if (sizeBytes > SMALL_FILE_BYTES_MAX) throw tooLargeError(name, sizeBytes);
-      const bytes = new Uint8Array(sizeBytes);
-      return bytes.subarray(0, await this.#io.read(fd, bytes, 0));
+      const bytes = new Uint8Array(Math.min(sizeBytes, length));
+      return bytes.subarray(0, await this.#io.read(fd, bytes, sizeBytes - bytes.length));
     } finally {
       await this.#io.close(fd);
     }
