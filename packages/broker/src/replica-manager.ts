@@ -7,6 +7,7 @@ import type { PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, Random, Volume } from '@odradek/ports';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
 import {
+  isNewerAssignment,
   offlineOf,
   type PartitionReplica,
   type ReplicaKey,
@@ -287,6 +288,8 @@ export class ReplicaManager {
         return;
       }
       if (known !== undefined) {
+        // A change of one partition arrives with its whole topic, and an event for each partition would be costly.
+        if (!isNewerAssignment(known.actor.getSnapshot().context.assignment, assignment)) return;
         const isPromoted = known.replica.isMirror && topic.mirrorOf === undefined;
         known.actor.send({ type: 'leadership.assigned', assignment, isPromoted });
       } else if (!this.#isClosing) startReplica(this.#starting, topic, partition, assignment);

@@ -18,7 +18,11 @@ const GROWTH_PERCENT = 300;
 const NO_GROWTH_PERCENT = 0;
 /** Larger heaps keep V8's setting, because four times their size would be too much memory. */
 const SMALL_HEAP_BYTES = 128 * 1024 * 1024;
-const LOOK_INTERVAL_MS = 5_000;
+/**
+ * The first check also waits this long. After a change of a flag, V8 refuses the code cache of Node's own modules. That
+ * would slow down the start.
+ */
+const LOOK_INTERVAL_MS = 1_000;
 
 /** Returns a function that restores V8's setting. */
 export function tuneHeapGrowth(): () => void {
@@ -32,7 +36,6 @@ export function tuneHeapGrowth(): () => void {
     choose(
       getHeapStatistics().used_heap_size < SMALL_HEAP_BYTES ? GROWTH_PERCENT : NO_GROWTH_PERCENT,
     );
-  look();
   const timer = setInterval(look, LOOK_INTERVAL_MS);
   timer.unref();
   return () => {

@@ -26,14 +26,21 @@ export async function up(
   // broker.
   const parentExited = new AbortController();
   const removeParentListener = await world.onParentExit(() => parentExited.abort());
-  const broker = await startBroker({ entries, memory: options.memory ?? false, logger });
+  // Opening thousands of logs also needs fewer garbage collections with this setting.
+  const restoreHeapGrowth = world.tuneHeapGrowth();
+  const broker = await startBroker({ entries, memory: options.memory ?? false, logger }).catch(
+    (error: unknown) => {
+      restoreHeapGrowth();
+      throw error;
+    },
+  );
   const stop = (): void => void broker.stop().catch(() => {});
   parentExited.signal.addEventListener('abort', stop);
   if (parentExited.signal.aborted) stop();
   // Listens for signals before the addresses are printed, because the reader may send a signal as soon as it has
   // them.
   const stopped = untilStopped(broker, world)
-    .finally(world.tuneHeapGrowth())
+    .finally(restoreHeapGrowth)
     .finally(removeParentListener);
   stopped.catch(() => {});
   if (options.json) await world.stdout.write(`${JSON.stringify(describe(broker))}\n`);

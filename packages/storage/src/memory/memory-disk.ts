@@ -2,7 +2,13 @@
  * Simulates a disk in memory. Tests and the simulator can cut the power of the disk, make its operations fail, and
  * damage its files.
  */
-import { VolumeError, type BufferPool, type Random, type VolumeErrorKind, type VolumeTraits } from '@odradek/ports';
+import {
+  VolumeError,
+  type BufferPool,
+  type Random,
+  type VolumeErrorKind,
+  type VolumeTraits,
+} from '@odradek/ports';
 import type { Volume } from '@odradek/ports';
 import { DiskStorage, type MemoryCounters } from './disk-storage.ts';
 import { FaultPlan, type MemoryOperation, type Pace } from './fault-plan.ts';

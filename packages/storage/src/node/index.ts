@@ -2,7 +2,7 @@
 import * as nodeFs from 'node:fs';
 import type { BufferPool, Volume } from '@odradek/ports';
 import { createIo, type NodeFs } from './io.ts';
-import { withQuickWrites } from './quick-writes.ts';
+import { withQuickCalls } from './quick-calls.ts';
 import { openFolder } from './node-volume.ts';
 
 export type { NodeFs } from './io.ts';
@@ -39,7 +39,7 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     buffers,
   } = options;
   return openFolder({
-    io: createIo(withQuickWrites(fs)),
+    io: createIo(withQuickCalls(fs)),
     directory,
     lockFile,
     openFilesMax,

@@ -25,8 +25,7 @@ export type NodeFs = Pick<
   | 'link'
   | 'statfs'
   | 'futimes'
-> &
-  Partial<Pick<typeof nodeFs, 'writevSync'>>;
+>;
 
 /** The functions of NodeFs with promises. Appends and reads of open logs call `writeFully` and `readFully` directly. */
 export interface Io {

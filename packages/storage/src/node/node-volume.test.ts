@@ -110,7 +110,7 @@ describe('a folder as a volume', () => {
   });
 
   it('replaces a file in this order: write, sync, rename, sync of the folder', async () => {
-    await volume.replace('topic-0/vote', text('first'));
+    await volume.close();
     const order: string[] = [];
     const fs = disk.fs as unknown as Record<string, (...args: unknown[]) => void>;
     for (const call of ['writev', 'fsync', 'rename']) {
@@ -120,6 +120,9 @@ describe('a folder as a volume', () => {
         real(...args);
       };
     }
+    volume = await openNodeVolume({ directory, fs: disk.fs });
+    await volume.replace('topic-0/vote', text('first'));
+    order.length = 0;
     await volume.replace('topic-0/vote', text('second'));
     expect(order).toEqual(['writev', 'fsync', 'rename', 'fsync']);
   });

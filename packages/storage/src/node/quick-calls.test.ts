@@ -1,8 +1,8 @@
-/** Tests which writes run on the calling thread, and which ones run in Node's thread pool. */
+/** Tests which calls of the file system run on the calling thread, and which ones run in Node's thread pool. */
 import * as nodeFs from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { NodeFs } from './io.ts';
-import { withQuickWrites } from './quick-writes.ts';
+import { createIo, type NodeFs } from './io.ts';
+import { withQuickCalls } from './quick-calls.ts';
 
 /**
  * Returns a simulated disk and a function that writes to it. `disk.calls` lists the writes: 'direct' for the calling
@@ -24,7 +24,7 @@ function setUp() {
       done(disk.isFull ? full : null);
     },
   } as unknown as NodeFs;
-  const quick = withQuickWrites(fs, () => disk.nowMs);
+  const quick = withQuickCalls(fs, () => disk.nowMs);
   const write = (bytes = 10): Promise<number> =>
     new Promise((resolve, reject) =>
       quick.writev(1, [new Uint8Array(bytes)], 0, (error, written) =>
@@ -56,6 +56,19 @@ describe('a write', () => {
     const { disk, write } = setUp();
     disk.isFull = true;
     await expect(write()).rejects.toMatchObject({ code: 'ENOSPC' });
-    expect(disk.calls).toEqual(['direct', 'pool']);
+    expect(disk.calls).toEqual(['direct']);
+  });
+});
+
+describe('a call about a name', () => {
+  it('gives the same results and errors as the thread pool, in a later turn of the event loop', async () => {
+    const io = createIo(withQuickCalls(nodeFs));
+    let isDone = false;
+    const found = io.stat(import.meta.filename).finally(() => (isDone = true));
+    for (let n = 0; n < 10; n++) await undefined;
+    expect(isDone).toBe(false);
+    expect((await found).size).toBe(BigInt(nodeFs.statSync(import.meta.filename).size));
+    const missing = io.open(`${import.meta.filename}.missing`, 'r');
+    await expect(missing).rejects.toMatchObject({ code: 'ENOENT' });
   });
 });

@@ -1,0 +1,59 @@
+/**
+ * Runs short calls of the file system on the calling thread instead of in Node's thread pool: small reads and writes,
+ * and calls about names. The kernel's caches answer such a call in some microseconds, while the way to another thread and
+ * back takes ten times as long. Flushes always use the thread pool.
+ *
+ * If the system has to wait for the disk, a call blocks the thread. So after a slow call, the thread pool is used for a
+ * while.
+ */
+import { setImmediate } from 'node:timers';
+import type { NodeFs } from './io.ts';
+
+/** Larger writes are copied for so long that other requests would notice it. */
+const WRITE_BYTES_MAX = 256 * 1024;
+/** Reads of this size are for small files and for the ends of logs. Larger ones often need the disk. */
+const READ_BYTES_MAX = 16 * 1024;
+const SLOW_MS = 5;
+/** The pause is this many times as long as the slow call. So slow calls take at most 2 % of the thread's time. */
+const PAUSE_FACTOR = 50;
+const PAUSE_MS_MAX = 10_000;
+
+const NAME_CALLS = ['open', 'close', 'fstat', 'stat', 'readdir', 'mkdir', 'rename'] as const;
+type Name = (typeof NAME_CALLS)[number] | 'read' | 'writev';
+type Call = (...args: unknown[]) => unknown;
+type Done = (error: unknown, result?: unknown) => void;
+
+/** Returns the same functions. A function stays unchanged if `fs` lacks its synchronous variant. */
+export function withQuickCalls(fs: NodeFs, nowMs: () => number = () => performance.now()): NodeFs {
+  const calls = fs as unknown as Readonly<Record<string, Call | undefined>>;
+  let notBeforeMs = 0;
+  const quick = (name: Name, isShort: (args: readonly unknown[]) => boolean): Call => {
+    const [inPool, direct] = [calls[name]!, calls[`${name}Sync`]];
+    if (direct === undefined) return inPool;
+    // An acknowledgement waits for a write. Other calls let the event loop turn, because thousands may follow each other.
+    const later = name === 'writev' ? queueMicrotask : setImmediate;
+    return (...all) => {
+      const startedMs = nowMs();
+      if (startedMs < notBeforeMs || !isShort(all)) return inPool(...all);
+      const done = all.at(-1) as Done;
+      try {
+        const result = direct(...all.slice(0, -1));
+        later(() => done(null, result));
+      } catch (error) {
+        later(() => done(error));
+      }
+      const endedMs = nowMs();
+      const tookMs = endedMs - startedMs;
+      if (tookMs > SLOW_MS) notBeforeMs = endedMs + Math.min(PAUSE_FACTOR * tookMs, PAUSE_MS_MAX);
+    };
+  };
+  return {
+    ...fs,
+    ...Object.fromEntries(NAME_CALLS.map((name) => [name, quick(name, () => true)])),
+    read: quick('read', (args) => (args[3] as number) <= READ_BYTES_MAX),
+    writev: quick('writev', (args) => sizeOf(args[1] as Uint8Array[]) <= WRITE_BYTES_MAX),
+  } as NodeFs;
+}
+
+const sizeOf = (chunks: readonly Uint8Array[]): number =>
+  chunks.reduce((sum, { length }) => sum + length, 0);
