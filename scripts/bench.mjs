@@ -9,9 +9,15 @@ import { root } from './tree.mjs';
 const outdir = join(root, '.cache', 'bench');
 const startedAt = new Date();
 const { outputFiles } = await build({
-  entryPoints: ['main', 'load', 'client-load', 'followers', 'raw-server', 'raw-append'].map((it) =>
-    join(root, 'test', 'bench', `${it}.ts`),
-  ),
+  entryPoints: [
+    'main',
+    'load',
+    'client-load',
+    'amqp-load',
+    'followers',
+    'raw-server',
+    'raw-append',
+  ].map((it) => join(root, 'test', 'bench', `${it}.ts`)),
   outdir,
   write: false,
   outExtension: { '.js': '.mjs' },
@@ -25,6 +31,7 @@ const { outputFiles } = await build({
     '@node-rs/crc32',
     'bufferutil',
     '@bokuweb/zstd-wasm',
+    'amqplib',
     'kafkajs',
     '@platformatic/kafka',
   ],

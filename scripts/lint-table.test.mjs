@@ -16,6 +16,7 @@ const DOMAIN = [
   'coordinator',
   'broker',
   'client',
+  'amqp',
   'simulator',
 ];
 const ADAPTERS = ['storage', 'transport', 'compression'];
@@ -38,7 +39,8 @@ const table = {
   storage: ['ports'],
   transport: ['ports'],
   compression: ['ports'],
-  node: HOST,
+  amqp: ['client', ...SHARED],
+  node: [...HOST, 'amqp'],
   web: HOST,
   state: ['client', 'ports'],
   cli: ['node', 'client', ...SHARED],

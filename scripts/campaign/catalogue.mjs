@@ -161,6 +161,7 @@ export const CAMPAIGNS = [
     what: 'comparison with the responses, files and tools of Apache Kafka; needs Java and Maven',
     test: [
       'test/java',
+      'test/amqp/gateway.test.ts',
       'test/client/apache-kafka.test.ts',
       'test/client/gateway-apache-kafka.test.ts',
       'test/command/administration.test.ts',
@@ -185,6 +186,19 @@ export const CAMPAIGNS = [
     ],
     project: ['browser', 'system'],
     variables: { TEST_GATEWAY: '1', TEST_CLIENTS: 'all' },
+    rounds: 1,
+  },
+  {
+    name: 'amqp',
+    what: 'kill -9 of brokers while AMQP clients send and receive, and damaged AMQP frames',
+    test: ['test/amqp/cluster.test.ts', 'test/amqp/damaged-frames.test.ts'],
+    rounds: 10,
+  },
+  {
+    name: 'amqp-clients',
+    what: "Qpid JMS, Qpid Proton, pika and RabbitMQ's client for AMQP 1.0; needs Java, Maven and Python",
+    test: 'test/amqp/other-clients.test.ts',
+    variables: { TEST_CLIENTS: 'all' },
     rounds: 1,
   },
   {

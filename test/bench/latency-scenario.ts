@@ -20,6 +20,7 @@ interface LatencySide {
 
 export const latency = async (context: Context): Promise<Measurement[]> => {
   const raw = await rawServer(context, 'drop');
+  const rawFlush = await rawServer(context, 'flush');
   const broker = await odradek(context);
   const kafka = await kafkaToCompare(context);
   try {
@@ -31,6 +32,7 @@ export const latency = async (context: Context): Promise<Measurement[]> => {
     }
     const sides: LatencySide[] = [
       { side: 'raw ping-pong', target: raw.target, topic: 'raw' },
+      { side: 'raw append+flush', target: rawFlush.target, topic: 'raw' },
       { side: 'odradek flush on', target: broker.target, topic: 'flushed' },
       { side: 'odradek flush off', target: broker.target, topic: 'cached' },
       ...(kafka === undefined
@@ -42,6 +44,7 @@ export const latency = async (context: Context): Promise<Measurement[]> => {
     return results;
   } finally {
     await raw.stop();
+    await rawFlush.stop();
     await broker.stop();
     await kafka?.stop();
   }

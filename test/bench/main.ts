@@ -1,9 +1,9 @@
 /**
  * Runs the benchmarks, which compare several servers or clients:
  *
- * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats] [--out FILE [--keep]]
+ * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats,rabbitmq] [--out FILE [--keep]]
  *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
- *   failover,scale]
+ *   failover,scale,amqp]
  *
  * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios include a minimal
  * program that shows the limit of the machine. The results are the medians of all rounds, and ratios that compare the
@@ -13,6 +13,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { amqp } from './amqp-scenario.ts';
 import { clients } from './client-scenario.ts';
 import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
@@ -63,6 +64,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   partitions,
   client: clients,
   queue,
+  amqp,
   follow,
   restarts,
   replication,

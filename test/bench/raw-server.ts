@@ -4,19 +4,20 @@
  *
  *     drop      Answers each frame with a small frame.
  *     append    Appends the received bytes to a file, without a flush, and then answers like `drop`.
+ *     flush     Like `append`, but answers only after a flush.
  *     send      Answers each frame with a large frame from memory.
  *     bare      Sends a small response whenever data arrives, and does not look for frames. This mode measures the
  *               start and the memory of a plain Node server.
  */
-import { open, readFileSync, writev } from 'node:fs';
+import { fdatasync, open, readFileSync, writev } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { frameCounter } from './frame-counter.ts';
 
-// `file` is for the mode `append`. `keystore` is a PEM file with a key and a certificate. If it is given, the server
+// `file` is for the modes `append` and `flush`. `keystore` is a PEM file with a key and a certificate. If it is given, the server
 // uses TLS.
 const [mode, file, keystore] = process.argv.slice(2) as [
-  'drop' | 'append' | 'send' | 'bare',
+  'drop' | 'append' | 'flush' | 'send' | 'bare',
   string | undefined,
   string | undefined,
 ];
@@ -59,12 +60,13 @@ const appendFrames =
       queue = [];
       queuedBytes = 0;
       unansweredFrames = 0;
-      writev(fd, chunks, () => {
+      const answer = (): void => {
         isWriting = false;
         reply(socket, frames, response);
         socket.resume();
         flush();
-      });
+      };
+      writev(fd, chunks, mode === 'flush' ? () => fdatasync(fd, answer) : answer);
     };
     socket.on('data', (chunk: Buffer) => {
       queue.push(chunk);
@@ -90,7 +92,7 @@ const listen = (handle: (socket: Socket) => void): void => {
   });
 };
 
-if (mode === 'append') {
+if (mode === 'append' || mode === 'flush') {
   open(file!, 'w', (error, fd) => {
     if (error) throw error;
     listen(appendFrames(fd));

@@ -97,6 +97,22 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     expect(succeeded).toBe(true);
   });
 
+  it('loads the code for AMQP only if amqp.port is set', () => {
+    const program = `
+      const { startTestBroker } = require('odradek/testing');
+      const isForAmqp = (file) => require('node:fs').readFileSync(file, 'utf8').includes('__amqp_definitions');
+      (async () => {
+        for (const config of [{}, { 'amqp.port': 0 }]) {
+          const broker = await startTestBroker({ config });
+          console.log(typeof broker.amqp + ' ' + Object.keys(require.cache).some(isForAmqp));
+          await broker.stop();
+        }
+      })();
+    `;
+    const { output } = installation.run(process.execPath, ['-e', program]);
+    expect(output).toBe('undefined false\nstring true\n');
+  });
+
   it.each(['node16', 'nodenext', 'bundler'])(
     'has types that compile with module resolution %s',
     (resolution) => {

@@ -70,6 +70,7 @@ export class BrokerProcess {
   #kafka: Endpoint | undefined;
   #websocket = '';
   #http = '';
+  #amqp = '';
 
   static spawn(options: BrokerProcessOptions): BrokerProcess {
     return new BrokerProcess(options);
@@ -146,6 +147,11 @@ export class BrokerProcess {
     return this.#http;
   }
 
+  /** For example "127.0.0.1:5672". Empty unless `amqp.port` is set. */
+  get amqp(): string {
+    return this.#amqp;
+  }
+
   get hasExited(): boolean {
     return this.#exit !== undefined;
   }
@@ -192,11 +198,17 @@ export class BrokerProcess {
       }
       await new Promise((resolve) => setTimeout(resolve, 2));
     }
-    const where = JSON.parse(this.#stdout) as { kafka: string; websocket?: string; http?: string };
+    const where = JSON.parse(this.#stdout) as {
+      kafka: string;
+      websocket?: string;
+      http?: string;
+      amqp?: string;
+    };
     const colon = where.kafka.lastIndexOf(':');
     this.#kafka = { host: where.kafka.slice(0, colon), port: Number(where.kafka.slice(colon + 1)) };
     this.#websocket = where.websocket ?? '';
     this.#http = where.http ?? '';
+    this.#amqp = where.amqp ?? '';
   }
 
   /** Sends the signal and waits until the process has exited. */

@@ -56,7 +56,7 @@ export const findKafka = async (): Promise<Kafka | undefined> => {
     );
   }
   if (!existsSync(jars)) {
-    const problem = await fetchJars(jars);
+    const problem = await fetchJars(POM, jars);
     if (problem !== undefined) return without(problem);
   }
   const command = (mainClass: string, ...args: string[]): string[] => [
@@ -86,14 +86,14 @@ const javaVersion = (): number => {
 };
 
 /** Returns advice for the user if the download fails. */
-const fetchJars = async (folder: string): Promise<string | undefined> => {
+export const fetchJars = async (pom: string, folder: string): Promise<string | undefined> => {
   const part = `${folder}.${process.pid}.part`;
   try {
     const args = [
       '-q',
       '-B',
       '-f',
-      POM,
+      pom,
       'dependency:copy-dependencies',
       `-DoutputDirectory=${part}`,
     ];
@@ -107,6 +107,6 @@ const fetchJars = async (folder: string): Promise<string | undefined> => {
     // Another run may have downloaded the jars at the same time.
     return existsSync(folder)
       ? undefined
-      : "Maven could not fetch Apache Kafka's jars: try again where its registry can be reached";
+      : 'Maven could not fetch the jars: try again where its registry can be reached';
   }
 };

@@ -14,6 +14,7 @@ import type { NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, waitFor, type ActorRefFrom } from 'xstate';
 import { BrokerFailure, type BrokerOptions } from './broker-options.ts';
 import { brokerMachine } from './broker.machine.ts';
+import type { Authentication } from './connection/connections.ts';
 import { BrokerState, type BrokerParts, type BrokerPlugin } from './lifecycle/broker-state.ts';
 import { abandon, giveUp, shutDown } from './lifecycle/shutdown.ts';
 import { joinQuorum, recoverLogs, register, serve } from './lifecycle/start.ts';
@@ -21,6 +22,7 @@ import type { MetadataImage } from './metadata/image.ts';
 import type { ListenerAddress } from './metadata/nodes.ts';
 import { brokerMetrics } from './metrics/broker-metrics.ts';
 import type { MetricFamily } from './metrics/types.ts';
+import type { Principal } from './security/principal.ts';
 import type { BrokerServices } from './services.ts';
 import type { Settings } from './settings.ts';
 
@@ -84,6 +86,23 @@ export class Broker {
     else if (earlyConnections.length < this.settings.broker['max.connections']) {
       earlyConnections.push({ connection, listenerName });
     } else connection.destroy();
+  }
+
+  /**
+   * Serves a client that the caller has identified. The client needs no login, whatever the listener requires. Closes
+   * the connection if the broker is not ready.
+   */
+  acceptAs(principal: Principal, connection: Connection, listenerName: string): void {
+    const { isBehind, parts } = this.#state;
+    if (isBehind || !this.isReady || parts === undefined) connection.destroy();
+    else parts.connections.accept(connection, listenerName, principal);
+  }
+
+  /** How a listener identifies this client, for servers of other protocols. Undefined if the broker is not ready. */
+  authenticationOf(connection: Connection, listenerName: string): Authentication | undefined {
+    return this.isReady
+      ? this.#parts.connections.authenticationOf(connection, listenerName)
+      : undefined;
   }
 
   /**

@@ -12,3 +12,6 @@ export { formatPrincipal, parseSuperUsers } from './security/principal.ts';
 export { parseJaas } from './security/sasl/jaas.ts';
 export { LATENCY_BUCKETS_MS } from './metrics/request-metrics.ts';
 export type * from './metrics/types.ts';
+export { AMQP_SERVER, ANONYMOUS, type Principal } from './security/principal.ts';
+export { plainLoginIn } from './security/sasl/plain.ts';
+export type { SaslListener } from './security/sasl/sasl-listener.ts';

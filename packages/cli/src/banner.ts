@@ -4,10 +4,11 @@ import type { RunningBroker } from '@odradek/node';
 import type { World } from './world.ts';
 
 export function banner(broker: RunningBroker, world: World): string {
-  const { kafka, http, websocket } = broker.addresses;
+  const { kafka, http, websocket, amqp } = broker.addresses;
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['Kafka', kafka && format(reachable(kafka))],
     ['WebSocket', websocket],
+    ['AMQP', amqp && format(reachable(amqp))],
     ['Console', http && `${urlOf(broker.addresses)}  (also /metrics /healthz /readyz)`],
     [
       'Data',
@@ -33,6 +34,7 @@ export const describe = ({
   kafka: addresses.kafka && format(reachable(addresses.kafka)),
   http: urlOf(addresses),
   websocket: addresses.websocket,
+  amqp: addresses.amqp && format(reachable(addresses.amqp)),
   data: dataLocation,
   nodeId,
   clusterId,

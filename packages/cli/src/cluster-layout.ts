@@ -102,8 +102,12 @@ export const optionsOf = (
   port: layout.port + nodeId - 1,
   httpPort: layout.httpPort + nodeId - 1,
   config: options.config ?? layout.config,
-  set: [votersOf(layout), ...(options.set ?? layout.set)],
+  set: [votersOf(layout), ...(options.set ?? layout.set).map((it) => withOwnPort(it, nodeId))],
 });
+
+/** Broker 1 uses the given port for AMQP, and the other brokers use the next ports. */
+const withOwnPort = (setting: string, nodeId: number): string =>
+  setting.replace(/^amqp\.port=([1-9]\d*)$/, (_, port) => `amqp.port=${Number(port) + nodeId - 1}`);
 
 export const dataFolder = ({ dataDir }: UpOptions, { environment }: World): string =>
   dataDir ?? environment['ODRADEK_DATA_DIR'] ?? DATA_FOLDER_DEFAULT;

@@ -6,6 +6,7 @@ import { Command } from 'commander';
 import type { OutputConfiguration } from 'commander';
 import type { Action, AddCommands } from './commands/add-commands.ts';
 import { addAclCommands } from './commands/acl.ts';
+import { addAmqpCommand } from './commands/amqp.ts';
 import { addBenchCommands } from './commands/bench.ts';
 import { addClusterCommand } from './commands/cluster.ts';
 import { addCompletionCommands } from './commands/completion.ts';
@@ -75,6 +76,7 @@ const COMMANDS: ReadonlyMap<string, AddCommands> = new Map<string, AddCommands>(
   ['group', addGroupCommands],
   ['cluster', addClusterCommand],
   ['gateway', addGatewayCommand],
+  ['amqp', addAmqpCommand],
   ['link', addLinkCommands],
   ['move', addMoveCommand],
   ['user', addUserCommands],

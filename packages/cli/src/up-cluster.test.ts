@@ -94,6 +94,16 @@ describe('odradek up --brokers', () => {
     expect(stopped).toEqual([3, 2, 1]);
   });
 
+  it('gives each broker its own port for AMQP', async () => {
+    const { world, running, started } = start({ set: ['amqp.port=5672'] });
+    await reach(() => world.out() !== '');
+    expect(started.map((args) => args.at(-1))).toEqual(
+      [5672, 5673, 5674].map((it) => `--set=amqp.port=${it}`),
+    );
+    world.signal(130);
+    await running;
+  });
+
   it('adds the node id to each log line, and keeps JSON valid', async () => {
     const { world, running } = start({ quiet: true });
     await reach(() => world.err().includes('"broker":3'));

@@ -33,7 +33,10 @@ async function readFromIndexEnds(
 ): Promise<TimestampOffset | undefined> {
   const { baseOffset, sizeBytes } = segment;
   const endOffset = segmentEnd(log, segment);
-  const endOf = (suffix: '.index' | '.timeindex', length: number): Promise<Uint8Array | undefined> =>
+  const endOf = (
+    suffix: '.index' | '.timeindex',
+    length: number,
+  ): Promise<Uint8Array | undefined> =>
     readEnd(log.ports.volume, segmentFile(log.folder, baseOffset, suffix), length);
   const [offsetBytes, timeBytes] = await Promise.all([
     endOf('.index', LAST_ENTRIES * OFFSET_ENTRY_BYTES),

@@ -14,7 +14,7 @@ import {
 } from '@odradek/broker';
 import type { Clock, Endpoint, Listener, Logger } from '@odradek/ports';
 import { listenTcp } from '@odradek/transport/tcp';
-import { listenHttp } from './listen-http.ts';
+import { listenHttp, type AmqpAcceptor } from './listen-http.ts';
 import { explainOpenListeners } from './open-listeners.ts';
 import { acceptsTokensOfPages } from './peer-listener.ts';
 import type { ReadBuffers } from './read-buffers.ts';
@@ -41,6 +41,7 @@ export const openListener = async (options: {
   readonly buffers: ReadBuffers;
   readonly certificates: ListenerCertificates | undefined;
   readonly servesPeers: boolean;
+  readonly amqp?: AmqpAcceptor | undefined;
 }): Promise<OpenListener> => {
   const { config, broker, logger, buffers, certificates } = options;
   const settings = broker.settings.broker;

@@ -17,3 +17,4 @@ export * from './running-broker.ts';
 export { startBroker } from './start-broker.ts';
 export { startGateway } from './gateway/start-gateway.ts';
 export type { RunningGateway, StartGatewayOptions } from './gateway/start-gateway.ts';
+export { startAmqpGateway } from './amqp/start-amqp-gateway.ts';

@@ -5,9 +5,13 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { ListenerConfig } from '@odradek/broker';
-import type { Clock, Listener, Logger, PeerCertificate } from '@odradek/ports';
+import type { Clock, Connection, Listener, Logger, PeerCertificate } from '@odradek/ports';
 import type { ServerTls } from '@odradek/transport/tls';
-import { createWebSocketAcceptor } from '@odradek/transport/websocket';
+import {
+  createWebSocketAcceptor,
+  type WebSocketAcceptor,
+  type WebSocketAcceptorOptions,
+} from '@odradek/transport/websocket';
 import { createHttpServer } from './http.ts';
 import { createBrokerRoutes } from './routes.ts';
 import type { ServedBroker } from './served-broker.ts';
@@ -16,7 +20,16 @@ export const KAFKA_PATH = '/kafka';
 /** The path at which members of a cluster connect to each other. */
 export const PEER_PATH = '/peer';
 
-export const listenHttp = async (options: {
+const AMQP_PATH = '/amqp';
+/** The path at which the AMQP server of another broker connects on behalf of its users. */
+export const PEER_CLIENT_PATH = '/peer/client';
+
+export interface AmqpAcceptor {
+  accept(connection: Connection, listenerName: string): void;
+  acceptPeerClient(connection: Connection, url: string, listenerName: string): void;
+}
+
+interface ListenHttpOptions {
   readonly config: ListenerConfig;
   readonly host: string;
   readonly broker: ServedBroker;
@@ -29,18 +42,24 @@ export const listenHttp = async (options: {
   readonly certificateOfBroker: (socket: Socket) => PeerCertificate | string | undefined;
   /** Whether brokers in pages may connect without a certificate. They have to send a token then. */
   readonly acceptsTokensOfPages: boolean;
-}): Promise<Listener> => {
-  const { config, host, broker, clock, logger, tls, servesPeers } = options;
+  readonly amqp?: AmqpAcceptor | undefined;
+}
+
+const allowedHostsOf = ({ advertised }: ListenerConfig): readonly string[] =>
+  advertised === undefined ? [] : [advertised.host];
+
+/** Returns what the listener serves over WebSocket, by path. */
+const acceptorsOf = (options: ListenHttpOptions): ReadonlyMap<string, WebSocketAcceptor> => {
+  const { config, host, broker, clock, logger, tls, servesPeers, amqp } = options;
   const settings = broker.settings.broker;
-  const allowedHosts = config.advertised === undefined ? [] : [config.advertised.host];
   const shared = {
     boundHost: host,
-    allowedHosts,
+    allowedHosts: allowedHostsOf(config),
     clock,
     onRejected: (remoteAddress: string, reason: string) =>
       logger.warn(`WebSocket refused: ${reason}`, { remoteAddress }),
   };
-  const acceptor = createWebSocketAcceptor({
+  const forClients: WebSocketAcceptorOptions = {
     ...shared,
     path: KAFKA_PATH,
     allowedOrigins: settings['odradek.websocket.allowed.origins'],
@@ -51,8 +70,8 @@ export const listenHttp = async (options: {
     maxConnections: settings['max.connections'] + 1,
     certificateOf: tls && ((socket) => tls.certificateOf(socket as TLSSocket)),
     onConnection: (connection) => broker.accept(connection, config.name),
-  });
-  const peerAcceptor = createWebSocketAcceptor({
+  };
+  const forPeers: WebSocketAcceptorOptions = {
     ...shared,
     path: PEER_PATH,
     allowedOrigins: settings['odradek.peer.allowed.origins'],
@@ -74,11 +93,34 @@ export const listenHttp = async (options: {
       const needsToken = tls !== undefined && connection.peerCertificate === undefined;
       broker.acceptPeer(connection, needsToken ? config.name : undefined);
     },
-  });
+  };
+  const all = servesPeers ? [forClients, forPeers] : [forClients];
+  if (amqp !== undefined)
+    all.push({
+      ...forClients,
+      path: AMQP_PATH,
+      subprotocol: 'amqp',
+      onConnection: (connection) => amqp.accept(connection, config.name),
+    });
+  if (amqp !== undefined && servesPeers)
+    all.push({
+      ...forPeers,
+      path: PEER_CLIENT_PATH,
+      // Pages cannot have an AMQP server, so every connection needs the certificate of a broker if the cluster has TLS.
+      allowedOrigins: [],
+      certificateOf: options.certificateOfBroker,
+      onConnection: (connection, { url }) => amqp.acceptPeerClient(connection, url!, config.name),
+    });
+  return new Map(all.map((it) => [it.path, createWebSocketAcceptor(it)]));
+};
+
+export const listenHttp = async (options: ListenHttpOptions): Promise<Listener> => {
+  const { config, host, broker, logger, tls } = options;
+  const acceptors = acceptorsOf(options);
   const server = await createHttpServer({
     host,
     port: config.port,
-    allowedHosts,
+    allowedHosts: allowedHostsOf(config),
     logger,
     tls,
     routes: createBrokerRoutes({
@@ -90,15 +132,15 @@ export const listenHttp = async (options: {
       metrics: () => broker.metrics(),
     }),
     onUpgrade: (request, socket, head) => {
-      const isPeer = servesPeers && request.url?.split('?', 1)[0] === PEER_PATH;
-      (isPeer ? peerAcceptor : acceptor).handleUpgrade(request, socket, head);
+      const [path = ''] = request.url?.split('?', 1) ?? [];
+      // The acceptor for Kafka's protocol refuses an unknown path with an explanation.
+      (acceptors.get(path) ?? acceptors.get(KAFKA_PATH)!).handleUpgrade(request, socket, head);
     },
   });
   return {
     address: server.address,
     close() {
-      acceptor.close();
-      peerAcceptor.close();
+      for (const acceptor of acceptors.values()) acceptor.close();
       return server.close();
     },
   };

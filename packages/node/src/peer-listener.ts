@@ -66,13 +66,17 @@ export function assertPeersCanConnect(peer: ListenerConfig | undefined): void {
  * `material` contains this broker's certificate, and the authorities that sign the certificates of other brokers. `ws`
  * is loaded at the first connection.
  */
-export function createPeerDial(clock: Clock, material: (() => TlsMaterial) | undefined): Dial {
+export function createPeerDial(
+  clock: Clock,
+  material: (() => TlsMaterial) | undefined,
+  path = PEER_PATH,
+): Dial {
   let loaded: Promise<Dial> | undefined;
   const load = async (): Promise<Dial> => {
     const { createWebSocketDial, loadNodeWebSocket } = await import('@odradek/transport/websocket');
     const WebSocket = await loadNodeWebSocket({ isUnmasked: true, tls: material });
     const secure = material !== undefined;
-    return createWebSocketDial({ WebSocket, clock, path: PEER_PATH, secure });
+    return createWebSocketDial({ WebSocket, clock, path, secure });
   };
   return async (endpoint, signal) => (await (loaded ??= load()))(endpoint, signal);
 }

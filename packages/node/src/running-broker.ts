@@ -28,6 +28,8 @@ export interface RunningBroker {
     readonly http: Endpoint | undefined;
     /** For example "ws://127.0.0.1:9094/kafka". */
     readonly websocket: string | undefined;
+    /** The address for AMQP. Undefined unless `amqp.port` is set. */
+    readonly amqp?: Endpoint | undefined;
   };
   /** The data folder, or "memory". */
   readonly dataLocation: string;

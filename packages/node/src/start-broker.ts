@@ -4,10 +4,11 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { Broker, type BrokerConfig } from '@odradek/broker';
-import type { BufferPool, Volume } from '@odradek/ports';
+import type { BufferPool, Dial, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume } from '@odradek/storage/node';
 import { createNodeCompression } from '@odradek/compression/node';
+import type { BrokerAmqp } from './amqp/broker-amqp.ts';
 import {
   addressesOf,
   checkConfig,
@@ -57,10 +58,13 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   const certificates = await readCertificates(parsed, peerListener, clock, options.logger);
   const peerTls = isEncrypted(peerListener) ? certificates?.of(peerListener.name) : undefined;
   const volume = options.memory
-    ? createMemoryVolume({ random })
+    ? createMemoryVolume({ random, buffers })
     : await (options.openVolume ?? openFolder)(dataFolder(parsed.config), buffers);
   const listeners: OpenListener[] = [];
+  const dialPeer = (path?: string): Dial =>
+    createPeerDial(clock, peerTls && (() => peerTls.material), path);
   let broker: Broker | undefined;
+  let amqp: BrokerAmqp | undefined;
   try {
     broker = new Broker({
       entries: options.entries,
@@ -74,8 +78,15 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       compression: createNodeCompression(),
       bootId: readBootId(),
       heapBytes: getHeapStatistics().heap_size_limit,
-      dialPeer: createPeerDial(clock, peerTls && (() => peerTls.material)),
+      dialPeer: dialPeer(),
     });
+    if (parsed.config['amqp.port'] !== null) {
+      const parts = { parsed, broker, clock, random, certificates, peerListener, dialPeer };
+      amqp = new (await import('./amqp/broker-amqp.ts')).BrokerAmqp({
+        ...parts,
+        logger: options.logger,
+      });
+    }
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
     // early wait.
     const recovered = broker.isMember ? undefined : await broker.recover();
@@ -89,6 +100,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
           buffers,
           certificates,
           servesPeers: servesPeers(listener, peerListener),
+          amqp,
         }),
       );
     if (recovered === undefined && broker.isMember)
@@ -96,6 +108,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     await broker.open(listeners.map((it) => it.advertised));
     certificates?.watch(broker.settings);
     if (!broker.isMember) startLinks(broker);
+    await amqp?.open(listeners);
   } catch (error) {
     for (const { listener } of listeners) await listener.close();
     // A broker that waits for its listeners holds logs and timers, which `stop` releases. A failed broker has already
@@ -105,7 +118,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     throw error;
   }
   warnAboutLocalhost(listeners, options.logger);
-  return running(broker, listeners, volume, certificates);
+  return running(broker, listeners, volume, certificates, amqp);
 };
 
 const openFolder = (directory: string, buffers: BufferPool): Promise<Volume> =>
@@ -128,9 +141,11 @@ const running = (
   listeners: readonly OpenListener[],
   volume: Volume,
   certificates: ListenerCertificates | undefined,
+  amqp: BrokerAmqp | undefined,
 ): RunningBroker => {
   const closeAll = async (): Promise<void> => {
     certificates?.close();
+    await amqp?.close();
     await Promise.all(listeners.map((it) => it.listener.close()));
     await volume.close();
   };
@@ -142,11 +157,13 @@ const running = (
   stopped.catch(() => {});
   let stopping: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
+    // The AMQP server needs the broker to store its last messages and acknowledgements.
+    if (amqp !== undefined) await amqp.close();
     await broker.stop();
     await stopped;
   };
   return {
-    addresses: addressesOf(listeners),
+    addresses: { ...addressesOf(listeners), ...(amqp && { amqp: amqp.address }) },
     dataLocation: volume.traits.location,
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,

@@ -1,5 +1,6 @@
 /** All configuration keys of a broker. They have Kafka's names. Keys that Kafka does not have begin with `odradek.`. */
 import type { ValueOf } from './key.ts';
+import { amqpKeys } from './keys/amqp.ts';
 import { authorizationKeys } from './keys/authorization.ts';
 import { clusterKeys } from './keys/cluster.ts';
 import { consumerGroupKeys } from './keys/consumer-groups.ts';
@@ -20,6 +21,7 @@ export const brokerKeys = {
   ...identityKeys,
   ...clusterKeys,
   ...networkKeys,
+  ...amqpKeys,
   ...tlsKeys,
   ...saslKeys,
   ...authorizationKeys,

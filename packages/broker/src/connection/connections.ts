@@ -22,6 +22,13 @@ import { clientConnectionMachine, type ConnectionEvent } from './client-connecti
 import type { RequestBudget } from './request-budget.ts';
 import type { ServeRequest } from './serve-request.ts';
 
+export interface Authentication {
+  /** Undefined for a listener without SASL. */
+  readonly sasl: SaslListener | undefined;
+  /** The principal before a login. Undefined if the client must not be served. */
+  readonly principal: Principal | undefined;
+}
+
 interface Open {
   readonly client: ClientConnection;
   readonly actor: ActorRefFrom<typeof clientConnectionMachine>;
@@ -88,11 +95,22 @@ export class Connections {
     return counts;
   }
 
-  /** Accepts or refuses the connection, at once or after a wait. The limits for new connections decide this. */
-  accept(connection: Connection, listenerName: string): void {
+  /** How a client of this listener is identified. */
+  authenticationOf(connection: Connection, listenerName: string): Authentication {
+    return {
+      sasl: this.#saslListeners.get(listenerName),
+      principal: this.#principalOf(connection, listenerName),
+    };
+  }
+
+  /**
+   * Accepts or refuses the connection, at once or after a wait. The limits for new connections decide this. `known` is
+   * the principal of a client that has already logged in elsewhere.
+   */
+  accept(connection: Connection, listenerName: string, known?: Principal): void {
     const arrival = {
       host: hostOf(connection.remoteAddress),
-      accept: () => this.#accept(connection, listenerName),
+      accept: () => this.#accept(connection, listenerName, known),
       refuse: (reason: string) => this.#refuse(connection, reason),
     };
     if (this.#isDraining) arrival.accept();
@@ -106,11 +124,14 @@ export class Connections {
     connection.destroy();
   }
 
-  #accept(connection: Connection, listenerName: string): void {
+  #accept(connection: Connection, listenerName: string, known: Principal | undefined): void {
     const config = this.#broker.settings.broker;
     const host = hostOf(connection.remoteAddress);
     const ofHost = this.#byHost.get(host) ?? 0;
-    const principal = this.#principalOf(connection, listenerName);
+    const { sasl, principal }: Authentication =
+      known === undefined
+        ? this.authenticationOf(connection, listenerName)
+        : { sasl: undefined, principal: known };
     const refusal = this.#isDraining
       ? 'the broker is stopping'
       : this.#open.size >= config['max.connections']
@@ -126,7 +147,6 @@ export class Connections {
     }
     this.#counter += 1;
     const id = `${listenerName}-${this.#counter}`;
-    const sasl = this.#saslListeners.get(listenerName);
     const actor = createActor(this.#machine, {
       input: { id, isSasl: sasl !== undefined },
       clock: this.#clock,

@@ -18,7 +18,9 @@ import {
 } from './acl.ts';
 import type { AclIndex } from './acl-index.ts';
 import { canonicalHost } from './host.ts';
-import { EVERY_USER } from './principal.ts';
+import { AMQP_SERVER, EVERY_USER, formatPrincipal } from './principal.ts';
+
+const AMQP_SERVER_NAME = formatPrincipal(AMQP_SERVER);
 
 /** The sender of a request, in the form that ACLs use. */
 export interface Requester {
@@ -51,7 +53,7 @@ export class Authorizer {
 
   mayDo(requester: Requester, operation: Operation, type: ResourceType, name: string): boolean {
     const { superUsers, allowsWithoutAcl } = this.#rules;
-    if (superUsers.has(requester.user)) return true;
+    if (superUsers.has(requester.user) || requester.user === AMQP_SERVER_NAME) return true;
     let hasAcl = false;
     let isAllowed = false;
     for (const acl of this.#acls.matching(type, name)) {

@@ -23,6 +23,12 @@ export class ClientLogin {
 /** The principal of a connection without authentication. */
 export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' };
 
+/**
+ * The principal with which a broker's AMQP server stores its definitions. It has all rights. No client can have this
+ * principal, because the principals of clients have the type User.
+ */
+export const AMQP_SERVER: Principal = { type: 'Broker', name: 'amqp' };
+
 /** In an ACL: every principal. */
 export const EVERY_USER = 'User:*';
 

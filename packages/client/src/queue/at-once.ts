@@ -1,7 +1,7 @@
 /**
- * Opens a queue for the simulator. Loading code takes real time, but a simulation has only virtual time. So this file
- * imports the code for queues directly. Other programs use `Bus.queue`, which loads this code when a program first
- * reads from a queue.
+ * Opens a queue for the simulator and for the AMQP server. This file imports the code for queues directly, because a
+ * simulation cannot wait in real time until code is loaded. Other programs use `Bus.queue`, which loads this code when
+ * a program first reads from a queue.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';
@@ -10,10 +10,17 @@ import type { Cluster } from '../cluster.ts';
 import { prepareCodecs } from '../codecs.ts';
 import { Fetched } from '../consumer/fetched.ts';
 import { LeaderSearch } from '../leader-search.ts';
+import type { PrefetchPolicy } from './prefetch.ts';
+import { QueueConsumer } from './queue-consumer.ts';
+import { queueSettingsOf, type QueueConsumerOptions } from './queue-options.ts';
 import { QueueReader } from './queue-reader.ts';
 
+export type { QueueRecord } from './delivery.ts';
+export type { QueueConsumer };
 export type { QueueMessage } from './queue-message.ts';
 export type { QueueReader } from './queue-reader.ts';
+
+const PARTS = { Fetched, LeaderSearch, prepareCodecs };
 
 /** The reader has not joined the group yet: call `start`. */
 export const openQueue = <K, V>(
@@ -24,9 +31,17 @@ export const openQueue = <K, V>(
   new QueueReader(
     cluster,
     new Admin(cluster),
-    { Fetched, LeaderSearch, prepareCodecs },
+    PARTS,
     topic,
     options,
     () => cluster.isClosed,
     () => {},
   );
+
+/** Returns a member of a share group whose records are bytes. It has not joined the group yet: call `start`. */
+export const openQueueConsumer = (
+  cluster: Cluster,
+  topic: string,
+  options: Omit<QueueConsumerOptions, 'from'>,
+  prefetch: PrefetchPolicy,
+): QueueConsumer => new QueueConsumer(cluster, PARTS, topic, queueSettingsOf(options), prefetch);

@@ -9,7 +9,14 @@ const AHEAD_MS = 200;
 /** The weight of the last message in the average. */
 const WEIGHT = 1 / 8;
 
-export class Prefetch {
+export interface PrefetchPolicy {
+  /** A message was processed in this time. */
+  processed(durationMs: number): void;
+  /** How many messages the member may hold. `max` is the number that keeps all partition leaders busy. */
+  limit(max: number): number;
+}
+
+export class Prefetch implements PrefetchPolicy {
   readonly #concurrency: number;
   /** The average time that a message takes; undefined before the first one. */
   #averageMs: number | undefined;
@@ -18,7 +25,6 @@ export class Prefetch {
     this.#concurrency = concurrency;
   }
 
-  /** A message was processed in this time. */
   processed(durationMs: number): void {
     this.#averageMs =
       this.#averageMs === undefined
@@ -26,7 +32,6 @@ export class Prefetch {
         : this.#averageMs + (durationMs - this.#averageMs) * WEIGHT;
   }
 
-  /** How many messages the member may hold, at most `max`. */
   limit(max: number): number {
     if (this.#averageMs === undefined) return this.#concurrency;
     const ahead = Math.floor((AHEAD_MS * this.#concurrency) / Math.max(this.#averageMs, 0.001));

@@ -14,7 +14,7 @@ import { GroupMember } from '../membership/group-member.ts';
 import type { ClientParts } from './client-parts.ts';
 import { Deliveries } from './deliveries.ts';
 import type { OnGap, QueueRecord } from './delivery.ts';
-import { Prefetch } from './prefetch.ts';
+import type { PrefetchPolicy } from './prefetch.ts';
 import { QueueFetcher } from './queue-fetcher.ts';
 import { shareHeartbeats } from './queue-heartbeat.ts';
 import type { QueueSettings } from './queue-options.ts';
@@ -26,22 +26,21 @@ export class QueueConsumer {
   readonly #fetcher: QueueFetcher;
   readonly #partitions = new Set<number>();
   readonly #deliveries = new Deliveries();
-  readonly #prefetch: Prefetch;
+  readonly #prefetch: PrefetchPolicy;
   readonly #listeners = new Set<() => void>();
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  /** `concurrency`: how many records the program processes at the same time. */
   constructor(
     cluster: Cluster,
     parts: ClientParts,
     topic: string,
     settings: QueueSettings,
-    concurrency: number,
+    prefetch: PrefetchPolicy,
   ) {
     this.#cluster = cluster;
     this.#topic = topic;
-    this.#prefetch = new Prefetch(concurrency);
+    this.#prefetch = prefetch;
     this.#member = this.#createMember(settings);
     this.#fetcher = new QueueFetcher({
       cluster,
@@ -84,6 +83,11 @@ export class QueueConsumer {
       this.#fail(error);
       throw error;
     }
+  }
+
+  /** Call this when the limit of the prefetch policy has grown. */
+  fetchMore(): void {
+    this.#fetcher.pump();
   }
 
   readonly #skipGap: OnGap = (delivery, firstOffset, lastOffset) =>

@@ -15,7 +15,7 @@ import { Delivery } from './delivery.ts';
 import type { OffsetRange } from './delivery.ts';
 import { LeaderLink } from './leader-link.ts';
 import type { FetchPlan, ShareMember } from './leader-link.ts';
-import type { Prefetch } from './prefetch.ts';
+import type { PrefetchPolicy } from './prefetch.ts';
 import type { QueueSettings } from './queue-options.ts';
 import type { SharePartition } from './share-session.ts';
 
@@ -29,7 +29,7 @@ export interface FetchingMember {
   /** The numbers of its partitions. */
   readonly partitions: ReadonlySet<number>;
   readonly deliveries: Deliveries;
-  readonly prefetch: Prefetch;
+  readonly prefetch: PrefetchPolicy;
   /** Ends the member with an error. */
   fail(error: unknown): void;
   /** There may be records, or a request has ended. */

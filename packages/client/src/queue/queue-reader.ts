@@ -12,6 +12,7 @@ import type { Cluster } from '../cluster.ts';
 import { backoffMs, pause } from '../retry.ts';
 import type { RetryPolicy } from '../retry.ts';
 import type { ClientParts } from './client-parts.ts';
+import { Prefetch } from './prefetch.ts';
 import { QueueConsumer } from './queue-consumer.ts';
 import type { QueueRecord } from './delivery.ts';
 import { QueueMessage } from './queue-message.ts';
@@ -53,7 +54,8 @@ export class QueueReader<K, V> {
     this.#onClosed = onClosed;
     const { concurrency = 1 } = options;
     const settings = queueSettingsOf(options);
-    this.consumer = new QueueConsumer(cluster, parts, topic.name, settings, concurrency);
+    const prefetch = new Prefetch(concurrency);
+    this.consumer = new QueueConsumer(cluster, parts, topic.name, settings, prefetch);
   }
 
   /** Joins the group. A missing topic is an error, because a queue would wait for it without a word. */

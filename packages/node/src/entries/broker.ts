@@ -45,6 +45,8 @@ export interface EmbeddedBroker {
   readonly brokers: string;
   /** The address for HTTP, for example "http://127.0.0.1:9094". Undefined without `httpPort`. */
   readonly url: string | undefined;
+  /** The address for AMQP clients, for example "127.0.0.1:5672". It exists only if `config` sets `amqp.port`. */
+  readonly amqp?: string;
   /** Connects a client to this broker. Close it before you stop the broker. */
   connect(options?: Partial<ConnectOptions>): Promise<Bus>;
   /**
@@ -96,11 +98,12 @@ export const startBroker = async ({
     memory: dataDir === undefined,
     logger,
   });
-  const { kafka, http, websocket } = running.addresses;
+  const { kafka, http, websocket, amqp } = running.addresses;
   const brokers = addressOf(kafka!);
   return {
     brokers,
     url: http && `${websocket?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
+    ...(amqp && { amqp: addressOf(amqp) }),
     connect: (options) => connect({ host: createClientHost(), brokers, ...options }),
     stop: running.stop,
     stopped: running.stopped,

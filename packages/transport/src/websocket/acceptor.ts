@@ -16,6 +16,8 @@ import { loadWebSocketServer } from './ws-server.ts';
 export interface WebSocketAcceptorOptions {
   /** Requests for other paths are rejected. Example: '/kafka'. */
   readonly path: string;
+  /** The server confirms this subprotocol if a client requests it. Default: 'kafka'. */
+  readonly subprotocol?: string;
   /** Web pages that may connect, for example 'https://app.example.com'. See createOriginCheck. */
   readonly allowedOrigins: readonly string[];
   /** Whether pages of the server's own origin must be in `allowedOrigins`, too. */
@@ -39,7 +41,7 @@ export interface WebSocketAcceptorOptions {
   readonly certificateOf?:
     | ((socket: Socket, request: IncomingMessage) => PeerCertificate | undefined | string)
     | undefined;
-  readonly onConnection: (connection: Connection) => void;
+  readonly onConnection: (connection: Connection, request: IncomingMessage) => void;
   /** Called for each rejected request, with the reason for the log. */
   readonly onRejected?: (remoteAddress: string, reason: string) => void;
 }
@@ -90,6 +92,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
 
   const open = (
     webSocket: WebSocket,
+    request: IncomingMessage,
     socket: Socket,
     remoteAddress: string,
     peerCertificate: PeerCertificate | undefined,
@@ -102,7 +105,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     );
     heartbeat.add(connection);
     webSocket.once('close', () => heartbeat.remove(connection));
-    options.onConnection(connection);
+    options.onConnection(connection, request);
   };
 
   return {
@@ -122,15 +125,18 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
       }
       socket.setKeepAlive(true, keepAliveAfterMs);
       upgrading++;
-      server ??= loadWebSocketServer(maxPayloadBytes, (error, badSocket) =>
-        reject(badSocket, { status: '400 Bad Request', reason: error.message }),
+      server ??= loadWebSocketServer(
+        maxPayloadBytes,
+        options.subprotocol ?? 'kafka',
+        (error, badSocket) =>
+          reject(badSocket, { status: '400 Bad Request', reason: error.message }),
       );
       void server.then(
         (loaded) => {
           upgrading--;
           const headBuffer = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
           loaded.handleUpgrade(request, socket, headBuffer, (webSocket) =>
-            open(webSocket, socket, remoteAddress, certificate),
+            open(webSocket, request, socket, remoteAddress, certificate),
           );
         },
         (cause: unknown) => {

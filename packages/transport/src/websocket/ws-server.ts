@@ -8,15 +8,13 @@ import type { WebSocketServer } from 'ws';
  */
 const fragmentsMax = 16 * 1024;
 
-/** The server accepts this subprotocol if a client requests it. Nothing depends on it. */
-const subprotocol = 'kafka';
-
 /**
  * Loads the package `ws` and creates its server, which has no port of its own. `onBadHandshake` is called for invalid
  * handshakes, which `ws` would otherwise reject without a log message.
  */
 export async function loadWebSocketServer(
   maxPayload: number,
+  subprotocol: string,
   onBadHandshake: (error: Error, socket: Socket) => void,
 ): Promise<WebSocketServer> {
   const { WebSocketServer: Server } = await import('ws');

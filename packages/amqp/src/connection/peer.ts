@@ -1,0 +1,149 @@
+/** The state of one client connection that does not depend on the version of AMQP: its user, its timers and its end. */
+import type { Logger, TimerHandle } from '@odradek/ports';
+import { AmqpError } from '../errors.ts';
+import { CLOSE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';
+import type { Services } from '../services.ts';
+import type { Lease, User } from '../store/clients.ts';
+import type { Owner } from '../store/definitions.ts';
+import type { Caller } from '../store/queue-catalog.ts';
+import type { Input } from './input.ts';
+import type { LoginExchange, Logins } from './logins.ts';
+import type { Socket } from './socket.ts';
+
+/** The side of a connection that speaks one version of AMQP. */
+export interface Protocol {
+  /** Handles all complete frames. Throws AmqpError if they break the protocol. */
+  read(input: Input): void;
+  /** Tells the client why the connection ends, as far as the protocol allows that now. */
+  fail(error: AmqpError): void;
+  /** The connection has ended. Resolves when its commands are done, and its messages are back in their queues. */
+  release(): Promise<void>;
+}
+
+/** Stored messages count with this many more bytes, so that empty messages also lead to backpressure. */
+const MESSAGE_OVERHEAD_BYTES = 256;
+
+export class Peer implements Caller {
+  readonly services: Services;
+  readonly socket: Socket;
+  readonly logins: Logins;
+  readonly logger: Logger;
+  readonly owner: Owner;
+  protocol: Protocol | undefined;
+  #lease: Lease | undefined;
+  #timer: TimerHandle | undefined;
+  #lifetimeMs: number | undefined;
+  #linkCount = 0;
+  #storingCount = 0;
+  #whenStored: (() => void)[] = [];
+  #isFailed = false;
+  #isReleased = false;
+
+  constructor(services: Services, socket: Socket, logins: Logins, logger: Logger, number: number) {
+    this.services = services;
+    this.socket = socket;
+    this.logins = logins;
+    this.logger = logger;
+    this.owner = { server: services.serverId, connection: number };
+    this.#failAfter(
+      HANDSHAKE_TIMEOUT_MS,
+      'not-allowed',
+      'the client has not opened the connection in time',
+    );
+  }
+
+  get lease(): Lease {
+    if (this.#lease === undefined) throw new AmqpError('access-refused', 'log in first');
+    return this.#lease;
+  }
+
+  /** Returns undefined if the server does not offer the mechanism. */
+  beginLogin(mechanism: string): LoginExchange | undefined {
+    const { logins } = this;
+    return logins.mechanisms.includes(mechanism) ? logins.begin(mechanism) : undefined;
+  }
+
+  loggedIn(user: User, lifetimeMs?: number): void {
+    if (this.#isReleased) return;
+    this.#lease = this.services.clients.lease(user);
+    this.#lifetimeMs = lifetimeMs;
+  }
+
+  opened(): void {
+    if (this.#isFailed) return;
+    this.#failAfter(this.#lifetimeMs, 'forced', 'the login has expired: connect again');
+  }
+
+  /** Counts a new consumer or link with 1, and one that has ended with -1. */
+  countLink(change: 1 | -1): void {
+    if (this.#linkCount + change > LINKS_MAX)
+      throw new AmqpError(
+        'limit-exceeded',
+        `a connection may have ${LINKS_MAX} consumers or links`,
+      );
+    this.#linkCount += change;
+  }
+
+  /** Counts a message until it is stored. `then` gets the result, or the error. */
+  whileStoring(
+    stored: Promise<boolean>,
+    sizeBytes: number,
+    then: (result: boolean | Error) => void,
+  ): void {
+    const bytes = sizeBytes + MESSAGE_OVERHEAD_BYTES;
+    this.#storingCount += 1;
+    this.socket.countUnstored(bytes);
+    const done = (result: boolean | Error): void => {
+      this.socket.countUnstored(-bytes);
+      then(result);
+      if (--this.#storingCount === 0) for (const resume of this.#whenStored.splice(0)) resume();
+    };
+    stored.then(done, done);
+  }
+
+  /** Resolves when the connection has no message that waits to be stored. */
+  allStored(): Promise<void> {
+    if (this.#storingCount === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#whenStored.push(resolve));
+  }
+
+  /** Ends the connection because of an error. The client has a short time to confirm the end. */
+  fail(error: AmqpError): void {
+    if (this.#isFailed || this.#isReleased) return;
+    this.#isFailed = true;
+    const level = error.kind === 'internal' ? 'error' : error.kind === 'forced' ? 'info' : 'warn';
+    this.logger[level](`connection closed: ${error.message}`, level === 'error' ? { error } : {});
+    this.#setTimer(CLOSE_TIMEOUT_MS, () => this.socket.end());
+    if (this.protocol === undefined) this.socket.end();
+    else this.protocol.fail(error);
+  }
+
+  /** Call this once, when the connection has ended. */
+  async release(): Promise<void> {
+    this.#isReleased = true;
+    this.#setTimer(undefined, () => {});
+    this.socket.end();
+    await this.protocol?.release();
+    await this.allStored();
+    await this.services.upkeep.connectionEnded(this.owner.connection);
+    this.#lease?.release();
+  }
+
+  #failAfter(delayMs: number | undefined, kind: AmqpError['kind'], message: string): void {
+    this.#setTimer(delayMs, () => this.fail(new AmqpError(kind, message)));
+  }
+
+  #setTimer(delayMs: number | undefined, callback: () => void): void {
+    const { clock } = this.services;
+    if (this.#timer !== undefined) clock.clearTimeout(this.#timer);
+    const isWanted = delayMs !== undefined && !this.#isReleased;
+    this.#timer = isWanted ? clock.setTimeout(callback, delayMs) : undefined;
+  }
+}
+
+/** The properties with which the server introduces itself. */
+export const SERVER_PROPERTIES = {
+  product: 'Odradek',
+  // RabbitMQ's clients choose their features by this number. It names the RabbitMQ whose behaviour the server follows.
+  version: '4.0.0',
+} as const;

@@ -1,0 +1,126 @@
+/**
+ * The bytes of one AMQP connection, for both versions of the protocol. The class collects outgoing frames, applies
+ * backpressure in both directions, and watches the heartbeats.
+ */
+import type { Clock, Connection, TimerHandle } from '@odradek/ports';
+import { AmqpError } from '../errors.ts';
+import { INCOMPLETE_BYTES_MAX, MESSAGE_BYTES_MAX } from '../limits.ts';
+import { UNSENT_BYTES_MAX, UNSTORED_BYTES_MAX } from '../limits.ts';
+import { ByteWriter } from '../values/bytes.ts';
+
+/** A client that sends requests and reads no answers is not read any further at this size. */
+const UNREAD_BYTES_MAX = 2 * MESSAGE_BYTES_MAX;
+
+export class Socket {
+  /** Called when messages may be sent again, after `isCongested` was true. */
+  onWritable: () => void = () => {};
+  readonly #connection: Connection;
+  readonly #clock: Clock;
+  readonly #output = new ByteWriter();
+  #isFlushScheduled = false;
+  #awaitsDrain = false;
+  #unstoredBytes = 0;
+  #incompleteBytes = 0;
+  #isPaused = false;
+  #isEnded = false;
+  #lastSentMs: number;
+  #lastReceivedMs: number;
+  #heartbeatTimer: TimerHandle | undefined;
+
+  constructor(connection: Connection, clock: Clock) {
+    this.#connection = connection;
+    this.#clock = clock;
+    this.#lastSentMs = this.#lastReceivedMs = clock.monotonicMs();
+  }
+
+  /** While this is true, consumers get no further messages. */
+  get isCongested(): boolean {
+    return this.#isEnded || this.#awaitsDrain || this.#output.length >= UNSENT_BYTES_MAX;
+  }
+
+  /** Returns the writer for frames. All frames of the code that runs now are sent together. */
+  get output(): ByteWriter {
+    if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true;
+      void Promise.resolve().then(() => this.#flush());
+    }
+    return this.#output;
+  }
+
+  received(): void {
+    this.#lastReceivedMs = this.#clock.monotonicMs();
+  }
+
+  drained(): void {
+    this.#awaitsDrain = false;
+    this.#pauseOrResume();
+    this.onWritable();
+  }
+
+  /** Counts received bytes that wait in memory. Call it again with the negative number when they are stored. */
+  countUnstored(bytes: number): void {
+    this.#unstoredBytes += bytes;
+    this.#pauseOrResume();
+  }
+
+  /** The same for messages whose last frame is missing. A pause would not help here, so the limit is an error. */
+  countIncomplete(bytes: number): void {
+    this.#incompleteBytes += bytes;
+    if (bytes > 0 && this.#incompleteBytes > INCOMPLETE_BYTES_MAX)
+      throw new AmqpError(
+        'limit-exceeded',
+        `incomplete messages have more than ${INCOMPLETE_BYTES_MAX} bytes: send fewer at a time`,
+      );
+  }
+
+  /** A time of 0 turns its direction off. */
+  watchHeartbeats(options: {
+    readonly sendEveryMs: number;
+    readonly silenceMsMax: number;
+    readonly send: () => void;
+    readonly onSilence: () => void;
+  }): void {
+    const { sendEveryMs, silenceMsMax, send, onSilence } = options;
+    const intervalMs = Math.min(sendEveryMs / 2 || Infinity, silenceMsMax / 4 || Infinity);
+    if (intervalMs === Infinity || this.#isEnded) return;
+    const check = (): void => {
+      const nowMs = this.#clock.monotonicMs();
+      // While the server does not read, it cannot see heartbeats.
+      if (this.#unstoredBytes > UNSTORED_BYTES_MAX) this.#lastReceivedMs = nowMs;
+      if (silenceMsMax > 0 && nowMs - this.#lastReceivedMs > silenceMsMax) return onSilence();
+      if (sendEveryMs > 0 && nowMs - this.#lastSentMs >= sendEveryMs / 2) send();
+      this.#heartbeatTimer = this.#clock.setTimeout(check, intervalMs);
+    };
+    this.#heartbeatTimer = this.#clock.setTimeout(check, intervalMs);
+  }
+
+  /** Sends the remaining frames, and closes the connection. */
+  end(): void {
+    this.#flush();
+    this.#isEnded = true;
+    if (this.#heartbeatTimer !== undefined) this.#clock.clearTimeout(this.#heartbeatTimer);
+    this.#connection.close();
+  }
+
+  #flush(): void {
+    this.#isFlushScheduled = false;
+    const wasFull = this.#output.length >= UNSENT_BYTES_MAX;
+    const bytes = this.#output.take();
+    if (this.#isEnded || bytes.length === 0) return;
+    this.#lastSentMs = this.#clock.monotonicMs();
+    if (!this.#connection.send([bytes])) this.#awaitsDrain = true;
+    this.#pauseOrResume();
+    if (wasFull && !this.#awaitsDrain) this.onWritable();
+  }
+
+  #pauseOrResume(): void {
+    const mustPause =
+      this.#unstoredBytes > UNSTORED_BYTES_MAX ||
+      (this.#awaitsDrain && this.#connection.bufferedBytes > UNREAD_BYTES_MAX);
+    if (mustPause === this.#isPaused || this.#isEnded) return;
+    this.#isPaused = mustPause;
+    if (mustPause) this.#connection.pause();
+    // Not within this call, because resuming delivers further frames.
+    else void Promise.resolve().then(() => this.#isPaused || this.#connection.resume());
+  }
+}

@@ -1,0 +1,63 @@
+/** The errors that clients receive. Each version of AMQP has its own code for each kind of error. */
+import { BrokerError, RecordTooLarge } from '@odradek/client';
+import { ErrorCode } from '@odradek/protocol';
+
+export type AmqpErrorKind =
+  /** The bytes cannot be decoded. */
+  | 'malformed'
+  /** The protocol does not allow this frame at this moment. */
+  | 'not-allowed'
+  | 'not-found'
+  | 'access-refused'
+  /** The queue is exclusive to another connection. */
+  | 'resource-locked'
+  | 'precondition-failed'
+  | 'not-implemented'
+  | 'too-large'
+  | 'limit-exceeded'
+  /** The server ends the connection, and the client may connect again. */
+  | 'forced'
+  | 'internal';
+
+export class AmqpError extends Error {
+  override readonly name = 'AmqpError';
+  readonly kind: AmqpErrorKind;
+
+  constructor(kind: AmqpErrorKind, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.kind = kind;
+  }
+}
+
+const KINDS: ReadonlyMap<number, AmqpErrorKind> = new Map([
+  [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'access-refused'],
+  [ErrorCode.GROUP_AUTHORIZATION_FAILED, 'access-refused'],
+  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, 'access-refused'],
+  [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'not-found'],
+  [ErrorCode.UNKNOWN_TOPIC_ID, 'not-found'],
+  [ErrorCode.MESSAGE_TOO_LARGE, 'too-large'],
+  [ErrorCode.RECORD_LIST_TOO_LARGE, 'too-large'],
+  [ErrorCode.INVALID_TOPIC_EXCEPTION, 'precondition-failed'],
+  [ErrorCode.INVALID_RECORD, 'precondition-failed'],
+  [ErrorCode.NON_EMPTY_GROUP, 'resource-locked'],
+  [ErrorCode.GROUP_MAX_SIZE_REACHED, 'limit-exceeded'],
+]);
+
+/** Converts an error of the Kafka client. */
+export function asAmqpError(error: unknown): AmqpError {
+  if (error instanceof AmqpError) return error;
+  const message = error instanceof Error ? error.message : String(error);
+  if (error instanceof RecordTooLarge) return new AmqpError('too-large', message);
+  const kind = error instanceof BrokerError ? KINDS.get(error.code) : undefined;
+  return new AmqpError(kind ?? 'internal', message, { cause: error });
+}
+
+/** Returns a handler for a rejected promise. The handler ignores these errors of a broker, and throws all others. */
+export const ignoring =
+  (...codes: readonly number[]) =>
+  (error: unknown): undefined => {
+    if (error instanceof BrokerError && codes.includes(error.code)) return undefined;
+    throw error;
+  };
+
+export const malformed = (message: string): AmqpError => new AmqpError('malformed', message);

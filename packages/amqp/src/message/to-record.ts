@@ -1,0 +1,59 @@
+/**
+ * Converts a message to a Kafka record. The body becomes the value, the group id becomes the key, and everything else
+ * becomes headers with readable values. docs/amqp.md has the table. from-record.ts converts the record back.
+ */
+import type { ProducerRecord } from '@odradek/client';
+import { utf8Encode, type HeaderInput } from '@odradek/protocol';
+import { toJson, type Shape } from '../values/json-form.ts';
+import type { Value } from '../values/value.ts';
+import { HEADER_FIELDS, PROPERTY_FIELDS, type Field, type Message } from './message.ts';
+
+export const PREFIX = 'amqp.';
+export const ANNOTATION = 'amqp.annotation.';
+export const FOOTER = 'amqp.footer.';
+/** Stands before application properties whose own name begins with PREFIX. */
+export const PROPERTY = 'amqp.property.';
+/** The header that names the kind of the body. */
+export const BODY = 'amqp.body';
+/** The header that names the types of all values that do not have their usual type. */
+export const TYPES = 'amqp.types';
+/** The annotation for a key that is not UTF-8, and so cannot be a group id. */
+export const BINARY_KEY = 'x-opt-key';
+
+export const FIELD_TYPES: Readonly<Record<Field, string>> = {
+  ...HEADER_FIELDS,
+  ...PROPERTY_FIELDS,
+};
+
+export function toRecord(message: Message): ProducerRecord {
+  const { fields, properties, annotations, footer, body } = message;
+  const headers: HeaderInput[] = [{ key: BODY, value: utf8Encode(body.kind) }];
+  const types: [string, Shape][] = body.shape === undefined ? [] : [[BODY, body.shape]];
+  const add = (key: string, value: Value, usualType = 'string'): void => {
+    const [bytes, shape] = headerValueOf(value);
+    headers.push({ key, value: bytes });
+    if (shape !== usualType && value !== null) types.push([key, shape]);
+  };
+  let key: Uint8Array | null = null;
+  for (const [name, value] of fields) {
+    if (name === 'group-id' && typeof value === 'string') key = utf8Encode(value);
+    else add(PREFIX + name, value, FIELD_TYPES[name]);
+  }
+  for (const [name, value] of annotations) {
+    if (name === BINARY_KEY && key === null && value instanceof Uint8Array) key = value;
+    else add(ANNOTATION + name, value);
+  }
+  for (const [name, value] of properties)
+    add(name.startsWith(PREFIX) ? PROPERTY + name : name, value);
+  for (const [name, value] of footer) add(FOOTER + name, value);
+  if (types.length > 0)
+    headers.push({ key: TYPES, value: utf8Encode(JSON.stringify(Object.fromEntries(types))) });
+  return { key, value: body.bytes, headers };
+}
+
+/** Bytes stay as they are, strings lose their quotes, and all other values become JSON. */
+function headerValueOf(value: Value): readonly [Uint8Array | null, Shape] {
+  if (value === null || value instanceof Uint8Array) return [value, 'binary'];
+  const [json, shape] = toJson(value);
+  return [utf8Encode(typeof json === 'string' ? json : JSON.stringify(json)), shape];
+}

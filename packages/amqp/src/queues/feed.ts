@@ -1,0 +1,26 @@
+/** The interface through which a dispatcher gets records: from a share group, or from the partitions of a topic. */
+import type { ConsumerRecord } from '@odradek/client';
+
+export interface Taken {
+  readonly record: ConsumerRecord;
+  /** How often the broker has delivered the record. 1 for the first time. */
+  readonly deliveryCount: number;
+}
+
+/** 'released' gives a record back to a share group, so that another member gets it. */
+export type FeedOutcome = 'accepted' | 'rejected' | 'released';
+
+export interface Feed<T extends Taken = Taken> {
+  /** Whether other servers get the records that this server releases. */
+  readonly isShared: boolean;
+  /** The next record, if it has arrived. Throws an error that a retry cannot solve. */
+  take(): T | undefined;
+  /** Resolves when `take` may return a record again. */
+  wait(): Promise<void>;
+  /** Sets how many more records the consumers could take now. */
+  want(count: number): void;
+  finish(taken: T, outcome: FeedOutcome): void;
+  /** Asks the brokers how many records have not been taken yet. */
+  backlog(): Promise<number>;
+  close(): Promise<void>;
+}

@@ -1,0 +1,55 @@
+/** Converts the records that a dispatcher takes to deliveries, and limits how many of them have no final outcome. */
+import { HELD_BYTES_MAX } from '../limits.ts';
+import { fromRecord } from '../message/from-record.ts';
+import { expiryOf } from '../message/message.ts';
+import { numberIn } from '../values/value.ts';
+import type { Delivery } from './delivery.ts';
+import type { Taken } from './feed.ts';
+
+/** A share group may allow fewer. */
+const HELD_MAX = 10_000;
+/** The size that is assumed until a message has arrived. */
+const FIRST_SIZE_BYTES = 64 * 1024;
+
+export class HeldMessages {
+  /** Includes the messages that are finished. */
+  takenCount = 0;
+  count = 0;
+  #bytes = 0;
+  #averageBytes = FIRST_SIZE_BYTES;
+
+  /** How many more messages fit into the limits. One message always fits. */
+  get room(): number {
+    const byBytes = Math.ceil((HELD_BYTES_MAX - this.#bytes) / this.#averageBytes);
+    return Math.min(HELD_MAX - this.count, byBytes);
+  }
+
+  add(taken: Taken, queueTtlMs: number | undefined): Delivery {
+    const { record, deliveryCount } = taken;
+    const message = fromRecord(record);
+    const sizeBytes = record.headers.reduce(
+      (sum, it) => sum + it.key.length + (it.value?.length ?? 0),
+      1 + (record.value?.length ?? 0),
+    );
+    this.count += 1;
+    this.#bytes += sizeBytes;
+    this.#averageBytes += (sizeBytes - this.#averageBytes) / 8;
+    const failures = deliveryCount - 1 + (numberIn(message.fields.get('delivery-count')) ?? 0);
+    const expiresAtMs = expiryOf(message, record.timestampMs, queueTtlMs);
+    const number = this.takenCount++;
+    return {
+      taken,
+      message,
+      number,
+      sizeBytes,
+      expiresAtMs,
+      failures,
+      isRedelivered: failures > 0,
+    };
+  }
+
+  remove({ sizeBytes }: Delivery): void {
+    this.count -= 1;
+    this.#bytes -= sizeBytes;
+  }
+}

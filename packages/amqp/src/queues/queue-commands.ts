@@ -1,0 +1,61 @@
+/** Declares and deletes queues for clients. AMQP 0-9-1 has methods for this, and AMQP 1.0 has RabbitMQ's requests. */
+import { AmqpError } from '../errors.ts';
+import type { Services } from '../services.ts';
+import type { Queue } from '../store/definitions.ts';
+import { assertNotReserved } from '../store/exchange-catalog.ts';
+import { queueSettingsOf } from '../store/queue-arguments.ts';
+import { assertOwner, type Caller, type QueueDeclaration } from '../store/queue-catalog.ts';
+import { NO_VALUES, type Table } from '../values/value.ts';
+import { queueDeleted } from './dispatchers.ts';
+
+/** An empty name asks for a generated one. */
+export function declareQueue(
+  services: Services,
+  caller: Caller,
+  {
+    name,
+    arguments: table,
+    ...flags
+  }: Omit<QueueDeclaration, 'settings'> & { readonly arguments: Table },
+): Promise<Queue> {
+  // Some clients declare a queue with its generated name again after they have reconnected.
+  if (!name.startsWith('amq.gen-')) assertNotReserved(name);
+  const settings = queueSettingsOf(table);
+  return services.queues.declare(caller, {
+    ...flags,
+    name: name || services.newQueueName(),
+    settings,
+  });
+}
+
+/** Declares a queue with a generated name, which is deleted at the end of the connection. */
+export const declareTemporaryQueue = (services: Services, caller: Caller): Promise<Queue> =>
+  declareQueue(services, caller, {
+    name: '',
+    isDurable: false,
+    isExclusive: true,
+    isAutoDelete: false,
+    arguments: NO_VALUES,
+  });
+
+/** Returns the number of deleted messages. Does nothing if the queue does not exist. */
+export async function deleteQueue(
+  { queues, dispatchers, definitions }: Services,
+  { lease, owner }: Caller,
+  name: string,
+  { ifUnused = false, ifEmpty = false } = {},
+): Promise<number> {
+  const found = await queues.find(lease, name);
+  // A Kafka client may have deleted the topic. Then only the definition is left.
+  const queue = found ?? definitions.get('queue', name);
+  if (queue === undefined) return 0;
+  assertOwner(queue, owner);
+  const count = found === undefined ? 0 : await dispatchers.messageCount(lease, queue);
+  if (ifUnused && dispatchers.consumerCount(queue.topic) > 0)
+    throw new AmqpError('precondition-failed', `the queue '${name}' has consumers`);
+  if (ifEmpty && count > 0)
+    throw new AmqpError('precondition-failed', `the queue '${name}' is not empty`);
+  await queues.delete(lease.client, queue);
+  void dispatchers.close(queueDeleted(queue), queue.topic);
+  return count;
+}

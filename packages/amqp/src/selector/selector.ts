@@ -1,0 +1,166 @@
+/**
+ * Parses a JMS message selector (Jakarta Messaging, section 3.8), such as `region = 'EU' AND total > 100`. Each method
+ * of the parser reads one level of precedence, from OR down to single values.
+ */
+import { DEPTH_MAX } from '../limits.ts';
+import type { Message } from '../message/message.ts';
+import { valueNamed, type Expression } from './identifiers.ts';
+import * as operators from './operators.ts';
+import type { Operator } from './operators.ts';
+import { invalidSelector, tokensOf, type Token } from './tokens.ts';
+
+export type Selector = (message: Message) => boolean;
+
+const OR: ReadonlyMap<string, Operator> = new Map([['OR', operators.or]]);
+const AND: ReadonlyMap<string, Operator> = new Map([['AND', operators.and]]);
+
+/** Returns undefined for an empty selector. Throws AmqpError for an invalid one. */
+export function parseSelector(text: string): Selector | undefined {
+  const tokens = tokensOf(text);
+  if (tokens.length === 0) return undefined;
+  const condition = new Parser(tokens).all();
+  return (message) => condition(message) === true;
+}
+
+class Parser {
+  readonly #tokens: readonly Token[];
+  #at = 0;
+  #depth = 0;
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = tokens;
+  }
+
+  all(): Expression {
+    const expression = this.#condition();
+    if (this.#at < this.#tokens.length) throw this.#expected('AND or OR');
+    return expression;
+  }
+
+  #condition(): Expression {
+    return this.#chain(OR, () => this.#chain(AND, () => this.#negation()));
+  }
+
+  #negation(): Expression {
+    return this.#skip('NOT') ? negated(this.#nested(() => this.#negation())) : this.#comparison();
+  }
+
+  #comparison(): Expression {
+    const left = this.#sum();
+    const compare = this.#operator(operators.COMPARISONS);
+    if (compare !== undefined) {
+      const right = this.#sum();
+      return (message) => compare(left(message), right(message));
+    }
+    if (this.#skip('IS')) {
+      const isNull = !this.#skip('NOT');
+      this.#require('NULL');
+      return (message) => (left(message) === null) === isNull;
+    }
+    const isNegated = this.#skip('NOT');
+    const test = this.#between(left) ?? this.#in(left) ?? this.#like(left);
+    if (test === undefined && isNegated) throw this.#expected('BETWEEN, IN or LIKE');
+    return test === undefined ? left : isNegated ? negated(test) : test;
+  }
+
+  #between(left: Expression): Expression | undefined {
+    if (!this.#skip('BETWEEN')) return undefined;
+    const low = this.#sum();
+    this.#require('AND');
+    const high = this.#sum();
+    const { and, atLeast, atMost } = operators;
+    return (it) => and(atLeast(left(it), low(it)), atMost(left(it), high(it)));
+  }
+
+  #in(left: Expression): Expression | undefined {
+    if (!this.#skip('IN')) return undefined;
+    this.#require('(');
+    const strings = new Set([this.#string()]);
+    while (this.#skip(',')) strings.add(this.#string());
+    this.#require(')');
+    return (message) => {
+      const value = left(message);
+      return value === null ? null : typeof value === 'string' && strings.has(value);
+    };
+  }
+
+  #like(left: Expression): Expression | undefined {
+    if (!this.#skip('LIKE')) return undefined;
+    const test = operators.like(this.#string(), this.#skip('ESCAPE') ? this.#string() : undefined);
+    return (message) => test(left(message));
+  }
+
+  #sum(): Expression {
+    return this.#chain(operators.SUMS, () => this.#chain(operators.PRODUCTS, () => this.#value()));
+  }
+
+  #value(): Expression {
+    const sign = this.#operator(operators.SUMS);
+    if (sign !== undefined) {
+      const operand = this.#nested(() => this.#value());
+      return (message) => sign(0n, operand(message));
+    }
+    if (this.#skip('(')) {
+      const inner = this.#nested(() => this.#condition());
+      this.#require(')');
+      return inner;
+    }
+    const token = this.#tokens[this.#at];
+    if (token === undefined || token.kind === 'word') throw this.#expected('a name or a value');
+    this.#at += 1;
+    return token.kind === 'literal' ? () => token.value : valueNamed(token.name);
+  }
+
+  /** Reads operands with operators between them, and applies the operators from left to right. */
+  #chain(table: ReadonlyMap<string, Operator>, operand: () => Expression): Expression {
+    const first = operand();
+    const rest: (readonly [Operator, Expression])[] = [];
+    for (let next = this.#operator(table); next !== undefined; next = this.#operator(table))
+      rest.push([next, operand()]);
+    if (rest.length === 0) return first;
+    return (it) => rest.reduce((result, [apply, right]) => apply(result, right(it)), first(it));
+  }
+
+  #nested(read: () => Expression): Expression {
+    if (++this.#depth > DEPTH_MAX) throw invalidSelector(`it has more than ${DEPTH_MAX} levels`);
+    const expression = read();
+    this.#depth -= 1;
+    return expression;
+  }
+
+  #operator(table: ReadonlyMap<string, Operator>): Operator | undefined {
+    const token = this.#tokens[this.#at];
+    const operator = token?.kind === 'word' ? table.get(token.text) : undefined;
+    if (operator !== undefined) this.#at += 1;
+    return operator;
+  }
+
+  #string(): string {
+    const token = this.#tokens[this.#at];
+    if (token?.kind !== 'literal' || typeof token.value !== 'string')
+      throw this.#expected('a string in single quotes');
+    this.#at += 1;
+    return token.value;
+  }
+
+  #skip(word: string): boolean {
+    const token = this.#tokens[this.#at];
+    const isThere = token?.kind === 'word' && token.text === word;
+    if (isThere) this.#at += 1;
+    return isThere;
+  }
+
+  #require(word: string): void {
+    if (!this.#skip(word)) throw this.#expected(word);
+  }
+
+  #expected(what: string): Error {
+    const place = this.#at < this.#tokens.length ? `as part ${this.#at + 1}` : 'at the end';
+    return invalidSelector(`${what} is expected ${place}`);
+  }
+}
+
+const negated =
+  (expression: Expression): Expression =>
+  (message) =>
+    operators.not(expression(message));

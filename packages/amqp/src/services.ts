@@ -1,0 +1,67 @@
+/** Creates the parts that all connections of an AMQP server share. */
+import type { Clock, Logger, Random } from '@odradek/ports';
+import { Dispatchers } from './queues/dispatchers.ts';
+import { Expiry } from './queues/expiry.ts';
+import { Subscriptions } from './queues/subscriptions.ts';
+import { Upkeep } from './queues/upkeep.ts';
+import { Clients, KafkaClient, type Backend } from './store/clients.ts';
+import { DefinitionLog } from './store/definition-log.ts';
+import { ExchangeCatalog } from './store/exchange-catalog.ts';
+import { Publisher } from './store/publisher.ts';
+import { QueueCatalog } from './store/queue-catalog.ts';
+import { Router } from './store/router.ts';
+import { hexOf } from './values/bytes.ts';
+
+export interface AmqpServerOptions {
+  readonly backend: Backend;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Whether a link of AMQP 1.0 creates the queue or topic of its address if it does not exist. */
+  readonly mayCreate: () => boolean;
+}
+
+export interface Services extends AmqpServerOptions {
+  readonly serverId: string;
+  /** The Kafka client with the server's own rights. */
+  readonly client: KafkaClient;
+  readonly clients: Clients;
+  readonly definitions: DefinitionLog;
+  readonly router: Router;
+  readonly exchanges: ExchangeCatalog;
+  readonly queues: QueueCatalog;
+  readonly publisher: Publisher;
+  readonly dispatchers: Dispatchers;
+  readonly subscriptions: Subscriptions;
+  readonly expiry: Expiry;
+  readonly upkeep: Upkeep;
+  /** Returns a new name for a temporary queue. */
+  newQueueName(): string;
+}
+
+export function createServices(options: AmqpServerOptions): Services {
+  const { backend, clock, random, logger } = options;
+  const serverId = hexOf(random.bytes(8));
+  const client = new KafkaClient(backend.connectAsServer());
+  const clients = new Clients(backend, clock);
+  const definitions = new DefinitionLog(client, logger);
+  const router = new Router(definitions);
+  const exchanges = new ExchangeCatalog(definitions, router);
+  const queues = new QueueCatalog(definitions, exchanges);
+  const store = { ...options, serverId, client, clients, definitions, router, exchanges, queues };
+  const publisher: Publisher = new Publisher({
+    ...store,
+    onStored: (queue, message) => expiry.stored(queue, message),
+  });
+  const dispatchers = new Dispatchers({ ...store, publisher });
+  const expiry = new Expiry({ ...store, dispatchers });
+  return {
+    ...store,
+    publisher,
+    dispatchers,
+    subscriptions: new Subscriptions(definitions, dispatchers),
+    expiry,
+    upkeep: new Upkeep({ ...store, dispatchers }),
+    newQueueName: () => `amq.gen-${hexOf(random.bytes(12))}`,
+  };
+}

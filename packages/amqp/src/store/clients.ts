@@ -1,0 +1,104 @@
+/**
+ * Keeps one Kafka client for each user. Everything that an AMQP client does goes through the Kafka client of its user.
+ * So the brokers apply the same ACLs and quotas as to every other client.
+ */
+import { Admin, Producer, type Cluster } from '@odradek/client';
+import type { Clock, TimerHandle } from '@odradek/ports';
+import { MESSAGE_BYTES_MAX } from '../limits.ts';
+
+export interface User {
+  readonly name: string;
+  /** The address of the user's machine, for ACLs that name a host. */
+  readonly host: string;
+  /** Only a gateway keeps the password, to log in to its cluster as the user. */
+  readonly password?: string;
+}
+
+/** Connects to the Kafka cluster. The AMQP server closes each `Cluster` when it does not need it any more. */
+export interface Backend {
+  connectAs(user: User): Cluster;
+  /** Connects with the server's own rights, to store definitions and to remove temporary queues. */
+  connectAsServer(): Cluster;
+}
+
+/** An unused client stays open for this time, because many programs connect for each message. */
+const LINGER_MS = 10_000;
+
+export class KafkaClient {
+  readonly cluster: Cluster;
+  readonly admin: Admin;
+  #producer: Producer | undefined;
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster;
+    this.admin = new Admin(cluster);
+  }
+
+  get producer(): Producer {
+    // The text of a record's headers can be longer than their AMQP encoding.
+    const bufferMemoryBytes = 4 * MESSAGE_BYTES_MAX;
+    return (this.#producer ??= new Producer(this.cluster, { bufferMemoryBytes }));
+  }
+
+  async close(): Promise<void> {
+    this.cluster.close();
+    await this.#producer?.close();
+  }
+}
+
+/** The right to use a client until `release`. */
+export interface Lease {
+  readonly user: User;
+  readonly client: KafkaClient;
+  release(): void;
+}
+
+interface Entry {
+  readonly client: KafkaClient;
+  leases: number;
+  timer: TimerHandle | undefined;
+}
+
+export class Clients {
+  readonly #backend: Backend;
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(backend: Backend, clock: Clock) {
+    this.#backend = backend;
+    this.#clock = clock;
+  }
+
+  lease(user: User): Lease {
+    const key = JSON.stringify([user.name, user.host, user.password]);
+    const entry = this.#entries.get(key) ?? this.#add(key, user);
+    if (entry.timer !== undefined) this.#clock.clearTimeout(entry.timer);
+    entry.timer = undefined;
+    entry.leases += 1;
+    let isReleased = false;
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      if (--entry.leases > 0 || this.#entries.get(key) !== entry) return;
+      entry.timer = this.#clock.setTimeout(() => void this.#close(key, entry), LINGER_MS);
+    };
+    return { user, client: entry.client, release };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#entries].map(([key, entry]) => this.#close(key, entry)));
+  }
+
+  #add(key: string, user: User): Entry {
+    const client = new KafkaClient(this.#backend.connectAs(user));
+    const entry = { client, leases: 0, timer: undefined };
+    this.#entries.set(key, entry);
+    return entry;
+  }
+
+  #close(key: string, { client, timer }: Entry): Promise<void> {
+    if (timer !== undefined) this.#clock.clearTimeout(timer);
+    this.#entries.delete(key);
+    return client.close();
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Describes the queues, exchanges, bindings and subscriptions that clients have declared. Each definition is stored as
+ * JSON in one record (definition-log.ts).
+ */
+import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
+import { ByteReader } from '../values/bytes.ts';
+import { readValue } from '../values/read-value.ts';
+import { mapOf, tableIn, type Table } from '../values/value.ts';
+import { encodeValue } from '../values/write-value.ts';
+
+/** The connection that an exclusive queue belongs to. */
+export interface Owner {
+  /** A random id, which a server gets at each start. */
+  readonly server: string;
+  readonly connection: number;
+}
+
+/** What the arguments of a queue mean. */
+export interface QueueSettings {
+  readonly messageTtlMs?: number;
+  readonly deadLetterExchange?: string;
+  readonly deadLetterRoutingKey?: string;
+  readonly deliveryLimit?: number;
+  /** Every consumer reads all messages. */
+  readonly isStream?: boolean;
+}
+
+export interface Queue {
+  readonly kind: 'queue';
+  readonly name: string;
+  /** The topic with the messages. The share group has the same name. */
+  readonly topic: string;
+  readonly isDurable: boolean;
+  readonly isAutoDelete: boolean;
+  readonly settings: QueueSettings;
+  readonly owner?: Owner;
+  /** The server moves expired messages with the rights of this user. */
+  readonly declaredBy?: { readonly name: string; readonly host: string };
+}
+
+/** The topic was created for a queue. So the server deletes its finished messages. */
+export interface QueueTopic {
+  readonly kind: 'queueTopic';
+  readonly name: string;
+  readonly topicId: string;
+}
+
+export type ExchangeType = 'direct' | 'fanout' | 'topic' | 'headers';
+
+export interface Exchange {
+  readonly kind: 'exchange';
+  readonly name: string;
+  readonly type: ExchangeType;
+  readonly isDurable: boolean;
+  readonly isAutoDelete: boolean;
+  readonly isInternal: boolean;
+  /** Gets the messages that no binding matches. */
+  readonly alternate?: string;
+}
+
+export interface Binding {
+  readonly kind: 'binding';
+  /** All other fields in one string. */
+  readonly name: string;
+  readonly source: string;
+  readonly destinationKind: 'queue' | 'exchange';
+  readonly destination: string;
+  readonly key: string;
+  /** See `encodeArguments`. */
+  readonly arguments: string;
+}
+
+/** A durable subscription of JMS. Its name is that of the consumer group with its offsets. */
+export interface Subscription {
+  readonly kind: 'subscription';
+  readonly name: string;
+  readonly address: string;
+  readonly topic: string;
+  readonly selector: string;
+}
+
+/** A server with exclusive queues writes this definition again and again, to show that it runs. */
+export interface ServerHeartbeat {
+  readonly kind: 'server';
+  readonly name: string;
+}
+
+export type Definition = Queue | QueueTopic | Exchange | Binding | Subscription | ServerHeartbeat;
+export type Kind = Definition['kind'];
+export type DefinitionOf<K extends Kind> = Extract<Definition, { readonly kind: K }>;
+
+export function bindingOf(fields: Omit<Binding, 'kind' | 'name'>): Binding {
+  const { source, destinationKind, destination, key } = fields;
+  const name = JSON.stringify([source, destinationKind, destination, key, fields.arguments]);
+  return { kind: 'binding', name, ...fields };
+}
+
+/** Equal tables result in the same text, whatever the order of their entries. An empty table results in ''. */
+export const encodeArguments = (table: Table): string =>
+  table.size === 0
+    ? ''
+    : bytesToBase64(encodeValue(mapOf([...table].sort(([a], [b]) => (a < b ? -1 : 1)))));
+
+export const decodeArguments = (text: string): Table =>
+  tableIn(text === '' ? null : readValue(new ByteReader(base64ToBytes(text)!)));

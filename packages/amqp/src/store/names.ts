@@ -1,0 +1,27 @@
+/** Converts the names of AMQP, which may contain any character, to the names of topics and groups. */
+import { murmur2 } from '@odradek/client';
+import { crc32cJs, utf8Encode } from '@odradek/protocol';
+import { AmqpError } from '../errors.ts';
+
+/** The compacted topic with the definitions of queues, exchanges, bindings and subscriptions. */
+export const DEFINITIONS_TOPIC = '__amqp_definitions';
+
+const TOPIC_NAME = /^(?!\.{1,2}$)[\w.-]{1,249}$/;
+const READABLE_LENGTH = 200;
+const NAME_BYTES_MAX = 255;
+
+/** A name that a topic can have stays as it is. In other names `-` replaces each invalid character, and a hash follows. */
+export function topicNameOf(name: string): string {
+  if (name.startsWith('__'))
+    throw new AmqpError('access-refused', `'${name}' is reserved: names must not begin with __`);
+  if (TOPIC_NAME.test(name)) return name;
+  const bytes = utf8Encode(name);
+  if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX)
+    throw new AmqpError('precondition-failed', `a name must have 1 to ${NAME_BYTES_MAX} bytes`);
+  const hashes = [murmur2(bytes), crc32cJs(bytes)];
+  const hash = hashes.map((it) => (it >>> 0).toString(16).padStart(8, '0')).join('');
+  return `${name.replace(/[^\w.-]/g, '-').slice(0, READABLE_LENGTH)}-${hash}`;
+}
+
+/** No such topic exists. But ACLs for this name decide who may change the exchange. */
+export const resourceOfExchange = (name: string): string => topicNameOf(`amq.exchange.${name}`);

@@ -1,0 +1,67 @@
+/** Reads the arguments with which RabbitMQ's clients declare a queue. */
+import { AmqpError } from '../errors.ts';
+import { long, numberIn, textIn, type Table, type Value } from '../values/value.ts';
+import type { QueueSettings } from './definitions.ts';
+
+/** A program that sets one of these arguments relies on a behaviour that the server does not have. */
+const UNSUPPORTED = [
+  'x-expires',
+  'x-max-age',
+  'x-max-length',
+  'x-max-length-bytes',
+  'x-max-priority',
+  'x-single-active-consumer',
+];
+const QUEUE_TYPES = ['classic', 'quorum', 'stream'];
+
+const invalid = (message: string): AmqpError => new AmqpError('precondition-failed', message);
+
+/** Other arguments are ignored, as in RabbitMQ. Throws AmqpError for an invalid or unsupported argument. */
+export function queueSettingsOf(table: Table): QueueSettings {
+  const unsupported = UNSUPPORTED.find((name) => (table.get(name) ?? false) !== false);
+  if (unsupported !== undefined)
+    throw invalid(
+      `the queue argument ${unsupported} is not supported: declare the queue without it`,
+    );
+  const text = (name: string): string | undefined => {
+    const value = textIn(table.get(name));
+    if (value === undefined && table.has(name)) throw invalid(`${name} must be a string`);
+    return value;
+  };
+  const count = (name: string): number | undefined => {
+    const value = numberIn(table.get(name));
+    if (table.has(name) && !(Number.isInteger(value) && value! >= 0))
+      throw invalid(`${name} must be a whole number of at least 0`);
+    return value;
+  };
+  const type = text('x-queue-type') ?? 'classic';
+  if (!QUEUE_TYPES.includes(type))
+    throw invalid(`x-queue-type must be one of: ${QUEUE_TYPES.join(', ')}`);
+  const settings = {
+    messageTtlMs: count('x-message-ttl'),
+    deadLetterExchange: text('x-dead-letter-exchange'),
+    deadLetterRoutingKey: text('x-dead-letter-routing-key'),
+    // In RabbitMQ, -1 means that there is no limit.
+    deliveryLimit:
+      numberIn(table.get('x-delivery-limit')) === -1 ? undefined : count('x-delivery-limit'),
+    isStream: type === 'stream' || undefined,
+  };
+  if (settings.deadLetterRoutingKey !== undefined && settings.deadLetterExchange === undefined)
+    throw invalid('x-dead-letter-routing-key needs x-dead-letter-exchange');
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+}
+
+/** Returns the arguments that result in these settings. */
+export function argumentsOf(settings: QueueSettings): Table {
+  const values = {
+    'x-message-ttl': settings.messageTtlMs,
+    'x-dead-letter-exchange': settings.deadLetterExchange,
+    'x-dead-letter-routing-key': settings.deadLetterRoutingKey,
+    'x-delivery-limit': settings.deliveryLimit,
+    'x-queue-type': settings.isStream ? 'stream' : undefined,
+  };
+  const table = new Map<string, Value>();
+  for (const [name, value] of Object.entries(values))
+    if (value !== undefined) table.set(name, typeof value === 'number' ? long(value) : value);
+  return table;
+}

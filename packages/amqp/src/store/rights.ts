@@ -1,0 +1,40 @@
+/**
+ * Asks the brokers what a user may do. The brokers check each request in any case. These questions are for a clear
+ * error when a link or a consumer begins, and for definitions, which the server stores with its own rights.
+ */
+import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
+import { AmqpError, ignoring } from '../errors.ts';
+import type { Lease } from './clients.ts';
+
+const METADATA = { request: metadataRequest, response: metadataResponse, maxVersion: 12 };
+/** Kafka's numbers for the operations of ACLs. */
+const OPERATIONS = { read: 3, write: 4 } as const;
+
+/** The topic must exist. */
+export async function assertMay(
+  { client, user }: Lease,
+  operation: keyof typeof OPERATIONS,
+  topic: string,
+): Promise<void> {
+  // This call waits for a new topic and for a broker that restarts.
+  await client.cluster.topic(topic);
+  const { topics } = await client.cluster.askAny(METADATA, {
+    topics: [{ name: topic }],
+    allowAutoTopicCreation: false,
+    includeTopicAuthorizedOperations: true,
+  });
+  const [found] = topics;
+  const isAllowed = (found?.topicAuthorizedOperations ?? 0) & (1 << OPERATIONS[operation]);
+  if (found?.errorCode === ErrorCode.NONE && !isAllowed)
+    throw new AmqpError(
+      'access-refused',
+      `the user ${user.name} may not ${operation} the topic ${topic}: add an ACL that allows it`,
+    );
+}
+
+/** The right to create a topic also allows a user to define a queue or an exchange with its name. */
+export async function assertMayDefine({ client }: Lease, topic: string): Promise<void> {
+  await client.admin
+    .createTopic({ name: topic }, { validateOnly: true })
+    .catch(ignoring(ErrorCode.TOPIC_ALREADY_EXISTS));
+}

@@ -1,0 +1,182 @@
+/** Runs the methods of AMQP 0-9-1 with which a channel gets messages, and applies its prefetch limits. */
+import { AmqpError } from '../errors.ts';
+import type { Delivery } from '../queues/delivery.ts';
+import { drain } from '../queues/drain.ts';
+import { declareTemporaryQueue } from '../queues/queue-commands.ts';
+import { STREAM_OFFSET, startOf } from '../queues/stream-offset.ts';
+import type { Queue } from '../store/definitions.ts';
+import { DIRECT_REPLY_TO, type ChannelContext } from './channel-context.ts';
+import { queueNameOf } from './declarations.ts';
+import type { MethodOf } from './methods.ts';
+import { Getter, QueueConsumer, type ConsumerHost } from './receivers.ts';
+import { Unacknowledged, type Recipient } from './unacknowledged.ts';
+
+/** The credit of a consumer without a prefetch limit. The credit is renewed with each message. */
+const UNLIMITED_CREDIT = 1_000;
+
+export class Consumers implements ConsumerHost {
+  readonly #channel: ChannelContext;
+  readonly #byTag = new Map<string, QueueConsumer>();
+  readonly #unacknowledged: Unacknowledged;
+  /** The limit for each new consumer, and the limit for the whole channel. 0 means no limit. */
+  #prefetch = 0;
+  #channelPrefetch = 0;
+  #isActive = true;
+  #isClosed = false;
+  #tagCount = 0;
+
+  constructor(channel: ChannelContext) {
+    this.#channel = channel;
+    this.#unacknowledged = new Unacknowledged(channel);
+  }
+
+  setPrefetch({ prefetchSize, prefetchCount, global }: MethodOf<'basic.qos'>): void {
+    if (prefetchSize !== 0) throw new AmqpError('not-implemented', 'prefetch_size must be 0');
+    if (global) this.#channelPrefetch = prefetchCount;
+    else this.#prefetch = prefetchCount;
+    this.#channel.send('basic.qos-ok');
+    this.wake();
+  }
+
+  setActive(isActive: boolean): void {
+    this.#isActive = isActive;
+    this.wake();
+  }
+
+  wake(): void {
+    for (const { dispatcher } of this.#byTag.values()) dispatcher.wake();
+  }
+
+  async consume(method: MethodOf<'basic.consume'>): Promise<void> {
+    const { peer } = this.#channel;
+    const consumerTag =
+      method.consumerTag || `amq.ctag-${peer.owner.connection}-${++this.#tagCount}`;
+    if (this.#byTag.has(consumerTag))
+      throw new AmqpError(
+        'not-allowed',
+        `the consumer tag '${consumerTag}' is in use on this channel`,
+      );
+    const queue = await this.#queueOf(method);
+    const start = method.arguments.get(STREAM_OFFSET) ?? (queue.settings.isStream && 'next');
+    const { dispatchers, clock } = peer.services;
+    const dispatcher = await (start
+      ? dispatchers.ofTopic(peer.lease, queue.topic, startOf(start, clock.wallTimeMs()))
+      : dispatchers.ofQueue(peer.lease, queue));
+    if (this.#isClosed) return;
+    if (!start) dispatchers.assertMayConsume(queue, method.exclusive);
+    peer.countLink(1);
+    const consumer = new QueueConsumer(
+      this,
+      { ...method, consumerTag, queue, dispatcher },
+      this.#prefetch,
+    );
+    this.#byTag.set(consumerTag, consumer);
+    if (!method.noWait) this.#channel.send('basic.consume-ok', { consumerTag });
+    dispatcher.attach(consumer);
+  }
+
+  async cancel({ consumerTag, noWait }: MethodOf<'basic.cancel'>): Promise<void> {
+    await this.#remove(consumerTag);
+    if (!noWait) this.#channel.send('basic.cancel-ok', { consumerTag });
+  }
+
+  async get({ queue: name, noAck }: MethodOf<'basic.get'>): Promise<void> {
+    const { peer } = this.#channel;
+    const { queues, dispatchers, clock } = peer.services;
+    const queue = await queues.require(peer, queueNameOf(this.#channel, name));
+    if (queue.settings.isStream)
+      throw new AmqpError('precondition-failed', `'${queue.name}' is a stream: use basic.consume`);
+    const dispatcher = await dispatchers.ofQueue(peer.lease, queue);
+    const getter = new Getter();
+    dispatcher.attach(getter);
+    let messageCount = 0;
+    try {
+      await drain(dispatcher, () => getter.credit > 0, clock);
+      dispatcher.detach(getter);
+      if (getter.delivery !== undefined) messageCount = await dispatcher.readyCount();
+    } catch (error) {
+      getter.error = error;
+      dispatcher.detach(getter);
+    }
+    const { delivery, error } = getter;
+    if (delivery === undefined && error !== undefined) throw error;
+    if (delivery === undefined) this.#channel.send('basic.get-empty');
+    else if (this.#isClosed) dispatcher.settle(delivery, 'released');
+    else {
+      const recipient = { queue, dispatcher, noAck, unacknowledgedCount: 0 };
+      this.#unacknowledged.send(delivery, recipient, { messageCount });
+    }
+  }
+
+  settle(method: MethodOf<'basic.ack' | 'basic.nack' | 'basic.reject'>): void {
+    const outcome =
+      method.name === 'basic.ack' ? 'accepted' : method.requeue ? 'failed' : 'rejected';
+    this.#unacknowledged.settle(
+      method.deliveryTag,
+      'multiple' in method && method.multiple,
+      outcome,
+    );
+    if (this.#channelPrefetch > 0) this.wake();
+  }
+
+  requeueAll(): void {
+    this.#unacknowledged.settle(0, true, 'failed');
+    this.wake();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const removed = [...this.#byTag.keys()].map((tag) => this.#remove(tag));
+    this.requeueAll();
+    await Promise.all(removed);
+  }
+
+  /** How many more messages a consumer with this prefetch limit may get. */
+  creditOf({ noAck, unacknowledgedCount }: Recipient, prefetch: number): number {
+    if (!this.#isActive || this.#channel.peer.socket.isCongested) return 0;
+    const left = (limit: number, used: number): number =>
+      noAck || limit === 0 ? UNLIMITED_CREDIT : Math.max(0, limit - used);
+    const ofChannel = left(this.#channelPrefetch, this.#unacknowledged.size);
+    return Math.min(left(prefetch, unacknowledgedCount), ofChannel);
+  }
+
+  deliver(delivery: Delivery, recipient: Recipient, consumerTag: string): void {
+    this.#unacknowledged.send(delivery, recipient, { consumerTag });
+  }
+
+  /** Tells the client that the server has ended a consumer. */
+  ended(consumerTag: string, error: AmqpError): void {
+    void this.#remove(consumerTag);
+    if (error.kind === 'not-found')
+      this.#channel.send('basic.cancel', { consumerTag, noWait: true });
+    else this.#channel.fail(error, 'basic.consume');
+  }
+
+  async #queueOf({ queue: name, noAck }: MethodOf<'basic.consume'>): Promise<Queue> {
+    const channel = this.#channel;
+    const { peer } = channel;
+    if (name !== DIRECT_REPLY_TO)
+      return peer.services.queues.require(peer, queueNameOf(channel, name));
+    if (!noAck || channel.replyQueue !== undefined)
+      throw new AmqpError(
+        'precondition-failed',
+        `${name} takes one consumer for each channel, with no_ack`,
+      );
+    const queue = await declareTemporaryQueue(peer.services, peer);
+    channel.replyQueue = queue.name;
+    return queue;
+  }
+
+  async #remove(consumerTag: string): Promise<void> {
+    const { peer, replyQueue } = this.#channel;
+    const consumer = this.#byTag.get(consumerTag);
+    if (consumer === undefined) return;
+    this.#byTag.delete(consumerTag);
+    peer.countLink(-1);
+    const { dispatcher, queue } = consumer;
+    dispatcher.detach(consumer);
+    if (queue.name !== replyQueue) return peer.services.upkeep.consumerLeft(queue);
+    this.#channel.replyQueue = undefined;
+    await peer.services.upkeep.delete(queue);
+  }
+}

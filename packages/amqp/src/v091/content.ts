@@ -1,0 +1,147 @@
+/** Converts between messages and the content of AMQP 0-9-1: a header frame with the properties, and body frames. */
+import { utf8Encode } from '@odradek/protocol';
+import { AmqpError, malformed } from '../errors.ts';
+import type { Field, Message } from '../message/message.ts';
+import { ByteReader, hexOf, textOf, type ByteWriter } from '../values/bytes.ts';
+import { NO_VALUES, isTyped, numberIn, symbol, textIn, ubyte, uint } from '../values/value.ts';
+import type { Table, Value } from '../values/value.ts';
+import { writeDigits } from '../values/write-value.ts';
+import { fitsShortString, readShortString, readTable, readTimestamp } from './fields.ts';
+import { writeShortString, writeTable } from './fields.ts';
+import { FRAME_OVERHEAD_BYTES, FrameType, writeFrame } from './frames.ts';
+
+const BASIC_CLASS = 60;
+/** AMQP 1.0 has no fields for these two properties. RabbitMQ uses the same annotations. */
+const TYPE = 'x-basic-type';
+const APP_ID = 'x-basic-app-id';
+/** AMQP 0-9-1 has no property for the group id, which is the key of the record. */
+const GROUP_ID = 'x-group-id';
+const PERSISTENT = 2;
+const TRANSIENT = 1;
+const NO_BYTES = new Uint8Array(0);
+
+/** Returns the size of the body that follows a header frame. */
+export function bodySizeOf(header: Uint8Array): number {
+  const reader = new ByteReader(header);
+  if (reader.uint16() !== BASIC_CLASS) throw malformed('a content header has a wrong class');
+  reader.skip(2);
+  return reader.uint32() * 2 ** 32 + reader.uint32();
+}
+
+export function readContent(header: Uint8Array, body: Uint8Array): Message {
+  const reader = new ByteReader(header);
+  reader.skip(12);
+  // Each bit tells whether a property is present, from the highest bit on.
+  let flags = reader.uint16();
+  const isPresent = (): boolean => ((flags <<= 1) & 0x10000) !== 0;
+  const text = (): string => readShortString(reader);
+  const fields = new Map<Field, Value>();
+  const annotations = new Map<string, Value>();
+  if (isPresent()) fields.set('content-type', symbol(text()));
+  if (isPresent()) fields.set('content-encoding', symbol(text()));
+  const properties = isPresent() ? readTable(reader) : new Map<string, Value>();
+  if (isPresent()) fields.set('durable', reader.uint8() === PERSISTENT);
+  if (isPresent()) fields.set('priority', ubyte(reader.uint8()));
+  if (isPresent()) fields.set('correlation-id', text());
+  if (isPresent()) fields.set('reply-to', text());
+  if (isPresent()) fields.set('ttl', ttlOf(text()));
+  if (isPresent()) fields.set('message-id', text());
+  if (isPresent()) fields.set('creation-time', readTimestamp(reader));
+  if (isPresent()) annotations.set(TYPE, text());
+  if (isPresent()) fields.set('user-id', utf8Encode(text()));
+  if (isPresent()) annotations.set(APP_ID, text());
+  const groupId = properties.get(GROUP_ID);
+  if (typeof groupId === 'string' && properties.delete(GROUP_ID)) fields.set('group-id', groupId);
+  return {
+    fields,
+    properties,
+    annotations,
+    footer: NO_VALUES,
+    body: { kind: 'data', bytes: body },
+  };
+}
+
+function ttlOf(expiration: string): Value {
+  if (/^\d{1,10}$/.test(expiration) && Number(expiration) < 2 ** 32)
+    return uint(Number(expiration));
+  throw new AmqpError(
+    'precondition-failed',
+    `the expiration '${expiration}' is invalid: use a number of milliseconds below 2^32`,
+  );
+}
+
+/** `headers` are added to the headers of the message. */
+export function writeContent(
+  writer: ByteWriter,
+  channel: number,
+  frameBytesMax: number,
+  message: Message,
+  headers: Table = NO_VALUES,
+): void {
+  const body = message.body.bytes ?? NO_BYTES;
+  writeFrame(writer, FrameType.HEADER, channel, () => {
+    writer.uint16(BASIC_CLASS);
+    writer.uint16(0);
+    writeDigits(writer, 'ulong', BigInt(body.length));
+    writeProperties(writer, message, headers);
+  });
+  const step = frameBytesMax - FRAME_OVERHEAD_BYTES;
+  for (let at = 0; at < body.length; at += step)
+    writeFrame(writer, FrameType.BODY, channel, () => writer.raw(body.subarray(at, at + step)));
+}
+
+function writeProperties(writer: ByteWriter, message: Message, extra: Table): void {
+  const { fields, annotations } = message;
+  const flagsAt = writer.reserve(2);
+  let flags = 0;
+  let bit = 0x10000;
+  const add = <T>(value: T | undefined, write: (value: T) => void): void => {
+    bit >>= 1;
+    if (value === undefined) return;
+    flags |= bit;
+    write(value);
+  };
+  const addText = (value: string | undefined): void =>
+    add(value !== undefined && fitsShortString(value) ? value : undefined, (it) =>
+      writeShortString(writer, it),
+    );
+  const durable = fields.get('durable');
+  const createdMs = numberIn(fields.get('creation-time'));
+  addText(textIn(fields.get('content-type')));
+  addText(textIn(fields.get('content-encoding')));
+  add(headersOf(message, extra), (it) => writeTable(writer, it));
+  add(durable, (it) => writer.uint8(it === true ? PERSISTENT : TRANSIENT));
+  add(numberIn(fields.get('priority')), (it) => writer.uint8(it));
+  addText(idText(fields.get('correlation-id')));
+  addText(routingKeyOf(textIn(fields.get('reply-to'))));
+  addText(numberIn(fields.get('ttl'))?.toString());
+  addText(idText(fields.get('message-id')));
+  add(createdMs, (it) => writeDigits(writer, 'long', BigInt(Math.floor(it / 1000))));
+  addText(textIn(annotations.get(TYPE)));
+  addText(idText(fields.get('user-id')));
+  addText(textIn(annotations.get(APP_ID)));
+  writer.view.setUint16(flagsAt, flags);
+}
+
+/** Returns a table even if it is empty: many programs read a header without checking that there are headers. */
+function headersOf({ properties, fields }: Message, extra: Table): Table {
+  const groupId = fields.get('group-id');
+  if (groupId === undefined && extra.size === 0) return properties;
+  const headers = new Map([...properties, ...extra]);
+  return groupId === undefined ? headers : headers.set(GROUP_ID, groupId);
+}
+
+/** In AMQP 1.0 an id can also be a number, a UUID or bytes. */
+function idText(id: Value | undefined): string | undefined {
+  if (id instanceof Uint8Array) return textOf(id) ?? hexOf(id);
+  return isTyped(id) && id.type === 'ulong' ? String(id.value) : textIn(id);
+}
+
+/** A client answers through the default exchange. So it needs the name of a queue, and not an address of AMQP 1.0. */
+function routingKeyOf(replyTo: string | undefined): string | undefined {
+  try {
+    return replyTo?.replace(/^\/queues\/([^/]+)$/, (_, name: string) => decodeURIComponent(name));
+  } catch {
+    return replyTo;
+  }
+}

@@ -1,0 +1,111 @@
+/** Runs the methods of AMQP 0-9-1 that declare, bind and delete exchanges and queues. */
+import { AmqpError } from '../errors.ts';
+import { declareQueue, deleteQueue } from '../queues/queue-commands.ts';
+import type { ChannelContext } from './channel-context.ts';
+import type { Method, MethodOf } from './methods.ts';
+
+const DECLARATIONS = [
+  'exchange.declare',
+  'exchange.delete',
+  'exchange.bind',
+  'exchange.unbind',
+  'queue.declare',
+  'queue.bind',
+  'queue.unbind',
+  'queue.purge',
+  'queue.delete',
+] as const;
+const NAMES: ReadonlySet<string> = new Set(DECLARATIONS);
+
+type Declaration = MethodOf<(typeof DECLARATIONS)[number]>;
+
+interface Answer {
+  readonly queue?: string;
+  readonly messageCount?: number;
+  readonly consumerCount?: number;
+}
+
+export const isDeclaration = (method: Method): method is Declaration => NAMES.has(method.name);
+
+export async function declare(channel: ChannelContext, method: Declaration): Promise<void> {
+  const answer = await run(channel, method);
+  if (!('noWait' in method && method.noWait)) channel.send(`${method.name}-ok`, answer ?? {});
+}
+
+export function queueNameOf(channel: ChannelContext, name: string): string {
+  if (name === '' && channel.lastQueue === '')
+    throw new AmqpError(
+      'not-found',
+      'the queue name is empty, and the channel has declared no queue',
+    );
+  return name || channel.lastQueue;
+}
+
+async function run(channel: ChannelContext, method: Declaration): Promise<Answer | void> {
+  const { peer } = channel;
+  const { lease } = peer;
+  const { exchanges, queues, dispatchers } = peer.services;
+  switch (method.name) {
+    case 'exchange.declare':
+      if (method.passive)
+        return void (method.exchange && (await exchanges.require(method.exchange)));
+      return exchanges.declare(lease, {
+        name: method.exchange,
+        type: method.type,
+        isDurable: method.durable,
+        isAutoDelete: method.autoDelete,
+        isInternal: method.internal,
+        arguments: method.arguments,
+      });
+    case 'exchange.delete':
+      return exchanges.delete(lease, method.exchange, method);
+    case 'exchange.bind':
+    case 'exchange.unbind':
+    case 'queue.bind':
+    case 'queue.unbind': {
+      const destination =
+        'queue' in method
+          ? await queues.require(peer, queueNameOf(channel, method.queue))
+          : await exchanges.require(method.destination);
+      const isImplied = 'queue' in method && method.queue === '' && method.routingKey === '';
+      const key = isImplied ? destination.name : method.routingKey;
+      const binding = { source: method.exchange, destination, key, arguments: method.arguments };
+      return method.name.endsWith('.bind')
+        ? exchanges.bind(lease, binding)
+        : exchanges.unbind(lease, binding);
+    }
+    case 'queue.declare':
+      return declareOrFind(channel, method);
+    case 'queue.purge': {
+      const queue = await queues.require(peer, queueNameOf(channel, method.queue));
+      return { messageCount: await dispatchers.purge(lease, queue) };
+    }
+    case 'queue.delete': {
+      const name = queueNameOf(channel, method.queue);
+      return { messageCount: await deleteQueue(peer.services, peer, name, method) };
+    }
+  }
+}
+
+async function declareOrFind(
+  channel: ChannelContext,
+  method: MethodOf<'queue.declare'>,
+): Promise<Answer> {
+  const { peer } = channel;
+  const { queues, dispatchers } = peer.services;
+  const queue = method.passive
+    ? await queues.require(peer, queueNameOf(channel, method.queue))
+    : await declareQueue(peer.services, peer, {
+        name: method.queue,
+        isDurable: method.durable,
+        isExclusive: method.exclusive,
+        isAutoDelete: method.autoDelete,
+        arguments: method.arguments,
+      });
+  channel.lastQueue = queue.name;
+  return {
+    queue: queue.name,
+    messageCount: await dispatchers.messageCount(peer.lease, queue),
+    consumerCount: dispatchers.consumerCount(queue.topic),
+  };
+}

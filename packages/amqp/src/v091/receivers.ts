@@ -1,0 +1,72 @@
+/** The two ways in which a channel of AMQP 0-9-1 gets messages from a dispatcher: a consumer, and basic.get. */
+import type { AmqpError } from '../errors.ts';
+import type { Delivery, Receiver } from '../queues/delivery.ts';
+import type { Dispatcher } from '../queues/dispatcher.ts';
+import type { Queue } from '../store/definitions.ts';
+import type { Recipient } from './unacknowledged.ts';
+
+/** What a consumer needs from its channel. */
+export interface ConsumerHost {
+  creditOf(recipient: Recipient, prefetch: number): number;
+  deliver(delivery: Delivery, recipient: Recipient, consumerTag: string): void;
+  ended(consumerTag: string, error: AmqpError): void;
+}
+
+interface ConsumerFields {
+  readonly consumerTag: string;
+  readonly queue: Queue;
+  readonly dispatcher: Dispatcher;
+  readonly noAck: boolean;
+  readonly exclusive: boolean;
+}
+
+export class QueueConsumer implements Recipient, Receiver {
+  readonly selector = undefined;
+  readonly queue: Queue;
+  readonly dispatcher: Dispatcher;
+  readonly noAck: boolean;
+  readonly isExclusive: boolean;
+  unacknowledgedCount = 0;
+  readonly #host: ConsumerHost;
+  readonly #tag: string;
+  readonly #prefetch: number;
+
+  constructor(host: ConsumerHost, fields: ConsumerFields, prefetch: number) {
+    this.#host = host;
+    this.#tag = fields.consumerTag;
+    this.#prefetch = prefetch;
+    this.queue = fields.queue;
+    this.dispatcher = fields.dispatcher;
+    this.noAck = fields.noAck;
+    this.isExclusive = fields.exclusive;
+  }
+
+  get credit(): number {
+    return this.#host.creditOf(this, this.#prefetch);
+  }
+
+  deliver(delivery: Delivery): void {
+    this.#host.deliver(delivery, this, this.#tag);
+  }
+
+  ended(error: AmqpError): void {
+    this.#host.ended(this.#tag, error);
+  }
+}
+
+/** Takes a single message for basic.get. */
+export class Getter implements Receiver {
+  readonly selector = undefined;
+  credit = 1;
+  delivery: Delivery | undefined;
+  error: unknown;
+
+  deliver(delivery: Delivery): void {
+    this.delivery = delivery;
+    this.credit = 0;
+  }
+
+  ended(error: AmqpError): void {
+    this.error = error;
+  }
+}

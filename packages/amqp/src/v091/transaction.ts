@@ -1,0 +1,43 @@
+/**
+ * Holds back the messages and acknowledgements of a channel until its commit. As in RabbitMQ, a commit is not atomic: if
+ * the server crashes during the commit, only a part of it may take effect.
+ */
+import type { Command } from '../connection/commands.ts';
+import type { Socket } from '../connection/socket.ts';
+
+/** The memory that each entry needs in addition to its bytes. */
+const OVERHEAD_BYTES = 256;
+
+export class Transaction {
+  readonly #socket: Socket;
+  #publishes: Command[] = [];
+  #acknowledgements: Command[] = [];
+  #bytes = 0;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+  }
+
+  /** `sizeBytes` is 0 for an acknowledgement. Throws AmqpError if the transaction becomes too large. */
+  add(command: Command, sizeBytes: number): void {
+    (sizeBytes === 0 ? this.#acknowledgements : this.#publishes).push(command);
+    this.#bytes += sizeBytes + OVERHEAD_BYTES;
+    this.#socket.countIncomplete(sizeBytes + OVERHEAD_BYTES);
+  }
+
+  /** The acknowledgements follow when the messages are stored. So a crash can repeat a message, but cannot lose one. */
+  async commit(allStored: () => Promise<void>, hasFailed: () => boolean): Promise<void> {
+    const [publishes, acknowledgements] = [this.#publishes, this.#acknowledgements];
+    this.rollBack();
+    for (const publish of publishes) await publish();
+    await allStored();
+    if (!hasFailed()) for (const acknowledge of acknowledgements) void acknowledge();
+  }
+
+  rollBack(): void {
+    this.#socket.countIncomplete(-this.#bytes);
+    this.#publishes = [];
+    this.#acknowledgements = [];
+    this.#bytes = 0;
+  }
+}

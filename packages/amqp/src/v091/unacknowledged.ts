@@ -1,0 +1,72 @@
+/** Sends the messages of a channel of AMQP 0-9-1, and keeps them until the client acknowledges them. */
+import { AmqpError } from '../errors.ts';
+import { EXCHANGE, ROUTING_KEY } from '../message/message.ts';
+import type { Delivery, Outcome } from '../queues/delivery.ts';
+import type { Dispatcher } from '../queues/dispatcher.ts';
+import { STREAM_OFFSET } from '../queues/stream-offset.ts';
+import type { Queue } from '../store/definitions.ts';
+import { long, textIn } from '../values/value.ts';
+import type { ChannelContext } from './channel-context.ts';
+
+/** A consumer, or a single basic.get. */
+export interface Recipient {
+  readonly queue: Queue;
+  readonly dispatcher: Dispatcher;
+  /** The message is finished when it is sent. */
+  readonly noAck: boolean;
+  unacknowledgedCount: number;
+}
+
+export class Unacknowledged {
+  readonly #channel: ChannelContext;
+  /** By delivery tag, in rising order. */
+  readonly #messages = new Map<number, readonly [Delivery, Recipient]>();
+  #lastTag = 0;
+
+  constructor(channel: ChannelContext) {
+    this.#channel = channel;
+  }
+
+  get size(): number {
+    return this.#messages.size;
+  }
+
+  /** Sends basic.deliver for a consumer, and basic.get-ok otherwise. */
+  send(
+    delivery: Delivery,
+    recipient: Recipient,
+    how: { readonly consumerTag: string } | { readonly messageCount: number },
+  ): void {
+    const { message, taken, isRedelivered: redelivered } = delivery;
+    const { queue, dispatcher, noAck } = recipient;
+    const deliveryTag = ++this.#lastTag;
+    const exchange = textIn(message.annotations.get(EXCHANGE)) ?? '';
+    const routingKey = textIn(message.annotations.get(ROUTING_KEY)) ?? queue.name;
+    const name = 'consumerTag' in how ? 'basic.deliver' : 'basic.get-ok';
+    this.#channel.send(name, { ...how, deliveryTag, redelivered, exchange, routingKey });
+    this.#channel.sendContent(
+      message,
+      dispatcher.feed.isShared ? undefined : new Map([[STREAM_OFFSET, long(taken.record.offset)]]),
+    );
+    if (noAck) return dispatcher.settle(delivery, 'accepted');
+    recipient.unacknowledgedCount += 1;
+    this.#messages.set(deliveryTag, [delivery, recipient]);
+  }
+
+  /** With `multiple`, all messages up to the tag are meant. The tag 0 then stands for all messages. */
+  settle(deliveryTag: number, multiple: boolean, outcome: Outcome): void {
+    const isAll = multiple && deliveryTag === 0;
+    if (!isAll && !this.#messages.has(deliveryTag))
+      throw new AmqpError(
+        'precondition-failed',
+        `unknown delivery tag ${deliveryTag}: acknowledge each message once, on its own channel`,
+      );
+    for (const tag of multiple ? this.#messages.keys() : [deliveryTag]) {
+      if (!isAll && tag > deliveryTag) break;
+      const [delivery, recipient] = this.#messages.get(tag)!;
+      this.#messages.delete(tag);
+      recipient.unacknowledgedCount -= 1;
+      recipient.dispatcher.settle(delivery, outcome);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+/** Parses the addresses of AMQP 1.0. docs/amqp.md lists them. Names in an address with slashes are percent-encoded. */
+import { AmqpError } from '../errors.ts';
+import { itemsIn, textIn, type Value } from '../values/value.ts';
+
+export type Address =
+  | { readonly kind: 'queue' | 'topic'; readonly name: string }
+  | { readonly kind: 'shareGroup'; readonly name: string; readonly group: string }
+  | { readonly kind: 'exchange'; readonly name: string; readonly key: string }
+  | { readonly kind: 'management' };
+
+export const capabilitiesIn = (value: Value | undefined): readonly string[] =>
+  itemsIn(value).flatMap((it) => textIn(it) ?? []);
+
+/** JMS clients send a plain name, and say in another field whether it is a topic. */
+export function parseAddress(address: string, isTopic: boolean): Address {
+  if (address === '/management') return { kind: 'management' };
+  // ActiveMQ's clients write these prefixes.
+  const [, prefix, rest] = /^(queue|topic):\/\/(.+)$/s.exec(address) ?? [];
+  if (rest !== undefined) return { kind: prefix === 'topic' ? 'topic' : 'queue', name: rest };
+  if (!address.startsWith('/')) return { kind: isTopic ? 'topic' : 'queue', name: address };
+  const [kind, name, ...more] = pathSegments(address);
+  if (kind === 'exchanges' && name !== undefined && more.length <= 1)
+    return { kind: 'exchange', name, key: more[0] ?? '' };
+  if (name && more.length === 0 && (kind === 'queues' || kind === 'topics'))
+    return { kind: kind === 'queues' ? 'queue' : 'topic', name };
+  if (name && kind === 'topics' && more.length === 2 && more[0] === 'queues' && more[1])
+    return { kind: 'shareGroup', name, group: more[1] };
+  throw new AmqpError(
+    'precondition-failed',
+    `the address '${address}' is invalid: use /queues/NAME, /topics/NAME or /exchanges/NAME/KEY`,
+  );
+}
+
+export const pathSegments = (path: string): readonly string[] =>
+  path.split('/').slice(1).map(percentDecoded);
+
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    throw new AmqpError('precondition-failed', `'${text}' is not percent-encoded: write % as %25`);
+  }
+}

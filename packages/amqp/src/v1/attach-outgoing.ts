@@ -1,0 +1,163 @@
+/**
+ * Attaches a link on which a client of AMQP 1.0 receives. The source of the link decides whether the client consumes
+ * from a queue, browses a queue, reads a topic, or uses a subscription of JMS.
+ */
+import type { Peer } from '../connection/peer.ts';
+import { AmqpError } from '../errors.ts';
+import { backlogOf } from '../queues/share-offsets.ts';
+import { startOf } from '../queues/stream-offset.ts';
+import { parseSelector } from '../selector/selector.ts';
+import type { Queue, Subscription } from '../store/definitions.ts';
+import { topicNameOf } from '../store/names.ts';
+import { assertOwner } from '../store/queue-catalog.ts';
+import { numberIn, symbol, textIn, uint } from '../values/value.ts';
+import { symbols } from '../values/write-value.ts';
+import { capabilitiesIn, parseAddress, type Address } from './address.ts';
+import { filtersIn, type Filters } from './filters.ts';
+import { composite, compositeIn, type Of } from './frames.ts';
+import { idleLink } from './idle-link.ts';
+import type { AttachedLink, SessionContext } from './link.ts';
+import type { Management } from './management.ts';
+import { createDynamicNode, findNode } from './nodes.ts';
+import { OutgoingLink, type Origin } from './outgoing-link.ts';
+
+type Opened = Pick<Origin, 'dispatcher' | 'close'>;
+
+/** A subscription, as the name and the source of a link describe it. */
+interface Wanted {
+  readonly name: string;
+  readonly address: string;
+  readonly isDurable: boolean;
+  readonly isShared: boolean;
+  readonly isBrowsing: boolean;
+  readonly filters: Filters;
+}
+
+/** The value of `durable` for a source that keeps its unsettled messages. */
+const UNSETTLED_STATE = 2;
+
+export async function attachOutgoing(
+  session: SessionContext,
+  handle: number,
+  frame: Of<'attach'>,
+  management: Management,
+): Promise<AttachedLink> {
+  const { peer } = session;
+  const source = compositeIn(frame.source);
+  if (source?.type !== 'source') return attachToUnsubscribe(session, frame);
+  const capabilities = capabilitiesIn(source.capabilities);
+  const filters = filtersIn(source.filter);
+  const selector = parseSelector(filters.selector);
+  const dynamic = source.dynamic === true ? await createDynamicNode(peer, capabilities) : undefined;
+  const text = dynamic?.address ?? textIn(source.address);
+  if (!text) throw new AmqpError('precondition-failed', 'the source of the link has no address');
+  const address = parseAddress(text, capabilities.includes('topic'));
+  const answer = {
+    source: composite('source', { ...source, address: text, filter: filters.applied }),
+    target: frame.target,
+    rcvSettleMode: frame.rcvSettleMode,
+    offered: capabilities.includes('shared') ? symbols(['SHARED-SUBS']) : undefined,
+  };
+  if (address.kind === 'management') {
+    const link = management.replyLink(session, handle, textIn(frame.name) ?? '');
+    return { link, answer: { ...answer, properties: frame.properties } };
+  }
+  const opened = await open(peer, address, {
+    name: subscriptionNameOf(session, frame, capabilities.includes('global')),
+    address: text,
+    isDurable: (numberIn(source.durable) ?? 0) > 0,
+    isShared: capabilities.includes('shared'),
+    isBrowsing: textIn(source.distributionMode) === 'copy',
+    filters,
+  });
+  const close = dynamic && { close: () => peer.services.upkeep.delete(dynamic.queue) };
+  const origin = {
+    ...opened,
+    ...close,
+    selector,
+    defaultOutcome: compositeIn(source.defaultOutcome),
+  };
+  return { link: new OutgoingLink(session, handle, frame, origin), answer };
+}
+
+async function open(peer: Peer, address: Address, wanted: Wanted): Promise<Opened> {
+  const { lease } = peer;
+  const { dispatchers, upkeep, clock } = peer.services;
+  if (address.kind === 'exchange' || address.kind === 'management')
+    throw new AmqpError(
+      'precondition-failed',
+      'an exchange stores no messages: bind a queue to it',
+    );
+  if (address.kind === 'shareGroup')
+    return {
+      dispatcher: await dispatchers.ofShareGroup(lease, topicNameOf(address.name), address.group),
+    };
+  const queue = await findNode(peer, address.kind, address.name);
+  const { topic } = queue;
+  const { start, selector } = wanted.filters;
+  assertOwner(queue, peer.owner);
+  if (address.kind === 'topic' && wanted.isDurable) return subscribe(peer, queue, wanted);
+  if (address.kind === 'topic' || start !== undefined || queue.settings.isStream) {
+    const from = start === undefined ? 'latest' : startOf(start, clock.wallTimeMs());
+    const sharedName = wanted.isShared ? `${wanted.name}/${selector}` : undefined;
+    return { dispatcher: await dispatchers.ofTopic(lease, topic, from, sharedName) };
+  }
+  if (wanted.isBrowsing) {
+    const backlog = await backlogOf(lease.client, topic, topic);
+    const offsets = new Map(backlog.map((it) => [it.partition, it.start]));
+    return { dispatcher: await dispatchers.ofTopic(lease, topic, { offsets }) };
+  }
+  const dispatcher = await dispatchers.ofQueue(lease, queue);
+  dispatchers.assertMayConsume(queue, false);
+  return { dispatcher, close: () => upkeep.consumerLeft(queue) };
+}
+
+async function subscribe(
+  { lease, services }: Peer,
+  { topic }: Queue,
+  wanted: Wanted,
+): Promise<Opened> {
+  const { subscriptions } = services;
+  const { name, address, filters } = wanted;
+  const subscription: Subscription = {
+    kind: 'subscription',
+    name,
+    address,
+    topic,
+    selector: filters.selector,
+  };
+  return {
+    dispatcher: await subscriptions.open(lease, subscription, wanted),
+    close: async (isClosed) => (isClosed ? subscriptions.delete(lease, subscription) : undefined),
+  };
+}
+
+/** Qpid's client adds `|` and a suffix to the link names of a shared subscription. A global one has no client id. */
+function subscriptionNameOf(
+  { facts }: SessionContext,
+  frame: Of<'attach'>,
+  isGlobal: boolean,
+): string {
+  const [name] = (textIn(frame.name) ?? '').split('|');
+  return isGlobal ? `amqp|${name}` : `amqp|${facts.containerId}|${name}`;
+}
+
+/** To delete a durable subscription, a JMS client attaches a link without a source, and then closes the link. */
+async function attachToUnsubscribe(
+  session: SessionContext,
+  frame: Of<'attach'>,
+): Promise<AttachedLink> {
+  const { lease, services } = session.peer;
+  const name = subscriptionNameOf(session, frame, capabilitiesIn(frame.desired).includes('global'));
+  const found = await services.subscriptions.find(name);
+  if (found === undefined) throw new AmqpError('not-found', `there is no subscription ${name}`);
+  const source = composite('source', {
+    address: found.address,
+    durable: uint(UNSETTLED_STATE),
+    expiryPolicy: symbol('never'),
+    capabilities: symbols(['topic']),
+  });
+  const stop = async (isClosed: boolean): Promise<void> =>
+    isClosed ? services.subscriptions.delete(lease, found) : undefined;
+  return { link: { ...idleLink, stop }, answer: { source, target: frame.target } };
+}

@@ -1,0 +1,143 @@
+/** Opens and closes a connection of AMQP 1.0, and passes the frames of its sessions on. */
+import { Commands } from '../connection/commands.ts';
+import type { Input } from '../connection/input.ts';
+import { SERVER_PROPERTIES, type Peer, type Protocol } from '../connection/peer.ts';
+import { AmqpError, asAmqpError } from '../errors.ts';
+import { CHANNEL_MAX, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
+import { mapOf, numberIn, symbol, textIn, uint, ushort, type Value } from '../values/value.ts';
+import { symbols } from '../values/write-value.ts';
+import { composite, errorOf, readFrame, writeFrame, type Frame, type Of } from './frames.ts';
+import { Handshake } from './handshake.ts';
+import type { ConnectionFacts } from './link.ts';
+import { Session } from './session.ts';
+
+const FRAME_BYTES_MIN = 512;
+/** The server does not send heartbeats more often than a client with this timeout needs them. */
+const IDLE_TIMEOUT_MS_MIN = 100;
+const CAPABILITIES = ['ANONYMOUS-RELAY', 'SHARED-SUBS', 'LINK_PAIR_V1_0'];
+
+export class Connection1 implements Protocol {
+  readonly #peer: Peer;
+  readonly #handshake: Handshake;
+  /** Orders the frames of the connection itself. Each session orders its own frames. */
+  readonly #commands: Commands;
+  /** By channel. The server answers each session on the client's channel number. */
+  readonly #sessions = new Map<number, Session>();
+  /** Sessions that the client has ended, and whose commands still run. */
+  readonly #ending = new Set<Session>();
+  /** Undefined until the client has sent `open`. */
+  #facts: ConnectionFacts | undefined;
+  #hasSentOpen = false;
+  #isClosing = false;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#handshake = new Handshake(peer);
+    this.#commands = new Commands(peer.socket, (error) => peer.fail(asAmqpError(error)));
+    peer.socket.onWritable = () => this.#sessions.forEach((it) => it.wake());
+  }
+
+  read(input: Input): void {
+    if (!this.#handshake.read(input, () => this.read(input))) return;
+    for (let frame = readFrame(input); frame !== undefined; frame = readFrame(input)) {
+      const received = frame;
+      this.#commands.run(() => this.#handle(received), frame.sizeBytes);
+    }
+  }
+
+  fail(error: AmqpError): void {
+    if (!this.#handshake.isDone) return this.#peer.socket.end();
+    if (this.#isClosing) return;
+    this.#isClosing = true;
+    for (const session of this.#sessions.values()) session.silence();
+    // A close must follow an open.
+    if (!this.#hasSentOpen) this.#sendOpen();
+    this.#send(composite('close', { error: errorOf(error) }));
+  }
+
+  async release(): Promise<void> {
+    await this.#commands.idle();
+    await this.#releaseSessions();
+  }
+
+  async #releaseSessions(): Promise<void> {
+    const sessions = [...this.#sessions.values(), ...this.#ending];
+    this.#sessions.clear();
+    await Promise.all(sessions.map((it) => it.release()));
+  }
+
+  #handle(frame: Frame): void | Promise<void> {
+    const { body, channel } = frame;
+    if (body?.type === 'close') return this.#close();
+    if (body === undefined || this.#isClosing) return;
+    if (body.type === 'open' && this.#facts === undefined) return this.#open(body);
+    const session = this.#sessions.get(channel);
+    if (session !== undefined && body.type === 'end') {
+      this.#sessions.delete(channel);
+      this.#ending.add(session);
+      return session.end().finally(() => this.#ending.delete(session));
+    }
+    if (session !== undefined) return session.receive(frame, body);
+    if (this.#facts === undefined || body.type !== 'begin' || channel > CHANNEL_MAX)
+      throw new AmqpError('not-allowed', `channel ${channel} has no session for ${body.type}`);
+    this.#sessions.set(channel, new Session(this.#peer, this.#facts, channel, body));
+  }
+
+  async #open({ containerId, maxFrameSize, idleTimeOut }: Of<'open'>): Promise<void> {
+    const peer = this.#peer;
+    const frameBytesMax = Math.min(FRAME_BYTES_MAX, numberIn(maxFrameSize) ?? Infinity);
+    const timeoutMs = numberIn(idleTimeOut) ?? 0;
+    if (frameBytesMax < FRAME_BYTES_MIN)
+      throw new AmqpError('not-allowed', `max-frame-size must be at least ${FRAME_BYTES_MIN}`);
+    if (timeoutMs > 0 && timeoutMs < IDLE_TIMEOUT_MS_MIN)
+      throw new AmqpError(
+        'not-allowed',
+        `idle-time-out must be at least ${IDLE_TIMEOUT_MS_MIN} ms`,
+      );
+    this.#facts = { containerId: textIn(containerId) ?? '', frameBytesMax };
+    await peer.services.definitions.open();
+    if (this.#isClosing) return;
+    this.#sendOpen();
+    peer.opened();
+    peer.socket.watchHeartbeats({
+      sendEveryMs: timeoutMs / 2,
+      silenceMsMax: 2 * HEARTBEAT_MS,
+      send: () => writeFrame(peer.socket.output, 0),
+      onSilence: () =>
+        peer.fail(
+          new AmqpError('limit-exceeded', `the client was silent for ${2 * HEARTBEAT_MS} ms`),
+        ),
+    });
+  }
+
+  #sendOpen(): void {
+    this.#hasSentOpen = true;
+    const node = `odradek-${this.#peer.services.serverId}`;
+    this.#send(
+      composite('open', {
+        containerId: node,
+        maxFrameSize: uint(FRAME_BYTES_MAX),
+        channelMax: ushort(CHANNEL_MAX),
+        idleTimeOut: uint(HEARTBEAT_MS),
+        offered: symbols(CAPABILITIES),
+        properties: mapOf(Object.entries({ ...SERVER_PROPERTIES, node }), symbol),
+      }),
+    );
+  }
+
+  /** The answer tells the client that its messages are stored, and that its temporary queues are gone. */
+  async #close(): Promise<void> {
+    const peer = this.#peer;
+    if (this.#isClosing) return peer.socket.end();
+    await this.#releaseSessions();
+    await peer.allStored();
+    await peer.services.upkeep.connectionEnded(peer.owner.connection);
+    if (!this.#isClosing) this.#send(composite('close'));
+    this.#isClosing = true;
+    peer.socket.end();
+  }
+
+  #send(body: Value): void {
+    writeFrame(this.#peer.socket.output, 0, body);
+  }
+}

@@ -1,0 +1,168 @@
+/** A link of AMQP 1.0 on which the client sends. It joins the frames of each message, and gives the client credit. */
+import { AmqpError, asAmqpError } from '../errors.ts';
+import { MESSAGE_BYTES_MAX } from '../limits.ts';
+import type { Message } from '../message/message.ts';
+import { joined } from '../values/bytes.ts';
+import { numberIn, uint } from '../values/value.ts';
+import { ACCEPTED, RELEASED } from './dispositions.ts';
+import { composite, errorOf, required, type Of } from './frames.ts';
+import type { Link, SessionContext } from './link.ts';
+import { readMessage } from './read-message.ts';
+
+/** `stored` resolves with false if no queue gets the message. */
+export interface Routed {
+  readonly stored: Promise<boolean>;
+}
+
+export interface Destination {
+  /** Later frames of the session wait if the result is a promise. */
+  accept(message: Message): Routed | Promise<Routed>;
+  /** Called at the end of the link. */
+  close?(): Promise<void>;
+}
+
+interface Incomplete {
+  readonly deliveryId: number;
+  readonly isResumed: boolean;
+  readonly format: number;
+  isSettled: boolean;
+  readonly chunks: Uint8Array[];
+  sizeBytes: number;
+  countedBytes: number;
+}
+
+/** How many messages a client may send before the first of them is stored. */
+const CREDIT = 1_000;
+/** Counted for each frame of an incomplete message, so that tiny frames cannot fill the memory. */
+const FRAME_COST_BYTES = 128;
+
+export class IncomingLink implements Link {
+  readonly #session: SessionContext;
+  readonly #handle: number;
+  readonly #destination: Destination;
+  #deliveryCount: number;
+  #credit = 0;
+  #storingCount = 0;
+  #whenStored: (() => void) | undefined;
+  #incomplete: Incomplete | undefined;
+  #isStopped = false;
+
+  constructor(
+    session: SessionContext,
+    handle: number,
+    attach: Of<'attach'>,
+    destination: Destination,
+  ) {
+    this.#session = session;
+    this.#handle = handle;
+    this.#destination = destination;
+    this.#deliveryCount = numberIn(attach.initialDeliveryCount) ?? 0;
+  }
+
+  start(): void {
+    this.#giveCredit();
+  }
+
+  flow({ deliveryCount, echo }: Of<'flow'>): void {
+    // A sender can use up its credit without messages.
+    const count = numberIn(deliveryCount) ?? this.#deliveryCount;
+    this.#credit -= Math.max(0, (count - this.#deliveryCount) | 0);
+    this.#deliveryCount = count;
+    if (echo === true || this.#credit < CREDIT / 2) this.#giveCredit();
+  }
+
+  transfer(frame: Of<'transfer'>, payload: Uint8Array): void | Promise<void> {
+    const { socket } = this.#session.peer;
+    const incomplete = (this.#incomplete ??= this.#begin(frame));
+    incomplete.isSettled ||= frame.settled === true;
+    incomplete.chunks.push(payload);
+    incomplete.sizeBytes += payload.length;
+    if (incomplete.sizeBytes > MESSAGE_BYTES_MAX) {
+      const text = `a message may have at most ${MESSAGE_BYTES_MAX} bytes`;
+      return this.#session.detach(this.#handle, new AmqpError('too-large', text));
+    }
+    if (frame.more === true && frame.aborted !== true) {
+      incomplete.countedBytes += payload.length + FRAME_COST_BYTES;
+      return socket.countIncomplete(payload.length + FRAME_COST_BYTES);
+    }
+    this.#dropIncomplete();
+    if (frame.aborted === true) return this.#giveCreditIfLow();
+    // The server keeps no state of earlier links. The outcome 'released' makes the client send the message again.
+    if (incomplete.isResumed) return this.#finished(incomplete, false);
+    const fail = (error: unknown): void => this.#finished(incomplete, asAmqpError(error));
+    try {
+      if (incomplete.format !== 0)
+        throw new AmqpError(
+          'not-implemented',
+          `the message format ${incomplete.format} is not supported`,
+        );
+      const routed = this.#destination.accept(readMessage(joined(incomplete.chunks)));
+      if (!(routed instanceof Promise)) return this.#store(incomplete, routed);
+      return routed.then((it) => this.#store(incomplete, it), fail);
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  wake(): void {}
+
+  /** Waits for the messages of the link, so that the client learns their outcomes before the link ends. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#dropIncomplete();
+    if (this.#storingCount > 0) await new Promise<void>((resolve) => (this.#whenStored = resolve));
+    await this.#destination.close?.();
+  }
+
+  #begin({ deliveryId, resume, messageFormat }: Of<'transfer'>): Incomplete {
+    this.#deliveryCount = (this.#deliveryCount + 1) >>> 0;
+    this.#credit -= 1;
+    return {
+      deliveryId: required(deliveryId, 'delivery-id'),
+      isResumed: resume === true,
+      format: numberIn(messageFormat) ?? 0,
+      isSettled: false,
+      chunks: [],
+      sizeBytes: 0,
+      countedBytes: 0,
+    };
+  }
+
+  #dropIncomplete(): void {
+    this.#session.peer.socket.countIncomplete(-(this.#incomplete?.countedBytes ?? 0));
+    this.#incomplete = undefined;
+  }
+
+  #store(message: Incomplete, { stored }: Routed): void {
+    this.#storingCount += 1;
+    this.#session.peer.whileStoring(stored, message.sizeBytes, (result) => {
+      this.#storingCount -= 1;
+      this.#finished(message, result instanceof Error ? asAmqpError(result) : result);
+      if (this.#storingCount === 0) this.#whenStored?.();
+    });
+  }
+
+  #finished({ deliveryId, isSettled }: Incomplete, result: boolean | AmqpError): void {
+    const session = this.#session;
+    if (result instanceof AmqpError) {
+      // A client that has settled its message expects no outcome. Only the end of the link can report the loss.
+      if (isSettled) return session.detach(this.#handle, result);
+      session.settleIncoming(deliveryId, composite('rejected', { error: errorOf(result) }));
+    } else if (!isSettled) session.settleIncoming(deliveryId, result ? ACCEPTED : RELEASED);
+    this.#giveCreditIfLow();
+  }
+
+  #giveCreditIfLow(): void {
+    if (this.#credit + this.#storingCount <= CREDIT / 2) this.#giveCredit();
+  }
+
+  #giveCredit(): void {
+    if (this.#isStopped) return;
+    this.#credit = Math.max(0, this.#credit, CREDIT - this.#storingCount);
+    this.#session.sendFlow({
+      handle: uint(this.#handle),
+      deliveryCount: uint(this.#deliveryCount),
+      linkCredit: uint(this.#credit),
+    });
+  }
+}

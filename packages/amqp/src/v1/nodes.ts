@@ -1,0 +1,40 @@
+/** Finds or creates the queue or topic behind the address of a link. AMQP 1.0 calls them nodes. */
+import type { Peer } from '../connection/peer.ts';
+import { AmqpError } from '../errors.ts';
+import { declareQueue, declareTemporaryQueue } from '../queues/queue-commands.ts';
+import type { Queue } from '../store/definitions.ts';
+import { topicNameOf } from '../store/names.ts';
+import { undeclared } from '../store/queue-catalog.ts';
+import { NO_VALUES } from '../values/value.ts';
+
+/** A topic is returned as a queue without a definition. */
+export async function findNode(peer: Peer, kind: 'queue' | 'topic', name: string): Promise<Queue> {
+  const { services, lease } = peer;
+  const found = await services.queues.find(lease, name);
+  if (found !== undefined) return found;
+  // A temporary queue that has ended must not come back.
+  if (!services.mayCreate() || name.startsWith('amq.'))
+    throw new AmqpError('not-found', `there is no ${kind} '${name}': create it first`);
+  if (kind === 'topic') {
+    const topic = topicNameOf(name);
+    await lease.client.admin.ensureTopic({ name: topic });
+    return undeclared(name, topic);
+  }
+  const flags = { isDurable: true, isExclusive: false, isAutoDelete: false };
+  return declareQueue(services, peer, { ...flags, name, arguments: NO_VALUES });
+}
+
+export interface DynamicNode {
+  readonly queue: Queue;
+  readonly address: string;
+}
+
+/** Creates a queue or topic for replies. It is deleted when its link ends. */
+export async function createDynamicNode(
+  peer: Peer,
+  capabilities: readonly string[],
+): Promise<DynamicNode> {
+  const queue = await declareTemporaryQueue(peer.services, peer);
+  const kind = capabilities.includes('temporary-topic') ? 'topics' : 'queues';
+  return { queue, address: `/${kind}/${queue.name}` };
+}

@@ -1,0 +1,141 @@
+/** A link of AMQP 1.0 on which the server sends the messages of a queue, a topic or a subscription. */
+import { AmqpError, asAmqpError } from '../errors.ts';
+import { changed } from '../message/message.ts';
+import type { Delivery, Outcome, Receiver } from '../queues/delivery.ts';
+import type { Dispatcher } from '../queues/dispatcher.ts';
+import { drain } from '../queues/drain.ts';
+import { STREAM_OFFSET } from '../queues/stream-offset.ts';
+import type { Selector } from '../selector/selector.ts';
+import { long, numberIn, uint } from '../values/value.ts';
+import type { Composite, Of } from './frames.ts';
+import { idleLink } from './idle-link.ts';
+import { LinkCredit } from './link-credit.ts';
+import type { Link, SessionContext } from './link.ts';
+
+export interface Origin {
+  readonly dispatcher: Dispatcher;
+  readonly selector: Selector | undefined;
+  /** The outcome of messages that the client settles without one. */
+  readonly defaultOutcome: Composite | undefined;
+  /** Called at the end of the link. */
+  close?(isClosed: boolean): Promise<void>;
+}
+
+/** The value of snd-settle-mode with which a client asks for messages that need no acknowledgement. */
+const SETTLED = 1;
+const PARTITION = 'x-opt-partition';
+/** The server cannot know whether the client has begun to process the messages that are unsettled at the end. */
+const FAILED: Composite = { type: 'modified', deliveryFailed: true };
+
+export class OutgoingLink implements Link, Receiver {
+  readonly transfer = idleLink.transfer;
+  readonly selector: Selector | undefined;
+  readonly #session: SessionContext;
+  readonly #handle: number;
+  readonly #origin: Origin;
+  readonly #credit: LinkCredit;
+  readonly #isSettled: boolean;
+  readonly #messageBytesMax: number;
+  /** 'waiting' means that the drain is over, but a message is still being sent. */
+  #drain: 'none' | 'running' | 'waiting' = 'none';
+  #isStopped = false;
+
+  constructor(session: SessionContext, handle: number, attach: Of<'attach'>, origin: Origin) {
+    this.#session = session;
+    this.#handle = handle;
+    this.#origin = origin;
+    this.selector = origin.selector;
+    this.#credit = new LinkCredit(session, handle);
+    this.#isSettled = numberIn(attach.sndSettleMode) === SETTLED;
+    this.#messageBytesMax = numberIn(attach.maxMessageSize) || Infinity;
+  }
+
+  get credit(): number {
+    return this.#session.transfers.canSend && !this.#isStopped ? this.#credit.left : 0;
+  }
+
+  start(): void {
+    this.#origin.dispatcher.attach(this);
+  }
+
+  flow(frame: Of<'flow'>): void {
+    this.#credit.flow(frame);
+    this.wake();
+  }
+
+  wake(): void {
+    const { dispatcher } = this.#origin;
+    const { peer, transfers } = this.#session;
+    dispatcher.wake();
+    if (this.#isStopped || this.#drain === 'running') return;
+    if (!this.#credit.isDraining) this.#drain = 'none';
+    else if (this.#drain === 'none') {
+      this.#drain = 'running';
+      const hasCredit = (): boolean =>
+        this.#credit.isDraining && this.#credit.left > 0 && !this.#isStopped;
+      drain(dispatcher, hasCredit, peer.services.clock).then(
+        () => {
+          this.#drain = 'waiting';
+          this.wake();
+        },
+        (error: unknown) => this.ended(asAmqpError(error)),
+      );
+    } else if (!transfers.isInMessage) {
+      this.#drain = 'none';
+      this.#credit.finishDraining();
+    }
+  }
+
+  deliver(delivery: Delivery): void {
+    const { transfers } = this.#session;
+    const { dispatcher, defaultOutcome } = this.#origin;
+    const { message, failures, taken } = delivery;
+    const fields =
+      failures === 0
+        ? message.fields
+        : changed(message.fields, { 'delivery-count': uint(failures) });
+    const position = {
+      [STREAM_OFFSET]: long(taken.record.offset),
+      [PARTITION]: long(taken.record.partition),
+    };
+    const annotations = dispatcher.feed.isShared
+      ? message.annotations
+      : changed(message.annotations, position);
+    const bytes = transfers.encode({ ...message, fields, annotations });
+    if (bytes.length > this.#messageBytesMax) {
+      const text = `a message has ${bytes.length} bytes, more than the max-message-size of the link`;
+      this.#isStopped = true;
+      // The dispatcher must not change during this call.
+      return void Promise.resolve().then(() => {
+        dispatcher.settle(delivery, 'released');
+        this.ended(new AmqpError('too-large', text));
+      });
+    }
+    this.#credit.use();
+    if (!this.#isSettled)
+      return transfers.send(this.#handle, bytes, (outcome) =>
+        dispatcher.settle(delivery, outcomeOf(outcome ?? defaultOutcome)),
+      );
+    transfers.send(this.#handle, bytes);
+    dispatcher.settle(delivery, 'accepted');
+  }
+
+  ended(error: AmqpError): void {
+    this.#session.detach(this.#handle, error);
+  }
+
+  async stop(isClosed: boolean): Promise<void> {
+    this.#isStopped = true;
+    this.#origin.dispatcher.detach(this);
+    this.#session.transfers.abandon(this.#handle, FAILED);
+    await this.#origin.close?.(isClosed);
+  }
+}
+
+/** JMS clients mark a message that they give up as 'undeliverable-here'. As in RabbitMQ, this rejects it. */
+function outcomeOf(outcome: Composite | undefined): Outcome {
+  if (outcome?.type === 'accepted' || outcome?.type === 'rejected') return outcome.type;
+  if (outcome?.type !== 'modified') return 'released';
+  if (outcome.undeliverableHere === true) return 'rejected';
+  return outcome.deliveryFailed === true ? 'failed' : 'released';
+}

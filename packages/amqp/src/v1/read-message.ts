@@ -1,0 +1,80 @@
+/** Decodes a message of AMQP 1.0. Delivery annotations are meant only for the next receiver, so they are dropped. */
+import { utf8Encode } from '@odradek/protocol';
+import { malformed } from '../errors.ts';
+import {
+  HEADER_FIELDS,
+  PROPERTY_FIELDS,
+  type Body,
+  type Field,
+  type Message,
+} from '../message/message.ts';
+import { ByteReader, joined } from '../values/bytes.ts';
+import { toJson } from '../values/json-form.ts';
+import { readValue } from '../values/read-value.ts';
+import { NO_VALUES, itemsIn, tableIn, type Value } from '../values/value.ts';
+import { STRING, WIDE } from '../values/write-value.ts';
+import { Section, isBodySection, isList, sectionOf } from './sections.ts';
+
+const HEADER_NAMES = Object.keys(HEADER_FIELDS) as Field[];
+const PROPERTY_NAMES = Object.keys(PROPERTY_FIELDS) as Field[];
+
+/** @throws AmqpError 'malformed' */
+export function readMessage(bytes: Uint8Array): Message {
+  const reader = new ByteReader(bytes);
+  const fields = new Map<Field, Value>();
+  let [properties, annotations, footer] = [NO_VALUES, NO_VALUES, NO_VALUES];
+  const bodies: { readonly body: Body; readonly encoded: Uint8Array }[] = [];
+  while (reader.left > 0) {
+    const start = reader.at;
+    reader.countItems(1);
+    const section = reader.uint8() === 0 ? sectionOf(readValue(reader)) : undefined;
+    if (section === undefined) throw malformed('a message has a section of an unknown type');
+    if (isBodySection(section)) {
+      const body = readBody(reader, section);
+      bodies.push({ body, encoded: bytes.subarray(start, reader.at) });
+      continue;
+    }
+    const value = readValue(reader);
+    if (section === Section.HEADER) addFields(fields, HEADER_NAMES, value);
+    else if (section === Section.PROPERTIES) addFields(fields, PROPERTY_NAMES, value);
+    else if (section === Section.ANNOTATIONS) annotations = tableIn(value);
+    else if (section === Section.APPLICATION_PROPERTIES) properties = tableIn(value);
+    else if (section === Section.FOOTER) footer = tableIn(value);
+  }
+  // These two fields describe one delivery, and not the message.
+  fields.delete('first-acquirer');
+  fields.delete('delivery-count');
+  const body: Body =
+    bodies.length === 1
+      ? bodies[0]!.body
+      : { kind: 'sections', bytes: joined(bodies.map((it) => it.encoded)) };
+  return { fields, properties, annotations, footer, body };
+}
+
+function addFields(fields: Map<Field, Value>, names: readonly Field[], section: Value): void {
+  const items = itemsIn(section);
+  names.forEach((name, at) => {
+    const item = items[at] ?? null;
+    if (item !== null) fields.set(name, item);
+  });
+}
+
+function readBody(reader: ByteReader, section: number): Body {
+  const code = reader.bytes[reader.at];
+  // The value of the record is the text in UTF-8, so the text need not be decoded.
+  if (section === Section.VALUE && (code === STRING || code === STRING + WIDE)) {
+    reader.skip(1);
+    return { kind: 'text', bytes: reader.take(code === STRING ? reader.uint8() : reader.uint32()) };
+  }
+  const value = readValue(reader);
+  if (section === Section.DATA && !(value instanceof Uint8Array))
+    throw malformed('a data section does not contain bytes');
+  if (section === Section.SEQUENCE && !isList(value))
+    throw malformed('an amqp-sequence section does not contain a list');
+  if (value instanceof Uint8Array)
+    return { kind: section === Section.DATA ? 'data' : 'binary', bytes: value };
+  if (value === null) return { kind: 'value', bytes: null };
+  const [json, shape] = toJson(value);
+  const kind = section === Section.SEQUENCE ? 'sequence' : 'value';
+  return { kind, bytes: utf8Encode(JSON.stringify(json)), shape };
+}

@@ -1,0 +1,203 @@
+/** One session of AMQP 1.0. It attaches and detaches links, and runs its frames in order. */
+import { Commands } from '../connection/commands.ts';
+import type { Peer } from '../connection/peer.ts';
+import { AmqpError, asAmqpError } from '../errors.ts';
+import { LINKS_MAX } from '../limits.ts';
+import { numberIn, uint, ushort, type Value } from '../values/value.ts';
+import { attachIncoming } from './attach-incoming.ts';
+import { attachOutgoing } from './attach-outgoing.ts';
+import { Dispositions } from './dispositions.ts';
+import { composite, errorOf, required, writeFrame } from './frames.ts';
+import type { Composite, Fields, Frame, Of } from './frames.ts';
+import { RECEIVER, SENDER, type ConnectionFacts, type Link, type SessionContext } from './link.ts';
+import { Management } from './management.ts';
+import { Transfers } from './transfers.ts';
+
+/** The credit of links and the backpressure of the connection limit the client. So the session's window is wide. */
+const WINDOW = 2 ** 30;
+
+export class Session implements SessionContext {
+  readonly peer: Peer;
+  readonly facts: ConnectionFacts;
+  readonly transfers: Transfers;
+  readonly #management: Management;
+  readonly #channel: number;
+  readonly #commands: Commands;
+  readonly #dispositions = new Dispositions((body) => this.send(body));
+  /** By handle. The server uses the client's handles. Null stands for a link that the server has detached. */
+  readonly #links = new Map<number, Link | null>();
+  #nextIncomingId: number;
+  #isSilent = false;
+
+  constructor(peer: Peer, facts: ConnectionFacts, channel: number, begin: Of<'begin'>) {
+    this.peer = peer;
+    this.facts = facts;
+    this.#channel = channel;
+    this.#commands = new Commands(peer.socket, (error) => peer.fail(asAmqpError(error)));
+    const window = required(begin.incomingWindow, 'incoming-window');
+    this.transfers = new Transfers(peer.socket, channel, facts.frameBytesMax, window, () =>
+      this.sendFlow({ echo: true }),
+    );
+    this.#management = new Management(peer);
+    this.#nextIncomingId = required(begin.nextOutgoingId, 'next-outgoing-id');
+    this.send(
+      composite('begin', {
+        remoteChannel: ushort(channel),
+        nextOutgoingId: uint(0),
+        incomingWindow: uint(WINDOW),
+        outgoingWindow: uint(WINDOW),
+        handleMax: uint(LINKS_MAX - 1),
+      }),
+    );
+  }
+
+  receive({ payload, sizeBytes }: Frame, body: Composite): void {
+    this.#commands.run(() => (this.#isSilent ? undefined : this.#handle(body, payload)), sizeBytes);
+  }
+
+  send(body: Value): void {
+    if (!this.#isSilent) writeFrame(this.peer.socket.output, this.#channel, body);
+  }
+
+  sendFlow(fields: Fields<'flow'> = {}): void {
+    this.send(
+      composite('flow', {
+        nextIncomingId: uint(this.#nextIncomingId),
+        incomingWindow: uint(WINDOW),
+        nextOutgoingId: uint(this.transfers.nextOutgoingId),
+        outgoingWindow: uint(WINDOW),
+        ...fields,
+      }),
+    );
+  }
+
+  settleIncoming(deliveryId: number, outcome: Value): void {
+    this.#dispositions.add(deliveryId, outcome);
+  }
+
+  detach(handle: number, error: AmqpError): void {
+    const link = this.#links.get(handle);
+    if (link === null || link === undefined) return;
+    this.#links.set(handle, null);
+    this.#dispositions.flush();
+    this.#sendDetach(handle, true, error);
+    void link.stop(false);
+  }
+
+  wake(): void {
+    for (const link of this.#links.values()) link?.wake();
+  }
+
+  /** From now on the session sends nothing. Its unsettled messages go back to their queues. */
+  silence(): void {
+    this.#isSilent = true;
+    void this.#stopLinks();
+  }
+
+  /** Runs the frames that have arrived, and then ends all links. */
+  async release(): Promise<void> {
+    await this.#commands.idle();
+    await this.#stopLinks();
+  }
+
+  async end(): Promise<void> {
+    await this.release();
+    this.#dispositions.flush();
+    this.send(composite('end'));
+    this.#isSilent = true;
+  }
+
+  async #stopLinks(): Promise<void> {
+    const links = [...this.#links.values()];
+    this.#links.clear();
+    await Promise.all(
+      links.map((link) => {
+        this.peer.countLink(-1);
+        return link?.stop(false);
+      }),
+    );
+  }
+
+  #handle(body: Composite, payload: Uint8Array): void | Promise<void> {
+    switch (body.type) {
+      case 'transfer':
+        this.#nextIncomingId = (this.#nextIncomingId + 1) >>> 0;
+        return this.#linkOf(body.handle)?.transfer(body, payload);
+      case 'disposition':
+        if (body.role !== RECEIVER || !this.transfers.dispose(body)) return;
+        return this.send(composite('disposition', { ...body, role: SENDER, settled: true }));
+      case 'flow': {
+        const wasBlocked = !this.transfers.canSend;
+        this.transfers.flow(body);
+        if (body.handle !== undefined) this.#linkOf(body.handle)?.flow(body);
+        else if (body.echo === true) this.sendFlow();
+        return wasBlocked ? this.wake() : undefined;
+      }
+      case 'attach':
+        return this.#attach(body);
+      case 'detach':
+        return this.#detached(body);
+      default:
+        throw new AmqpError('not-allowed', `${body.type} is not allowed within a session`);
+    }
+  }
+
+  #linkOf(handle: Value | undefined): Link | null {
+    const link = this.#links.get(required(handle, 'handle'));
+    if (link !== undefined) return link;
+    throw new AmqpError('not-allowed', `no link has the handle ${numberIn(handle)}`);
+  }
+
+  async #attach(frame: Of<'attach'>): Promise<void> {
+    const handle = required(frame.handle, 'handle');
+    if (this.#links.has(handle))
+      throw new AmqpError('not-allowed', `the handle ${handle} is in use`);
+    this.peer.countLink(1);
+    this.#links.set(handle, null);
+    const isOutgoing = frame.role === RECEIVER;
+    // The answer has no unsettled messages. So a client that resumes a link knows that the server has kept nothing.
+    const answer = (fields: Fields<'attach'>): void =>
+      this.send(
+        composite('attach', {
+          name: frame.name,
+          handle: frame.handle,
+          role: isOutgoing ? SENDER : RECEIVER,
+          sndSettleMode: frame.sndSettleMode,
+          initialDeliveryCount: isOutgoing ? uint(0) : undefined,
+          ...fields,
+        }),
+      );
+    try {
+      const attach = isOutgoing ? attachOutgoing : attachIncoming;
+      const attached = await attach(this, handle, frame, this.#management);
+      if (this.#isSilent) return await attached.link.stop(false);
+      this.#links.set(handle, attached.link);
+      answer(attached.answer);
+      attached.link.start();
+    } catch (error) {
+      // The standard refuses a link with an attach that lacks the server's end, and then a detach.
+      answer(isOutgoing ? { target: frame.target } : { source: frame.source });
+      this.#sendDetach(handle, true, asAmqpError(error));
+    }
+  }
+
+  async #detached(frame: Of<'detach'>): Promise<void> {
+    const link = this.#linkOf(frame.handle);
+    const handle = required(frame.handle, 'handle');
+    const isClosed = frame.closed === true;
+    this.#links.delete(handle);
+    this.peer.countLink(-1);
+    if (link === null) return;
+    const error = await link.stop(isClosed).then(() => undefined, asAmqpError);
+    this.#dispositions.flush();
+    this.#sendDetach(handle, isClosed, error);
+    this.wake();
+  }
+
+  #sendDetach(handle: number, closed: boolean, error: AmqpError | undefined): void {
+    if (error !== undefined) this.peer.logger.info(`link closed: ${error.message}`);
+    this.send(
+      composite('detach', { handle: uint(handle), closed, error: error && errorOf(error) }),
+    );
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * Sends the messages of one session of AMQP 1.0, and keeps them until the client settles them. A large message needs
+ * several frames. The client's window limits the number of frames, so a message may have to wait in the middle.
+ */
+import type { Socket } from '../connection/socket.ts';
+import type { Message } from '../message/message.ts';
+import { ByteWriter } from '../values/bytes.ts';
+import { numberIn, uint } from '../values/value.ts';
+import { composite, compositeIn, required, writeFrame, type Composite, type Of } from './frames.ts';
+import { writeMessage } from './write-message.ts';
+
+/** Gets the outcome that the client has given to a message. Undefined if the client has settled it without one. */
+export type OnSettled = (outcome: Composite | undefined) => void;
+
+interface Unsent {
+  readonly handle: number;
+  readonly deliveryId: number;
+  readonly isSettled: boolean;
+  rest: Uint8Array;
+  isStarted: boolean;
+}
+
+/** More than the header of a frame and the fields of a transfer need. */
+const FRAME_OVERHEAD_BYTES = 64;
+const OUTCOMES: ReadonlySet<string> = new Set(['accepted', 'rejected', 'released', 'modified']);
+
+export class Transfers {
+  /** The number of the next frame with a transfer. All numbers of a session wrap around at 2^32. */
+  nextOutgoingId = 0;
+  readonly #socket: Socket;
+  readonly #channel: number;
+  readonly #payloadBytesMax: number;
+  readonly #encoder = new ByteWriter();
+  readonly #unsettled = new Map<
+    number,
+    { readonly handle: number; readonly onSettled: OnSettled }
+  >();
+  readonly #askForWindow: () => void;
+  #nextDeliveryId = 0;
+  #window: number;
+  #unsent: Unsent | undefined;
+
+  constructor(
+    socket: Socket,
+    channel: number,
+    frameBytesMax: number,
+    window: number,
+    askForWindow: () => void,
+  ) {
+    this.#askForWindow = askForWindow;
+    this.#socket = socket;
+    this.#channel = channel;
+    this.#payloadBytesMax = frameBytesMax - FRAME_OVERHEAD_BYTES;
+    this.#window = window;
+  }
+
+  get canSend(): boolean {
+    return this.#window > 0 && this.#unsent === undefined && !this.#socket.isCongested;
+  }
+
+  get isInMessage(): boolean {
+    return this.#unsent !== undefined;
+  }
+
+  encode(message: Message): Uint8Array {
+    writeMessage(this.#encoder, message);
+    return this.#encoder.take();
+  }
+
+  /** `canSend` must be true. Without `onSettled`, the message is sent as settled. */
+  send(handle: number, bytes: Uint8Array, onSettled?: OnSettled): void {
+    const deliveryId = this.#nextDeliveryId;
+    this.#nextDeliveryId = (deliveryId + 1) >>> 0;
+    const isSettled = onSettled === undefined;
+    if (!isSettled) this.#unsettled.set(deliveryId, { handle, onSettled });
+    this.#unsent = { handle, deliveryId, isSettled, rest: bytes, isStarted: false };
+    this.#sendFrames();
+  }
+
+  /** Takes the client's window from a flow frame. */
+  flow({ nextIncomingId, incomingWindow }: Of<'flow'>): void {
+    const inFlight = (this.nextOutgoingId - (numberIn(nextIncomingId) ?? 0)) >>> 0;
+    this.#window = Math.max(0, required(incomingWindow, 'incoming-window') - inFlight);
+    this.#sendFrames();
+  }
+
+  /** Returns true if the client waits until the server settles these messages. */
+  dispose({ first, last, settled, state }: Of<'disposition'>): boolean {
+    const found = compositeIn(state);
+    const outcome = found !== undefined && OUTCOMES.has(found.type) ? found : undefined;
+    if (outcome === undefined && settled !== true) return false;
+    const from = required(first, 'first');
+    const count = (((numberIn(last) ?? from) - from) >>> 0) + 1;
+    // The range may have billions of numbers.
+    const ids =
+      count <= this.#unsettled.size
+        ? Array.from({ length: count }, (_, at) => (from + at) >>> 0)
+        : [...this.#unsettled.keys()].filter((id) => (id - from) >>> 0 < count);
+    for (const id of ids) {
+      const entry = this.#unsettled.get(id);
+      this.#unsettled.delete(id);
+      entry?.onSettled(outcome);
+    }
+    return settled !== true;
+  }
+
+  /** Gives the unsettled messages of a link this outcome, and sends no more frames of the link. */
+  abandon(handle: number, outcome: Composite): void {
+    if (this.#unsent?.handle === handle) this.#unsent = undefined;
+    for (const [id, entry] of this.#unsettled) {
+      if (entry.handle !== handle) continue;
+      this.#unsettled.delete(id);
+      entry.onSettled(outcome);
+    }
+  }
+
+  #sendFrames(): void {
+    for (
+      let unsent = this.#unsent;
+      unsent !== undefined && this.#window > 0;
+      unsent = this.#unsent
+    ) {
+      const { handle, deliveryId, isSettled, rest, isStarted } = unsent;
+      const more = rest.length > this.#payloadBytesMax;
+      const transfer = composite('transfer', {
+        handle: uint(handle),
+        deliveryId: uint(deliveryId),
+        deliveryTag: isStarted ? undefined : tagOf(deliveryId),
+        messageFormat: uint(0),
+        settled: isSettled,
+        more,
+      });
+      writeFrame(
+        this.#socket.output,
+        this.#channel,
+        transfer,
+        rest.subarray(0, this.#payloadBytesMax),
+      );
+      this.nextOutgoingId = (this.nextOutgoingId + 1) >>> 0;
+      this.#window -= 1;
+      unsent.rest = rest.subarray(this.#payloadBytesMax);
+      unsent.isStarted = true;
+      if (!more) this.#unsent = undefined;
+      // Some clients widen their window only after a complete message, unless a flow frame makes them check it.
+      else if (this.#window === 0) this.#askForWindow();
+    }
+  }
+}
+
+const tagOf = (id: number): Uint8Array => Uint8Array.of(id >>> 24, id >>> 16, id >>> 8, id);

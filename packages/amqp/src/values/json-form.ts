@@ -1,0 +1,102 @@
+/**
+ * Converts AMQP values to JSON, which every Kafka consumer can read, and back. JSON has few types. So a second JSON
+ * value, the shape, names the AMQP types. For example, a map with an int has the JSON `{"count":3}` and the shape
+ * `{"count":"int"}`.
+ */
+import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
+import { malformed } from '../errors.ts';
+import { DEPTH_MAX } from '../limits.ts';
+import { ByteReader } from './bytes.ts';
+import { readValue } from './read-value.ts';
+import { list, mapOf, type BigintType, type NumberType, type Typed, type Value } from './value.ts';
+import { NUMBERS, encodeValue } from './write-value.ts';
+
+export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
+export type Shape = string | Shape[] | { [key: string]: Shape };
+
+/** The shape of a value that JSON cannot show. The JSON is then the value's AMQP encoding in Base64. */
+const ENCODED = 'amqp';
+const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+export function toJson(value: Value): readonly [Json, Shape] {
+  if (value === null) return [null, 'null'];
+  if (typeof value === 'boolean') return [value, 'boolean'];
+  if (typeof value === 'string') return [value, 'string'];
+  if (value instanceof Uint8Array) return [bytesToBase64(value), 'binary'];
+  return typedToJson(value) ?? [bytesToBase64(encodeValue(value)), ENCODED];
+}
+
+function typedToJson(typed: Typed): readonly [Json, Shape] | undefined {
+  switch (typed.type) {
+    case 'list': {
+      const items = typed.items.map(toJson);
+      return [items.map(([json]) => json), items.map(([, shape]) => shape)];
+    }
+    case 'map': {
+      const names = new Set(typed.entries.flatMap(([key]) => (typeof key === 'string' ? key : [])));
+      if (names.size !== typed.entries.length) return undefined;
+      const entries = typed.entries.map(([key, item]) => [key as string, toJson(item)] as const);
+      return [
+        Object.fromEntries(entries.map(([name, [json]]) => [name, json])),
+        Object.fromEntries(entries.map(([name, [, shape]]) => [name, shape])),
+      ];
+    }
+    case 'described':
+    case 'encoded':
+      return undefined;
+    default:
+      return [scalarToJson(typed.value), typed.type];
+  }
+}
+
+/** A number that a JSON parser would change becomes a string. */
+function scalarToJson(value: number | bigint | string): Json {
+  if (typeof value === 'string') return value;
+  if (typeof value === 'bigint')
+    return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+  if (Object.is(value, -0)) return '-0';
+  return Number.isFinite(value) ? value : String(value);
+}
+
+/** Throws if the JSON does not have the shape. Any Kafka client may have written both. */
+export function fromJson(json: Json | undefined, shape: Shape | undefined, depth = 0): Value {
+  if (depth > DEPTH_MAX) throw mismatch();
+  if (typeof shape === 'string') return scalarFromJson(json, shape);
+  if (typeof json !== 'object' || json === null || typeof shape !== 'object') throw mismatch();
+  if (Array.isArray(json) && Array.isArray(shape))
+    return list(json.map((item, at) => fromJson(item, shape[at], depth + 1)));
+  if (Array.isArray(json) || Array.isArray(shape)) throw mismatch();
+  return mapOf(
+    Object.entries(json).map(([name, item]) => [name, fromJson(item, shape[name], depth + 1)]),
+  );
+}
+
+function scalarFromJson(json: Json | undefined, shape: string): Value {
+  if (shape === 'null' && json === null) return null;
+  if (shape === 'boolean' && typeof json === 'boolean') return json;
+  if (Object.hasOwn(NUMBERS, shape) && (typeof json === 'number' || typeof json === 'string'))
+    return numberFromJson(json, shape as NumberType | BigintType);
+  if (typeof json !== 'string') throw mismatch();
+  if (shape === 'string') return json;
+  if (shape === 'symbol' || (shape === 'uuid' && UUID.test(json)))
+    return { type: shape, value: json };
+  const bytes = shape === 'binary' || shape === ENCODED ? base64ToBytes(json) : undefined;
+  if (bytes === undefined) throw mismatch();
+  return shape === ENCODED ? readValue(new ByteReader(bytes)) : bytes;
+}
+
+function numberFromJson(json: number | string, type: NumberType | BigintType): Value {
+  if (json === '') throw mismatch();
+  if (type === 'float' || type === 'double') {
+    if (Number.isNaN(Number(json)) && json !== 'NaN') throw mismatch();
+    return { type, value: Number(json) };
+  }
+  const [, width, setter] = NUMBERS[type];
+  const value = BigInt(json);
+  const fitted = (setter.includes('Uint') ? BigInt.asUintN : BigInt.asIntN)(8 * width, value);
+  if (fitted !== value) throw mismatch();
+  const isBig = type === 'long' || type === 'ulong' || type === 'timestamp';
+  return isBig ? { type, value } : { type, value: Number(value) };
+}
+
+const mismatch = (): Error => malformed('a JSON value does not have the type that is named for it');

@@ -1,0 +1,106 @@
+/**
+ * The values of AMQP 1.0, with their exact types. A JMS program notices if an int comes back as a long, so every number
+ * keeps its type. The values of AMQP 0-9-1 are a subset.
+ */
+
+export type NumberType =
+  | 'ubyte'
+  | 'ushort'
+  | 'uint'
+  | 'byte'
+  | 'short'
+  | 'int'
+  | 'float'
+  | 'double'
+  /** A Unicode code point. */
+  | 'char';
+/** A timestamp is in milliseconds since 1970. */
+export type BigintType = 'long' | 'ulong' | 'timestamp';
+
+export interface MapValue {
+  readonly type: 'map';
+  readonly entries: readonly (readonly [key: Value, value: Value])[];
+}
+
+export interface Described {
+  readonly type: 'described';
+  readonly descriptor: Value;
+  readonly value: Value;
+}
+
+export type Value =
+  | null
+  | boolean
+  | string
+  | Uint8Array
+  | { readonly type: NumberType; readonly value: number }
+  | { readonly type: BigintType; readonly value: bigint }
+  | { readonly type: 'symbol' | 'uuid'; readonly value: string }
+  | { readonly type: 'list'; readonly items: readonly Value[] }
+  | MapValue
+  | Described
+  /** An array or a decimal number, with its encoding. The server passes it on as it is. A decimal has no items. */
+  | { readonly type: 'encoded'; readonly bytes: Uint8Array; readonly items: readonly Value[] };
+
+export type Typed = Exclude<Value, null | boolean | string | Uint8Array>;
+/** Values by name, such as the properties of a message or the arguments of a queue. */
+export type Table = ReadonlyMap<string, Value>;
+
+export const NO_VALUES: Table = new Map();
+
+export const isTyped = (value: Value | undefined): value is Typed =>
+  typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
+
+export const ubyte = (value: number): Value => ({ type: 'ubyte', value });
+export const ushort = (value: number): Value => ({ type: 'ushort', value });
+export const uint = (value: number): Value => ({ type: 'uint', value });
+export const long = (value: number): Value => ({ type: 'long', value: BigInt(value) });
+export const ulong = (value: number): Value => ({ type: 'ulong', value: BigInt(value) });
+export const timestamp = (ms: number): Value => ({ type: 'timestamp', value: BigInt(ms) });
+export const symbol = (value: string): Value => ({ type: 'symbol', value });
+export const list = (items: readonly Value[]): Value => ({ type: 'list', items });
+
+export const described = (code: number, value: Value): Value => ({
+  type: 'described',
+  descriptor: ulong(code),
+  value,
+});
+
+export const mapOf = (
+  entries: Iterable<readonly [string, Value]>,
+  keyOf: (name: string) => Value = (name) => name,
+): MapValue => ({
+  type: 'map',
+  entries: Array.from(entries, ([name, value]) => [keyOf(name), value]),
+});
+
+/** Returns a number of any type as a JavaScript number. */
+export function numberIn(value: Value | undefined): number | undefined {
+  if (!isTyped(value) || !('value' in value)) return undefined;
+  if (typeof value.value === 'number') return value.value;
+  return typeof value.value === 'bigint' ? Number(value.value) : undefined;
+}
+
+/** Returns a string, a symbol or a UUID as text. */
+export function textIn(value: Value | undefined): string | undefined {
+  if (typeof value === 'string') return value;
+  const isText = isTyped(value) && (value.type === 'symbol' || value.type === 'uuid');
+  return isText ? value.value : undefined;
+}
+
+/** Returns the items of a list or an array. AMQP lets a single value stand for an array with this value. */
+export function itemsIn(value: Value | undefined): readonly Value[] {
+  if (value === undefined || value === null) return [];
+  return isTyped(value) && 'items' in value ? value.items : [value];
+}
+
+/** Returns the entries of a map whose keys are text. Any other value results in an empty table. */
+export function tableIn(value: Value | undefined): Map<string, Value> {
+  const table = new Map<string, Value>();
+  if (!isTyped(value) || value.type !== 'map') return table;
+  for (const [key, item] of value.entries) {
+    const name = textIn(key);
+    if (name !== undefined) table.set(name, item);
+  }
+  return table;
+}

@@ -1,0 +1,23 @@
+/** Opens a TCP port for AMQP clients, for a broker or for the AMQP gateway. */
+import type { Connection, Listener, Logger } from '@odradek/ports';
+import { listenTcp } from '@odradek/transport/tcp';
+import type { ServerTls } from '@odradek/transport/tls';
+
+export const listenAmqp = (options: {
+  /** Empty for all network interfaces. */
+  readonly host: string;
+  readonly port: number;
+  readonly tls: ServerTls | undefined;
+  readonly maxConnections: number;
+  /** What the user has to change if the port is in use. */
+  readonly portOption: string;
+  readonly logger: Logger;
+  readonly onConnection: (connection: Connection) => void;
+}): Promise<Listener> =>
+  listenTcp({
+    ...options,
+    host: options.host || '0.0.0.0',
+    onError: (error) => options.logger.error('a connection could not be accepted', { error }),
+    onRejected: (remoteAddress, reason) =>
+      options.logger.warn(`connection refused: ${reason}`, { remoteAddress }),
+  });

@@ -1,0 +1,62 @@
+/** Checks the logins of AMQP clients with the SASL mechanisms and the users of a Kafka listener. */
+import type { LoginExchange, LoginStep, Logins, User } from '@odradek/amqp';
+import { ANONYMOUS, type SaslListener } from '@odradek/broker';
+import type { Clock, Connection } from '@odradek/ports';
+
+const NO_TOKEN = new Uint8Array(0);
+
+export const hostOf = ({ remoteAddress }: Connection): string => remoteAddress.replace(/:\d+$/, '');
+
+/**
+ * For a listener without SASL. The user is the one of the client's certificate, or else ANONYMOUS. Clients of RabbitMQ
+ * always send a name and a password. So the server also offers PLAIN, and ignores both.
+ */
+export function openLogins(user: User): Logins {
+  const step: LoginStep = { kind: 'authenticated', token: NO_TOKEN, user };
+  const external = user.name === ANONYMOUS.name ? [] : ['EXTERNAL'];
+  return {
+    mechanisms: [...external, 'ANONYMOUS', 'PLAIN'],
+    withoutLogin: user,
+    begin: () => ({ next: () => Promise.resolve(step) }),
+  };
+}
+
+export function saslLogins(listener: SaslListener, host: string, clock: Clock): Logins {
+  const begin = (name: string): LoginExchange => {
+    const mechanism = listener.mechanisms.get(name)!;
+    const exchange = mechanism.begin();
+    const next = async (token: Uint8Array): Promise<LoginStep> => {
+      const step = await exchange.next(token);
+      if (step.kind !== 'authenticated') return step;
+      if (step.user === ANONYMOUS.name)
+        return { kind: 'failed', reason: `the user name ${ANONYMOUS.name} is reserved` };
+      const leftMs = (step.expiresAtMs ?? Infinity) - clock.wallTimeMs();
+      const lifetimeMs = Math.min(leftMs, mechanism.sessionMsMax || Infinity);
+      return {
+        kind: 'authenticated',
+        token: step.token,
+        user: { name: step.user, host },
+        lifetimeMs: lifetimeMs === Infinity ? undefined : Math.max(1, lifetimeMs),
+      };
+    };
+    return delayingFailures({ next }, listener.failureDelayMs, clock);
+  };
+  return { mechanisms: [...listener.mechanisms.keys()], withoutLogin: undefined, begin };
+}
+
+/** Slows down a client that guesses passwords. */
+export const delayingFailures = (
+  exchange: LoginExchange,
+  delayMs: number,
+  clock: Clock,
+): LoginExchange => ({
+  async next(token) {
+    const endMs = clock.monotonicMs() + delayMs;
+    const step = await exchange.next(token);
+    if (step.kind === 'failed')
+      await new Promise<void>((resolve) =>
+        clock.setTimeout(resolve, Math.max(0, endMs - clock.monotonicMs())),
+      );
+    return step;
+  },
+});
