@@ -1,4 +1,6 @@
-/** Tests exchanges with amqplib, a client of AMQP 0-9-1, and what it shares with Kafka clients. */
+/**
+ * Tests exchanges with amqplib, an AMQP 0-9-1 client. Also tests that amqplib and Kafka clients can use the same topic.
+ */
 import { once } from 'node:events';
 import type { ConfirmChannel } from 'amqplib';
 import { describe, expect, it } from 'vitest';

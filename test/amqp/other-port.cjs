@@ -1,5 +1,5 @@
-// Sends the connections of a program from AMQP's usual port to the port in AMQP_PORT. So programs with a fixed address
-// run unchanged, and several test runs can share a machine.
+// Redirects a program's connections from AMQP's usual port, 5672, to the port in the variable AMQP_PORT.
+// So programs with a fixed address run unchanged, and several test runs can share a machine.
 const net = require('node:net');
 
 const { connect } = net;

@@ -1,4 +1,4 @@
-/** Tests what is left of AMQP queues after the broker has stopped. */
+/** Tests that AMQP queues and their messages survive a restart of the broker. */
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { BrokerProcess } from '../support/broker-process.ts';

@@ -1,4 +1,7 @@
-/** Matches patterns with wildcards: the characters of LIKE in a selector, and the words of a topic exchange's keys. */
+/**
+ * Matches wildcard patterns. A selector's LIKE matches character by character. A topic exchange matches routing keys
+ * word by word.
+ */
 
 /** 'one' stands for one item, and 'any' for any number of items. */
 export type Wildcard = 'one' | 'any' | { readonly exactly: string };

@@ -16,7 +16,7 @@ export const HEAP_BYTES_PER_PARTITION = 24 * 1024;
 export const HEAP_BYTES_RESERVED = 48 * 1024 * 1024;
 /** Bytes of the requests in progress on one connection. Most of them are produce requests that wait for a flush. */
 export const REQUEST_BYTES_IN_FLIGHT_PER_CONNECTION_MAX = 32 * 1024 * 1024;
-/** Bytes of the requests in progress on all connections. */
+/** Bytes of the requests in progress on all connections. It must be below the log's PENDING_BYTES_HARD_MAX. */
 export const REQUEST_BYTES_IN_FLIGHT_MAX = 256 * 1024 * 1024;
 /**
  * How many produce requests may wait for disks and replicas, as a multiple of `queued.max.requests`. That key limits

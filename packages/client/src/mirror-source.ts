@@ -26,7 +26,7 @@ const fetchByIdApi = /*@__PURE__*/ api(fetchRequest, fetchResponse);
  * is added, the mirror sends a new fetch before the last fetch is answered. On the same connection, the broker would
  * answer the new fetch only after the last one.
  */
-const FETCH_LANES = ['mirror', 'mirror-2', 'mirror-3'] as const;
+const FETCH_CONNECTIONS = ['mirror', 'mirror-2', 'mirror-3'] as const;
 const EARLIEST = -2;
 const LATEST = -1;
 /** A socket to a host that went offline stays open and silent, so responses must not take long. */
@@ -97,7 +97,8 @@ export class ClusterSource {
   async fetch(leader: number, request: Input<typeof fetchRequest>): Promise<FetchResponse> {
     const extraMs = request.maxWaitMs ?? 0;
     const lane =
-      FETCH_LANES.find((each) => !this.#busy.has(`${each} of ${leader}`)) ?? FETCH_LANES[0];
+      FETCH_CONNECTIONS.find((each) => !this.#busy.has(`${each} of ${leader}`)) ??
+      FETCH_CONNECTIONS[0];
     const use = `${lane} of ${leader}`;
     this.#busy.add(use);
     try {

@@ -52,15 +52,15 @@ export async function* readTopic(
   options: ReadOptions,
 ): AsyncGenerator<readonly ReadRecord[], void, undefined> {
   const positions = await startingPositions(cluster, options);
-  const ownLane =
+  const ownConnection =
     options.lane === undefined && options.until === undefined
       ? cluster.newLane(READER_CONNECTION)
       : undefined;
-  const lane = options.lane ?? ownLane ?? READER_CONNECTION;
+  const lane = options.lane ?? ownConnection ?? READER_CONNECTION;
   try {
     yield* readFrom(cluster, positions, { ...options, lane });
   } finally {
-    if (ownLane !== undefined) cluster.closeLane(ownLane);
+    if (ownConnection !== undefined) cluster.closeLane(ownConnection);
   }
 }
 

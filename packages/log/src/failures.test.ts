@@ -599,6 +599,8 @@ describe('memory', () => {
       outcome = log.appendAsLeader(big, client);
     }
     expect(outcome).toMatchObject({ errorCode: ErrorCode.REQUEST_TIMED_OUT });
+    // A broker accepts requests of this total size, and all of them may be for one log.
+    expect(log.pendingBytes).toBeGreaterThan(256 * 1024 * 1024);
     expect(log.pendingBytes).toBeLessThan(PENDING_BYTES_HARD_MAX + 2 * big.length);
     release();
     await log.flush();

@@ -32,8 +32,11 @@ export const UNSYNCED_BYTES_MAX = 4 * 1024 * 1024;
  * reading from their connections.
  */
 export const PENDING_BYTES_MAX = 32 * 1024 * 1024;
-/** Above this limit appends are refused with a retriable error, in case callers ignore `isCongested`. */
-export const PENDING_BYTES_HARD_MAX = 4 * PENDING_BYTES_MAX;
+/**
+ * Above this limit appends are refused with a retriable error. A broker stops reading requests at 256 MiB. This limit is
+ * higher, so that producers wait for a slow disk instead of getting errors.
+ */
+export const PENDING_BYTES_HARD_MAX = 9 * PENDING_BYTES_MAX;
 /** Writes wait while the indexes and snapshots of more rolled segments than this are still being written. */
 export const PENDING_SEALS_MAX = 2;
 

@@ -1,6 +1,6 @@
 /**
  * Finds the largest timestamp of a sealed segment without loading its indexes, which can have megabytes. A lookup by
- * time needs this timestamp of every segment that it skips.
+ * time uses this timestamp to decide whether it can skip a segment.
  */
 import type { Volume } from '@odradek/ports';
 import { areConsistent, indexesOf } from './indexes.ts';

@@ -1,4 +1,4 @@
-/** The state of one client connection that does not depend on the version of AMQP: its user, its timers and its end. */
+/** Holds the connection state that both AMQP versions share: the user, the timers and the shutdown. */
 import type { Logger, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
 import { CLOSE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';

@@ -1,6 +1,6 @@
 /**
- * The bytes of one AMQP connection, for both versions of the protocol. The class collects outgoing frames, applies
- * backpressure in both directions, and watches the heartbeats.
+ * Wraps the socket of one connection, for both AMQP versions. The class collects outgoing frames, applies backpressure
+ * in both directions, and watches the heartbeats.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

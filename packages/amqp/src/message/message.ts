@@ -1,6 +1,6 @@
 /**
- * A message in the form that both versions of AMQP and the records of a topic are converted to. The names of the
- * fields are those of AMQP 1.0.
+ * The server's internal message type. AMQP 1.0 messages, AMQP 0-9-1 messages and Kafka records are converted to it. The
+ * names of the fields are those of AMQP 1.0.
  */
 import type { Shape } from '../values/json-form.ts';
 import { numberIn, type Table, type Value } from '../values/value.ts';

@@ -1,4 +1,7 @@
-/** Chooses the consumer of each message. The consumers that want a message and have credit take turns. */
+/**
+ * Chooses the consumer of each message. It goes round-robin over the consumers that have credit and whose selector
+ * matches.
+ */
 import type { Message } from '../message/message.ts';
 import type { Receiver } from './delivery.ts';
 

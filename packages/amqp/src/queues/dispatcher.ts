@@ -1,6 +1,6 @@
 /**
- * Gives the messages of one queue or subscription to its consumers on this server, in turn. A message that a consumer
- * gives back stays here, at its place in the order. The broker learns only the final outcome of each message.
+ * Gives the messages of one queue or subscription to its consumers on this server, in turn. A requeued message stays in
+ * the dispatcher and keeps its position. The broker learns only the final outcome of each message.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';

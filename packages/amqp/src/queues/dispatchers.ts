@@ -1,6 +1,6 @@
 /**
- * Opens the dispatchers of a server. The consumers of one user share the dispatcher of a queue or subscription. Each
- * user has its own dispatcher, so that the brokers can check the rights of each user.
+ * Opens the dispatchers of a server. A queue or subscription has one dispatcher for each user, so that the brokers can
+ * check this user's ACLs. The user's consumers share the dispatcher.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** Converts the records that a dispatcher takes to deliveries, and limits how many of them have no final outcome. */
+/** Turns a dispatcher's records into deliveries. Limits the number and total size of unacknowledged deliveries. */
 import { HELD_BYTES_MAX } from '../limits.ts';
 import { fromRecord } from '../message/from-record.ts';
 import { expiryOf } from '../message/message.ts';

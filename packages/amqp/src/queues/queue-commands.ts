@@ -1,4 +1,7 @@
-/** Declares and deletes queues for clients. AMQP 0-9-1 has methods for this, and AMQP 1.0 has RabbitMQ's requests. */
+/**
+ * Declares and deletes queues for clients. AMQP 0-9-1 clients use queue.declare and queue.delete. AMQP 1.0 clients send
+ * RabbitMQ's requests to /management.
+ */
 import { AmqpError } from '../errors.ts';
 import type { Services } from '../services.ts';
 import type { Queue } from '../store/definitions.ts';

@@ -1,4 +1,4 @@
-/** Asks the brokers which messages of a queue are not finished yet. */
+/** Asks the brokers for a queue's backlog: the messages that its share group has not yet accepted or rejected. */
 import { ErrorCode } from '@odradek/protocol';
 import { ignoring } from '../errors.ts';
 import type { KafkaClient } from '../store/clients.ts';

@@ -1,4 +1,4 @@
-/** Reads where a consumer of a topic wants to begin. The values are those of RabbitMQ's streams. */
+/** Parses the start position that a consumer of a topic requests. The values are those of RabbitMQ's streams. */
 import { AmqpError } from '../errors.ts';
 import { isTyped, numberIn, textIn, type Value } from '../values/value.ts';
 import type { Start } from './topic-feed.ts';

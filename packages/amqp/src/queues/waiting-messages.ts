@@ -1,4 +1,4 @@
-/** Holds the messages of a dispatcher that no consumer has at the moment, in their original order. */
+/** Holds a dispatcher's messages while they wait for a consumer. They keep their original order. */
 import type { Delivery } from './delivery.ts';
 
 export class WaitingMessages {

@@ -15,7 +15,7 @@ export interface Owner {
   readonly connection: number;
 }
 
-/** What the arguments of a queue mean. */
+/** The settings that result from the arguments of a queue. */
 export interface QueueSettings {
   readonly messageTtlMs?: number;
   readonly deadLetterExchange?: string;

@@ -22,7 +22,7 @@ export interface PublisherParts {
 const ANONYMOUS = 'ANONYMOUS';
 const unlessDeleted = ignoring(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID);
 
-/** What one channel or link knows about topics that have no definition. */
+/** Caches topics that have no definition, for one channel or link. */
 export type KnownTopics = Map<string, Queue>;
 const KNOWN_TOPICS_MAX = 1_000;
 

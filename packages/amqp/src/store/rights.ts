@@ -1,6 +1,7 @@
 /**
- * Asks the brokers what a user may do. The brokers check each request in any case. These questions are for a clear
- * error when a link or a consumer begins, and for definitions, which the server stores with its own rights.
+ * Asks the brokers what a user may do. The brokers check each request in any case. The server also checks in advance,
+ * for two reasons. A new link or consumer gets a clear error at once. And the server writes definitions with its own
+ * principal, so the brokers cannot check the user there.
  */
 import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** What the parts of a channel of AMQP 0-9-1 need from the channel. */
+/** The interface that an AMQP 0-9-1 channel offers to its method handlers. */
 import type { Peer } from '../connection/peer.ts';
 import type { Message } from '../message/message.ts';
 import type { Table } from '../values/value.ts';

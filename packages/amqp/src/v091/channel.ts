@@ -1,4 +1,7 @@
-/** One channel of AMQP 0-9-1. It joins the frames of published messages, and runs its methods in order. */
+/**
+ * One channel of AMQP 0-9-1. It reassembles published messages from their frames, and runs the channel's methods in
+ * order.
+ */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError, malformed } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** Opens and closes a connection of AMQP 0-9-1, and passes the frames of its channels on. */
+/** Opens and closes a connection of AMQP 0-9-1, and routes each frame to its channel. */
 import { utf8Encode } from '@odradek/protocol';
 import { Commands } from '../connection/commands.ts';
 import type { Input } from '../connection/input.ts';

@@ -1,4 +1,4 @@
-/** Runs the methods of AMQP 0-9-1 with which a channel gets messages, and applies its prefetch limits. */
+/** Handles basic.consume, basic.get and the related methods. Enforces the channel's prefetch limits. */
 import { AmqpError } from '../errors.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import { drain } from '../queues/drain.ts';

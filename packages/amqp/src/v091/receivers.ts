@@ -5,7 +5,7 @@ import type { Dispatcher } from '../queues/dispatcher.ts';
 import type { Queue } from '../store/definitions.ts';
 import type { Recipient } from './unacknowledged.ts';
 
-/** What a consumer needs from its channel. */
+/** The interface that a channel offers to its consumers. */
 export interface ConsumerHost {
   creditOf(recipient: Recipient, prefetch: number): number;
   deliver(delivery: Delivery, recipient: Recipient, consumerTag: string): void;

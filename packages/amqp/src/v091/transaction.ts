@@ -1,6 +1,6 @@
 /**
- * Holds back the messages and acknowledgements of a channel until its commit. As in RabbitMQ, a commit is not atomic: if
- * the server crashes during the commit, only a part of it may take effect.
+ * Buffers a channel's published messages and acknowledgements until tx.commit. As in RabbitMQ, a commit is not atomic:
+ * if the server crashes during the commit, only a part of it may take effect.
  */
 import type { Command } from '../connection/commands.ts';
 import type { Socket } from '../connection/socket.ts';

@@ -1,4 +1,7 @@
-/** Parses the addresses of AMQP 1.0. docs/amqp.md lists them. Names in an address with slashes are percent-encoded. */
+/**
+ * Parses the addresses of AMQP 1.0. docs/amqp.md lists them. If an address begins with `/`, its names are
+ * percent-encoded.
+ */
 import { AmqpError } from '../errors.ts';
 import { itemsIn, textIn, type Value } from '../values/value.ts';
 

@@ -1,4 +1,4 @@
-/** Opens and closes a connection of AMQP 1.0, and passes the frames of its sessions on. */
+/** Opens and closes a connection of AMQP 1.0, and routes each frame to its session. */
 import { Commands } from '../connection/commands.ts';
 import type { Input } from '../connection/input.ts';
 import { SERVER_PROPERTIES, type Peer, type Protocol } from '../connection/peer.ts';

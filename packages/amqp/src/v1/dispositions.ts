@@ -1,4 +1,7 @@
-/** Tells a client of AMQP 1.0 the outcomes of its messages. One frame serves consecutive messages with one outcome. */
+/**
+ * Tells a client of AMQP 1.0 the outcomes of its messages. Consecutive deliveries with the same outcome share one
+ * disposition frame.
+ */
 import { uint, type Value } from '../values/value.ts';
 import { composite } from './frames.ts';
 import { RECEIVER } from './link.ts';

@@ -13,7 +13,7 @@ const OUTCOME_OK = 0;
 const OUTCOME_REFUSED = 1;
 const NO_TOKEN = new Uint8Array(0);
 
-/** What the server waits for. 'check' is the check of the client's token. */
+/** The step of the handshake that the server waits for. 'check' is the check of the client's token. */
 type Phase = 'first header' | 'sasl-init' | 'sasl-response' | 'check' | 'second header' | 'done';
 
 export class Handshake {

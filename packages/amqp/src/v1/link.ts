@@ -5,7 +5,7 @@ import type { Value } from '../values/value.ts';
 import type { Fields, Of } from './frames.ts';
 import type { Transfers } from './transfers.ts';
 
-/** What the client has said in its `open`. */
+/** The values from the client's `open` frame. */
 export interface ConnectionFacts {
   /** The client id of JMS. */
   readonly containerId: string;

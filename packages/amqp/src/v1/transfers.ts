@@ -1,6 +1,7 @@
 /**
  * Sends the messages of one session of AMQP 1.0, and keeps them until the client settles them. A large message needs
- * several frames. The client's window limits the number of frames, so a message may have to wait in the middle.
+ * several frames. The client's incoming window limits the number of frames. So the server may have to pause partway
+ * through a message.
  */
 import type { Socket } from '../connection/socket.ts';
 import type { Message } from '../message/message.ts';

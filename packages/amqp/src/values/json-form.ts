@@ -1,6 +1,6 @@
 /**
- * Converts AMQP values to JSON, which every Kafka consumer can read, and back. JSON has few types. So a second JSON
- * value, the shape, names the AMQP types. For example, a map with an int has the JSON `{"count":3}` and the shape
+ * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has few types. So a second
+ * JSON value, the shape, names the AMQP types. For example, a map with an int has the JSON `{"count":3}` and the shape
  * `{"count":"int"}`.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';

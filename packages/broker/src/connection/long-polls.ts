@@ -1,6 +1,6 @@
 /**
- * Tells the long polls of one connection when they must stop waiting, and lets them send their response in parts. A
- * long poll is a request that waits at the broker, such as a Fetch without new records.
+ * Tracks the long polls of one connection, and tells them when to stop waiting. It also lets a long poll send its
+ * response in several parts. A long poll is a request that waits at the broker, such as a Fetch without new records.
  */
 import type { PartSender } from '../handlers/handler.ts';
 import type { PendingRequest, ResponseQueue } from './response-queue.ts';

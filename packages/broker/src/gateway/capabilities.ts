@@ -21,7 +21,7 @@ const VERSIONS: UpstreamApi = {
   response: apiVersionsResponse,
   version: 3,
 };
-const LANE = 'metadata';
+const CONNECTION_NAME = 'metadata';
 /** The newest versions that clients may use. Only brokers use newer versions of these APIs. */
 const LATEST_FOR_CLIENTS: ReadonlyMap<number, number> = new Map([[ApiKey.AddPartitionsToTxn, 3]]);
 /** APIs that a gateway answers itself, in all versions that this code has. */
@@ -56,7 +56,9 @@ export class Capabilities {
     const asked = { clientSoftwareName: 'odradek-gateway', clientSoftwareVersion: '0.1.0' };
     await Promise.allSettled(
       [...present].map(async (id) => {
-        const answer = await this.#upstream.ask(id, VERSIONS, asked, { lane: LANE });
+        const answer = await this.#upstream.ask(id, VERSIONS, asked, {
+          connectionName: CONNECTION_NAME,
+        });
         this.#brokers.set(id, answer as ApiVersionsResponse);
       }),
     );

@@ -44,7 +44,7 @@ export class ClientLogins {
     }
     const upstream = this.#options.connectAs(login);
     try {
-      await upstream.ask('any', METADATA, { topics: [] }, { lane: 'login' });
+      await upstream.ask('any', METADATA, { topics: [] }, { connectionName: 'login' });
     } catch (error) {
       upstream.close();
       throw error;

@@ -24,7 +24,7 @@ const FIND: UpstreamApi = {
   response: findCoordinatorResponse,
   version: 4,
 };
-const LANE = 'metadata';
+const CONNECTION_NAME = 'metadata';
 const REMEMBERED_MAX = 10_000;
 
 interface Entry {
@@ -63,7 +63,9 @@ export class Coordinators {
 
   async #ask(keyType: CoordinatorKind, key: string): Promise<Coordinator> {
     const body = { key, keyType, coordinatorKeys: [key] };
-    const response = await this.#upstream.ask('any', FIND, body, { lane: LANE });
+    const response = await this.#upstream.ask('any', FIND, body, {
+      connectionName: CONNECTION_NAME,
+    });
     const [found] = (response as Body<typeof findCoordinatorResponse>).coordinators;
     if (found === undefined || found.errorCode !== ErrorCode.NONE)
       return {

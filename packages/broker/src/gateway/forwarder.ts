@@ -11,7 +11,7 @@ import type { Fields } from '../security/access/rule.ts';
 import { COORDINATOR_ERRORS, hasError } from './answer-errors.ts';
 import type { CoordinatorKind, Coordinators } from './coordinators.ts';
 import type { KnownCluster } from './known-cluster.ts';
-import { sharedLane, type WaitingLanes } from './lanes.ts';
+import { sharedConnection, type WaitingConnections } from './connection-names.ts';
 import type { Upstream } from './upstream.ts';
 
 /** One request of a client, or a part of it. */
@@ -25,7 +25,7 @@ export interface ForwarderOptions {
   readonly upstream: Upstream;
   readonly cluster: KnownCluster;
   readonly coordinators: Coordinators;
-  readonly lanes: WaitingLanes;
+  readonly waitingConnections: WaitingConnections;
 }
 
 /** Requests that wait for other clients. */
@@ -112,16 +112,18 @@ export class Forwarder {
   }
 
   #send(to: Parameters<Upstream['ask']>[0], { api, request, context }: Call): Promise<Fields> {
-    const { upstream, lanes } = this.#options;
+    const { upstream, waitingConnections } = this.#options;
     const description = {
       request: api.request,
       response: api.response,
       version: context.apiVersion,
     };
     const holdMs = holdMsOf(api, request);
-    const ask = (lane: string): Promise<Fields> =>
-      upstream.ask(to, description, request, { lane, holdMs }) as Promise<Fields>;
-    return WAITS.has(api.key) ? lanes.use(ask) : ask(sharedLane(context.connection ?? 0));
+    const ask = (connectionName: string): Promise<Fields> =>
+      upstream.ask(to, description, request, { connectionName, holdMs }) as Promise<Fields>;
+    return WAITS.has(api.key)
+      ? waitingConnections.use(ask)
+      : ask(sharedConnection(context.connection ?? 0));
   }
 }
 

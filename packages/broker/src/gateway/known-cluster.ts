@@ -44,7 +44,7 @@ const METADATA: UpstreamApi = {
   response: metadataResponse,
   version: 12,
 };
-const LANE = 'metadata';
+const CONNECTION_NAME = 'metadata';
 /** How often the gateway checks the cluster. */
 const REFRESH_MS = 10_000;
 /** After a failure. */
@@ -152,7 +152,9 @@ export class KnownCluster {
     topics: readonly { readonly name: string | null; readonly topicId: Uuid }[],
   ): Promise<MetadataResponse> {
     const body = { topics, allowAutoTopicCreation: false };
-    const response = await this.#options.upstream.ask('any', METADATA, body, { lane: LANE });
+    const response = await this.#options.upstream.ask('any', METADATA, body, {
+      connectionName: CONNECTION_NAME,
+    });
     return response as MetadataResponse;
   }
 

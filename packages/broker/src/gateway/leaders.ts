@@ -12,7 +12,7 @@ import type { Fields } from '../security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call } from './forwarder.ts';
 import type { KnownCluster, TopicKey } from './known-cluster.ts';
-import { sharedLane } from './lanes.ts';
+import { sharedConnection } from './connection-names.ts';
 import type { Upstream } from './upstream.ts';
 
 export interface LeadersOptions {
@@ -46,13 +46,13 @@ export class Leaders {
   #relay(call: Call): unknown {
     const { api, request, context } = call;
     const refuse = (part: unknown): unknown => this.#refuse(call, part as Fields);
-    const relay = this.#relayOn(sharedLane(context.connection ?? 0));
+    const relay = this.#relayOn(sharedConnection(context.connection ?? 0));
     return relay.answer(api, context.apiVersion, request, refuse) ?? refuse(request);
   }
 
-  #relayOn(lane: string): Relay {
+  #relayOn(connectionName: string): Relay {
     const { cluster, upstream, nodeId } = this.#options;
-    const known = this.#relays.get(lane);
+    const known = this.#relays.get(connectionName);
     if (known !== undefined) return known;
     const ask = async (
       leader: NodeId,
@@ -61,7 +61,7 @@ export class Leaders {
       timeoutMs: number,
     ): Promise<unknown> => {
       try {
-        const answer = await upstream.ask(leader, api, body, { lane, holdMs: timeoutMs });
+        const answer = await upstream.ask(leader, api, body, { connectionName, holdMs: timeoutMs });
         if (hasError(answer, LEADER_ERRORS)) cluster.outdated();
         return answer;
       } catch (error) {
@@ -71,7 +71,7 @@ export class Leaders {
     };
     const peers = { ask: ask as Peers['ask'] };
     const relay = new Relay({ nodeId, image: cluster.image, peers });
-    this.#relays.set(lane, relay);
+    this.#relays.set(connectionName, relay);
     return relay;
   }
 

@@ -13,10 +13,10 @@ export interface UpstreamApi {
 
 export interface UpstreamOptions {
   /**
-   * The name of the connection for the request (lanes.ts). A broker answers the requests of a connection one after the
+   * The name of the connection for the request. A broker answers the requests of a connection one after the
    * other, in their order.
    */
-  readonly lane: string;
+  readonly connectionName: string;
   /** For how long the broker may hold the request on purpose, in milliseconds. */
   readonly holdMs?: number;
 }
@@ -39,7 +39,7 @@ export interface Upstream {
     options: UpstreamOptions,
   ): Promise<unknown>;
   /** Closes the connections with this name to all brokers. */
-  closeLane(lane: string): void;
+  closeConnections(connectionName: string): void;
   /** Stores the addresses of brokers, so that `ask` can connect to them. */
   learnBrokers(brokers: readonly UpstreamBroker[]): void;
   close(): void;

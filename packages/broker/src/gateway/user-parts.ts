@@ -8,7 +8,7 @@ import type { Capabilities } from './capabilities.ts';
 import { Coordinators } from './coordinators.ts';
 import { Forwarder } from './forwarder.ts';
 import type { KnownCluster } from './known-cluster.ts';
-import { WaitingLanes } from './lanes.ts';
+import { WaitingConnections } from './connection-names.ts';
 import { Leaders } from './leaders.ts';
 import type { PausedTopics } from './paused-topics.ts';
 import { GatewayShares } from './queues/shares.ts';
@@ -38,9 +38,15 @@ export interface UserParts extends RouteParts {
 export function createUserParts(common: CommonParts, upstream: Upstream): UserParts {
   const { cluster, capabilities, cache, services, clock, pausedTopics } = common;
   const stopInforming = cluster.inform(upstream);
-  const lanes = new WaitingLanes();
+  const waitingConnections = new WaitingConnections();
   const reader = new ClusterReader(cluster, upstream);
-  const reads = new SharedReads({ reader, tails: new Tails(reader, clock), cache, lanes, clock });
+  const reads = new SharedReads({
+    reader,
+    tails: new Tails(reader, clock),
+    cache,
+    waitingConnections,
+    clock,
+  });
   return {
     reads,
     close() {
@@ -59,11 +65,17 @@ export function createUserParts(common: CommonParts, upstream: Upstream): UserPa
     },
     forwarder: new Forwarder({
       upstream,
-      lanes,
+      waitingConnections,
       cluster,
       coordinators: new Coordinators(upstream),
     }),
     leaders: new Leaders({ cluster, upstream, nodeId: services.nodeId }),
-    shares: new GatewayShares({ upstream, lanes, clock, cluster, access: services.access }),
+    shares: new GatewayShares({
+      upstream,
+      waitingConnections,
+      clock,
+      cluster,
+      access: services.access,
+    }),
   };
 }

@@ -1,4 +1,4 @@
-/** Creates the parts of a broker: replicas, coordinators, client connections, and the services of request handlers. */
+/** Creates the parts of a broker: replicas, coordinators, client connections, and the services that handlers use. */
 import type { QuorumMember } from '@odradek/quorum';
 import type { LiveActors } from '../actors/live-actor.ts';
 import { Connections } from '../connection/connections.ts';

@@ -64,7 +64,7 @@ export class LeaderLink {
   readonly #cluster: Cluster;
   readonly #member: ShareMember;
   readonly #parts: ClientParts;
-  readonly #lane: string;
+  readonly #connectionName: string;
   readonly #session = new ShareSession();
   readonly #pending = new Map<string, Pending>();
   /** Called when the leader has released all records of this member. */
@@ -84,7 +84,7 @@ export class LeaderLink {
     this.nodeId = nodeId;
     this.#member = member;
     this.#parts = parts;
-    this.#lane = cluster.newLane('queue');
+    this.#connectionName = cluster.newLane('queue');
     this.#onLost = onLost;
   }
 
@@ -132,7 +132,7 @@ export class LeaderLink {
           topics: topicsOf(added, sent),
           forgottenTopicsData: byTopic(removed, ({ partition }) => partition),
         },
-        { lane: this.#lane, extraMs: plan.maxWaitMs },
+        { lane: this.#connectionName, extraMs: plan.maxWaitMs },
       );
       check(answer.errorCode, { api: 'ShareFetch', detail: answer.errorMessage });
       this.#answered(answer.acquisitionLockTimeoutMs);
@@ -159,7 +159,7 @@ export class LeaderLink {
           shareSessionEpoch: isLast ? LAST_EPOCH : this.#session.epoch,
           topics: topicsOf([], sent),
         },
-        { lane: this.#lane },
+        { lane: this.#connectionName },
       );
       check(answer.errorCode, { api: 'ShareAcknowledge', detail: answer.errorMessage });
       this.#answered(answer.acquisitionLockTimeoutMs);
@@ -174,7 +174,7 @@ export class LeaderLink {
   async renew(delivery: Delivery): Promise<boolean> {
     const isRenewed = await this.#request(async () => {
       if (delivery.isLost) return false;
-      const connection = await this.#cluster.connect(this.nodeId, this.#lane);
+      const connection = await this.#cluster.connect(this.nodeId, this.#connectionName);
       if (connection.versionOf(shareAcknowledgeApi) < RENEWING_VERSION) return false;
       const { topicId, partition } = delivery;
       const outcomes = delivery.open.map((range) => ({ ...range, type: AcknowledgeType.RENEW }));
@@ -195,7 +195,7 @@ export class LeaderLink {
             },
           ],
         },
-        { lane: this.#lane },
+        { lane: this.#connectionName },
       );
       check(answer.errorCode, { api: 'ShareAcknowledge', detail: answer.errorMessage });
       this.#answered(answer.acquisitionLockTimeoutMs);
@@ -212,7 +212,7 @@ export class LeaderLink {
     while (this.isBusy) await this.#current;
     // If the leader cannot be reached, it releases the records when their locks end.
     if (this.#session.isOpen) await this.flush({ isLast: true }).catch(() => {});
-    this.#cluster.closeLane(this.#lane);
+    this.#cluster.closeLane(this.#connectionName);
   }
 
   get #nowMs(): number {
@@ -239,7 +239,7 @@ export class LeaderLink {
       const { host, retry, isClosed } = this.#cluster;
       this.notBeforeMs = this.#nowMs + backoffMs(host, retry, this.#failures);
       this.#failures += 1;
-      this.#cluster.closeLane(this.#lane);
+      this.#cluster.closeLane(this.#connectionName);
       this.#session.reset();
       this.#forget();
       this.#onLost(this);

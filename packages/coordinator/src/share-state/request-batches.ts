@@ -38,7 +38,7 @@ interface Waiting<Part, Answer> {
 }
 
 /** The requests for one coordinator. */
-interface Lane<Part, Answer> {
+interface RequestQueue<Part, Answer> {
   /** By group id. */
   readonly waiting: Map<string, Waiting<Part, Answer>[]>;
   waitingCount: number;
@@ -52,7 +52,7 @@ export class RequestBatches<
   Answer extends { readonly partition: number; readonly errorCode: number },
 > {
   readonly #ask: (to: To, request: BatchedRequest<Part>) => Promise<BatchedReply<Answer>>;
-  readonly #lanes = new WeakMap<To, Lane<Part, Answer>>();
+  readonly #queues = new WeakMap<To, RequestQueue<Part, Answer>>();
 
   /** `ask` may reject if there is no response. */
   constructor(ask: (to: To, request: BatchedRequest<Part>) => Promise<BatchedReply<Answer>>) {
@@ -65,48 +65,48 @@ export class RequestBatches<
     { groupId, topicId }: SharePartitionKey,
     part: Part,
   ): Promise<PartitionAnswer<Answer>> {
-    const lane = this.#lane(to);
+    const queue = this.#queueOf(to);
     return new Promise((resolve) => {
-      if (lane.waitingCount >= WAITING_MAX) return resolve(failure(ErrorCode.NETWORK_EXCEPTION));
-      const waiting = lane.waiting.get(groupId);
-      if (waiting === undefined) lane.waiting.set(groupId, [{ topicId, part, resolve }]);
+      if (queue.waitingCount >= WAITING_MAX) return resolve(failure(ErrorCode.NETWORK_EXCEPTION));
+      const waiting = queue.waiting.get(groupId);
+      if (waiting === undefined) queue.waiting.set(groupId, [{ topicId, part, resolve }]);
       else waiting.push({ topicId, part, resolve });
-      lane.waitingCount += 1;
-      this.#schedule(to, lane);
+      queue.waitingCount += 1;
+      this.#schedule(to, queue);
     });
   }
 
-  #lane(to: To): Lane<Part, Answer> {
-    const known = this.#lanes.get(to);
+  #queueOf(to: To): RequestQueue<Part, Answer> {
+    const known = this.#queues.get(to);
     if (known !== undefined) return known;
-    const lane = { waiting: new Map(), waitingCount: 0, inProgress: 0, isScheduled: false };
-    this.#lanes.set(to, lane);
-    return lane;
+    const queue = { waiting: new Map(), waitingCount: 0, inProgress: 0, isScheduled: false };
+    this.#queues.set(to, queue);
+    return queue;
   }
 
-  #schedule(to: To, lane: Lane<Part, Answer>): void {
-    if (lane.isScheduled || lane.inProgress >= IN_PROGRESS_MAX) return;
-    lane.isScheduled = true;
+  #schedule(to: To, queue: RequestQueue<Part, Answer>): void {
+    if (queue.isScheduled || queue.inProgress >= IN_PROGRESS_MAX) return;
+    queue.isScheduled = true;
     void Promise.resolve().then(() => {
-      lane.isScheduled = false;
-      for (const [groupId, waiting] of lane.waiting) {
-        if (lane.inProgress >= IN_PROGRESS_MAX) return;
+      queue.isScheduled = false;
+      for (const [groupId, waiting] of queue.waiting) {
+        if (queue.inProgress >= IN_PROGRESS_MAX) return;
         const batch = waiting.splice(0, PARTITIONS_MAX);
-        if (waiting.length === 0) lane.waiting.delete(groupId);
-        lane.waitingCount -= batch.length;
-        void this.#exchange(to, lane, groupId, batch);
+        if (waiting.length === 0) queue.waiting.delete(groupId);
+        queue.waitingCount -= batch.length;
+        void this.#exchange(to, queue, groupId, batch);
       }
-      if (lane.waiting.size > 0) this.#schedule(to, lane);
+      if (queue.waiting.size > 0) this.#schedule(to, queue);
     });
   }
 
   async #exchange(
     to: To,
-    lane: Lane<Part, Answer>,
+    queue: RequestQueue<Part, Answer>,
     groupId: string,
     batch: readonly Waiting<Part, Answer>[],
   ): Promise<void> {
-    lane.inProgress += 1;
+    queue.inProgress += 1;
     const answers = new Map<string, Answer>();
     try {
       const { results } = await this.#ask(to, requestOf(groupId, batch));
@@ -115,7 +115,7 @@ export class RequestBatches<
     } catch {
       // The requests without an answer get an error below.
     }
-    lane.inProgress -= 1;
+    queue.inProgress -= 1;
     for (const { topicId, part, resolve } of batch) {
       const answer = answers.get(`${topicId}:${part.partition}`);
       resolve(
@@ -124,7 +124,7 @@ export class RequestBatches<
           : { ...answer, errorCode: answer.errorCode as ErrorCode },
       );
     }
-    if (lane.waiting.size > 0) this.#schedule(to, lane);
+    if (queue.waiting.size > 0) this.#schedule(to, queue);
   }
 }
 

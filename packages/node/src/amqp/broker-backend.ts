@@ -1,7 +1,8 @@
 /**
- * Connects the AMQP server of a broker to the brokers of its cluster, as the users who have logged in. The server has
- * neither their passwords nor their keys. So it tells each broker the name of the user. Another broker believes this
- * only on a connection that passes the checks for brokers (listen-http.ts).
+ * Connects a broker's AMQP server to the brokers of the cluster. Each connection acts for one logged-in user. The
+ * server has neither their passwords nor their keys. So it tells each broker the name of the user. Another broker
+ * trusts this name only on a connection that passes its checks for peer brokers (listen-http.ts). With TLS, the
+ * connection needs a broker's certificate.
  */
 import type { Backend, User } from '@odradek/amqp';
 import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';

@@ -9,7 +9,7 @@ export const listenAmqp = (options: {
   readonly port: number;
   readonly tls: ServerTls | undefined;
   readonly maxConnections: number;
-  /** What the user has to change if the port is in use. */
+  /** The setting that the user has to change if the port is in use. */
   readonly portOption: string;
   readonly logger: Logger;
   readonly onConnection: (connection: Connection) => void;

@@ -11,12 +11,12 @@ import type { Message } from '@odradek/protocol';
 
 export function createUpstream(cluster: Cluster): Upstream {
   return {
-    async ask(to, { request, response, version }, body, { lane, holdMs = 0 }) {
+    async ask(to, { request, response, version }, body, { connectionName, holdMs = 0 }) {
       const api = { request: request as Message<unknown, unknown>, response, maxVersion: version };
       try {
         return to === 'any'
           ? await cluster.askAny(api, body)
-          : await cluster.ask(to, api, body, { lane, extraMs: holdMs });
+          : await cluster.ask(to, api, body, { lane: connectionName, extraMs: holdMs });
       } catch (error) {
         throw asPeerError(error);
       }
@@ -24,7 +24,7 @@ export function createUpstream(cluster: Cluster): Upstream {
     learnBrokers(brokers) {
       for (const { nodeId, host, port } of brokers) cluster.learnBroker(nodeId, { host, port });
     },
-    closeLane: (lane) => cluster.closeLane(lane),
+    closeConnections: (name) => cluster.closeLane(name),
     close: () => cluster.close(),
   };
 }

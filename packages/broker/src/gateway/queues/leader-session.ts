@@ -17,7 +17,7 @@ import { epochAfter } from '../../fetch/fetch-session.ts';
 import { PeerError } from '../../peers/peer-channel.ts';
 import { byTopicId } from '../../handlers/share-messages.ts';
 import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts';
-import type { WaitingLanes } from '../lanes.ts';
+import type { WaitingConnections } from '../connection-names.ts';
 import type { Upstream } from '../upstream.ts';
 
 export type Topics = ShareFetchRequest['topics'];
@@ -28,7 +28,7 @@ export type FetchPlan = Pick<
 
 export interface SessionParts {
   readonly upstream: Upstream;
-  readonly lanes: WaitingLanes;
+  readonly waitingConnections: WaitingConnections;
 }
 
 export interface ShareMemberId {
@@ -42,7 +42,7 @@ interface PendingFetch {
 }
 
 /** The name of the connections of a member. */
-export const laneOf = ({ groupId, memberId }: ShareMemberId): string =>
+export const connectionNameOf = ({ groupId, memberId }: ShareMemberId): string =>
   `queue-${groupId}-${memberId}`;
 
 /** Ends a session. The leader releases all records that the member has not finished. */
@@ -55,11 +55,11 @@ export class LeaderSession {
   readonly #parts: SessionParts;
   readonly #member: ShareMemberId;
   /**
-   * The name of the session's connection (lanes.ts). Apache Kafka ties a session to the connection that has opened it.
+   * The name of the session's connection. Apache Kafka ties a session to the connection that has opened it.
    * When this connection closes, Kafka releases the member's records, and forgets the state of a group without members.
    * So each session has a connection of its own.
    */
-  readonly #lane: string;
+  readonly #connectionName: string;
   readonly #partitions = new Map<string, PartitionId>();
   #epoch = 0;
 
@@ -67,7 +67,7 @@ export class LeaderSession {
     this.#parts = parts;
     this.leader = leader;
     this.#member = member;
-    this.#lane = laneOf(member);
+    this.#connectionName = connectionNameOf(member);
   }
 
   /** Resolves when there is a response that can be taken. Undefined if there was no fetch since the last one. */
@@ -106,7 +106,7 @@ export class LeaderSession {
       forgottenTopicsData: byTopicId(forgotten.map((id) => ({ id, answer: id.partition }))),
     };
     const api = { request: shareFetchRequest, response: shareFetchResponse, version };
-    const options = { lane: this.#lane, holdMs: plan.maxWaitMs };
+    const options = { connectionName: this.#connectionName, holdMs: plan.maxWaitMs };
     const sent = this.#parts.upstream.ask(
       this.leader,
       api,
@@ -150,8 +150,8 @@ export class LeaderSession {
 
   #acknowledge(body: object, version: number): Promise<ShareAcknowledgeResponse> {
     const api = { request: shareAcknowledgeRequest, response: shareAcknowledgeResponse, version };
-    return this.#parts.lanes.use((lane) =>
-      this.#parts.upstream.ask(this.leader, api, { ...this.#member, ...body }, { lane }),
+    return this.#parts.waitingConnections.use((connectionName) =>
+      this.#parts.upstream.ask(this.leader, api, { ...this.#member, ...body }, { connectionName }),
     ) as Promise<ShareAcknowledgeResponse>;
   }
 }

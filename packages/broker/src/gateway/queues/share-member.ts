@@ -16,7 +16,7 @@ import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts
 import type { KnownCluster } from '../known-cluster.ts';
 import {
   LeaderSession,
-  laneOf,
+  connectionNameOf,
   type FetchPlan,
   type SessionParts,
   type ShareMemberId,
@@ -112,7 +112,7 @@ export class ShareMember {
     const sessions = [...this.#sessions.values()];
     this.#sessions.clear();
     await Promise.allSettled(sessions.map((it) => it.close(version)));
-    this.#parts.upstream.closeLane(laneOf(this.#id));
+    this.#parts.upstream.closeConnections(connectionNameOf(this.#id));
   }
 
   #leaderOf({ topicId, partition }: PartitionId): NodeId | undefined {

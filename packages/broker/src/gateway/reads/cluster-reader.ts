@@ -26,7 +26,7 @@ export interface WantedRecords {
 }
 
 export interface FetchWait {
-  readonly lane: string;
+  readonly connectionName: string;
   readonly maxWaitMs: number;
 }
 
@@ -59,7 +59,7 @@ export class ClusterReader {
     leader: PartitionAssignment['leader'],
     wanted: readonly WantedRecords[],
     isolation: Isolation,
-    { lane, maxWaitMs }: FetchWait,
+    { connectionName, maxWaitMs }: FetchWait,
   ): Promise<readonly FetchedPartition[]> {
     const topics = new Map<Uuid, { topic: string; topicId: Uuid; partitions: object[] }>();
     for (const { topic, topicId, partition, ...each } of wanted) {
@@ -82,7 +82,7 @@ export class ClusterReader {
       forgottenTopicsData: [],
     };
     const response = (await this.#upstream.ask(leader, FETCH, body, {
-      lane,
+      connectionName,
       holdMs: maxWaitMs,
     })) as Body<typeof fetchResponse>;
     const fetched = wanted.map(({ topic, topicId, partition }) => {

@@ -13,7 +13,7 @@ import type { PartitionRead } from '@odradek/replication';
 import { expect, it } from 'vitest';
 import { batchOf, valuesIn } from '../../testing/records.ts';
 import type { KnownCluster } from '../known-cluster.ts';
-import { WaitingLanes } from '../lanes.ts';
+import { WaitingConnections } from '../connection-names.ts';
 import type { Upstream } from '../upstream.ts';
 import { ClusterReader } from './cluster-reader.ts';
 import { RecordCache } from './record-cache.ts';
@@ -64,7 +64,7 @@ function setup(cacheBytes = 1_000_000) {
       clock,
       tails: new Tails(reader, clock),
       cache: new RecordCache(cacheBytes),
-      lanes: new WaitingLanes(),
+      waitingConnections: new WaitingConnections(),
     },
     { topic: 'words', topicId: TOPIC_ID, partition: 0 },
     'readUncommitted',

@@ -8,7 +8,7 @@ import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { unavailableRead, type PartitionRead, type ReadWatcher } from '@odradek/replication';
 import type { ReadablePartition } from '../../fetch/gather.ts';
 import { PeerError } from '../../peers/peer-channel.ts';
-import type { WaitingLanes } from '../lanes.ts';
+import type { WaitingConnections } from '../connection-names.ts';
 import { chunkOf, epochBefore, partOf, type Chunk } from './chunk.ts';
 import type {
   ClusterReader,
@@ -33,7 +33,7 @@ export interface SharedParts {
   readonly reader: ClusterReader;
   readonly tails: Tails;
   readonly cache: RecordCache;
-  readonly lanes: WaitingLanes;
+  readonly waitingConnections: WaitingConnections;
   readonly clock: Clock;
 }
 
@@ -283,7 +283,7 @@ export class SharedPartition implements ReadablePartition {
     lastFetchedEpoch,
     maxBytes,
   }: ReadRequest): Promise<FetchedPartition> {
-    const { reader, lanes } = this.#parts;
+    const { reader, waitingConnections } = this.#parts;
     const leader = reader.leaderOf(this.topicId, this.partition)!;
     const { topic, topicId, partition, isolation } = this;
     const epoch = this.#leaderEpoch;
@@ -296,8 +296,8 @@ export class SharedPartition implements ReadablePartition {
       lastFetchedEpoch,
       maxBytes: Math.max(maxBytes, FETCH_BYTES_MIN),
     };
-    const [answer] = await lanes.use((lane) =>
-      reader.fetch(leader.leader, [wanted], isolation, { lane, maxWaitMs: 0 }),
+    const [answer] = await waitingConnections.use((connectionName) =>
+      reader.fetch(leader.leader, [wanted], isolation, { connectionName, maxWaitMs: 0 }),
     );
     if (answer!.errorCode === ErrorCode.NONE && epoch === this.#leaderEpoch) {
       this.#store(answer!, fetchOffset);

@@ -41,7 +41,7 @@ interface Tail {
   readonly isolation: Isolation;
   /** Partitions that no request waits for at the moment. */
   readonly waiting: Set<FollowedPartition>;
-  readonly freeLanes: string[];
+  readonly freeConnections: string[];
   isPlanned: boolean;
 }
 
@@ -75,12 +75,15 @@ export class Tails {
     const key = `${leader}/${isolation}`;
     const known = this.#tails.get(key);
     if (known !== undefined) return known;
-    const freeLanes = Array.from({ length: REQUESTS_MAX }, (_, n) => `tail-${isolation}-${n}`);
+    const freeConnections = Array.from(
+      { length: REQUESTS_MAX },
+      (_, n) => `tail-${isolation}-${n}`,
+    );
     const tail = {
       leader,
       isolation,
       waiting: new Set<FollowedPartition>(),
-      freeLanes,
+      freeConnections,
       isPlanned: false,
     };
     this.#tails.set(key, tail);
@@ -98,19 +101,19 @@ export class Tails {
   }
 
   async #request(tail: Tail): Promise<void> {
-    const { leader, isolation, waiting, freeLanes } = tail;
-    const lane = freeLanes.pop();
-    if (lane === undefined) return;
+    const { leader, isolation, waiting, freeConnections } = tail;
+    const connectionName = freeConnections.pop();
+    if (connectionName === undefined) return;
     const partitions = [...waiting].filter((it) => this.#isNeeded(it, tail));
     waiting.clear();
     const wanted = partitions.map((it) => it.wanted!);
     if (partitions.length === 0) {
-      freeLanes.push(lane);
+      freeConnections.push(connectionName);
       return;
     }
     try {
       const answers = await this.#reader.fetch(leader, wanted, isolation, {
-        lane,
+        connectionName,
         maxWaitMs: MAX_WAIT_MS,
       });
       partitions.forEach((it, at) => it.received(answers[at]!, wanted[at]!.fetchOffset));
@@ -119,7 +122,7 @@ export class Tails {
       this.#reader.cluster.outdated();
       for (const each of partitions) each.stopFollowing();
     } finally {
-      freeLanes.push(lane);
+      freeConnections.push(connectionName);
       for (const each of partitions) waiting.add(each);
       if (waiting.size > 0) this.#plan(tail);
     }

@@ -1,42 +1,41 @@
 /**
  * Chooses a connection for each client request that the gateway forwards to a broker. A broker handles one request of a
- * connection at a time. So a request that waits at the broker, such as JoinGroup, needs a connection of its own. In the
- * code, a connection is identified by a string, its `lane`.
+ * connection at a time. So a request that waits at the broker, such as JoinGroup, needs a connection of its own.
  */
 
 /** The number of connections to each broker that clients share. */
-const SHARED_LANES = 8;
+const SHARED_CONNECTIONS = 8;
 
 /** All requests of a client use the same shared connection, so they keep their order. */
-export const sharedLane = (client: number): string => `shared-${client % SHARED_LANES}`;
+export const sharedConnection = (client: number): string => `shared-${client % SHARED_CONNECTIONS}`;
 
 /**
  * The maximum number of connections for requests that wait. Further requests are sent when one of these connections is
  * free.
  */
-const WAITING_LANES_MAX = 500;
+const WAITING_CONNECTIONS_MAX = 500;
 
 /** Gives each waiting request a connection that no other request uses at this time. */
-export class WaitingLanes {
+export class WaitingConnections {
   readonly #free: string[] = [];
-  readonly #queue: ((lane: string) => void)[] = [];
+  readonly #queue: ((connectionName: string) => void)[] = [];
   #count = 0;
 
-  async use<T>(work: (lane: string) => Promise<T>): Promise<T> {
-    const lane = await this.#take();
+  async use<T>(work: (connectionName: string) => Promise<T>): Promise<T> {
+    const connectionName = await this.#take();
     try {
-      return await work(lane);
+      return await work(connectionName);
     } finally {
       const next = this.#queue.shift();
-      if (next === undefined) this.#free.push(lane);
-      else next(lane);
+      if (next === undefined) this.#free.push(connectionName);
+      else next(connectionName);
     }
   }
 
   #take(): string | Promise<string> {
     const free = this.#free.pop();
     if (free !== undefined) return free;
-    if (this.#count === WAITING_LANES_MAX)
+    if (this.#count === WAITING_CONNECTIONS_MAX)
       return new Promise<string>((resolve) => this.#queue.push(resolve));
     this.#count += 1;
     return `waiting-${this.#count}`;
