@@ -23,6 +23,8 @@ const ACKNOWLEDGEMENTS = {
 /** The member also fetches as many records as were finished in this time, so that fast consumers do not wait. */
 const AHEAD_MS = 200;
 const AHEAD_MAX = 1_000;
+/** A server may consume from thousands of queues that are empty most of the time. */
+const IDLE_WAIT_MS = 10_000;
 const FETCH_BYTES_MAX = 4 * 1024 * 1024;
 
 export class ShareFeed implements Feed<QueueRecord> {
@@ -67,7 +69,7 @@ export class ShareFeed implements Feed<QueueRecord> {
       client.cluster,
       topic,
       { group, fetchMaxBytes: FETCH_BYTES_MAX },
-      { limit: () => this.#held + this.#wanted, processed() {} },
+      { limit: () => this.#held + this.#wanted, processed() {}, idleWaitMs: IDLE_WAIT_MS },
     );
     this.#consumer.start();
   }

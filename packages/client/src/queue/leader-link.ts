@@ -23,6 +23,8 @@ export interface FetchPlan {
   readonly maxBytes: number;
   /** Whether the leader may deliver whole batches, even if these have more than `maxRecords` records. */
   readonly isByBatch: boolean;
+  /** The member holds no records and has no outcomes to report. So `close` need not wait for the response. */
+  readonly isIdle?: boolean;
 }
 
 /** The member, as requests name it. */
@@ -70,6 +72,8 @@ export class LeaderLink {
   /** Called when the leader has released all records of this member. */
   readonly #onLost: (link: LeaderLink) => void;
   #failures = 0;
+  #isIdleFetch = false;
+  #isAborted = false;
   /** Resolves when the pending request has ended. */
   #current: Promise<unknown> = Promise.resolve();
 
@@ -113,6 +117,7 @@ export class LeaderLink {
     plan: FetchPlan,
   ): Promise<ShareFetchResponse | undefined> {
     return this.#request(async () => {
+      this.#isIdleFetch = plan.isIdle === true;
       const isFirst = !this.#session.isOpen;
       const { epoch, added, removed } = this.#session.next(wanted);
       const keys = new Set(wanted.map(shareKeyOf));
@@ -121,7 +126,8 @@ export class LeaderLink {
         this.nodeId,
         shareFetchApi,
         {
-          ...this.#member,
+          groupId: this.#member.groupId,
+          memberId: this.#member.memberId,
           shareSessionEpoch: epoch,
           maxWaitMs: plan.maxWaitMs,
           minBytes: 1,
@@ -209,6 +215,8 @@ export class LeaderLink {
 
   /** Reports all outcomes and closes the session. The leader then releases the other records. */
   async close(): Promise<void> {
+    this.#isAborted = this.#isIdleFetch;
+    if (this.#isAborted) this.#cluster.closeLane(this.#connectionName);
     while (this.isBusy) await this.#current;
     // If the leader cannot be reached, it releases the records when their locks end.
     if (this.#session.isOpen) await this.flush({ isLast: true }).catch(() => {});
@@ -243,10 +251,11 @@ export class LeaderLink {
       this.#session.reset();
       this.#forget();
       this.#onLost(this);
-      if (isClosed || isRetriable(error)) return undefined;
+      if (isClosed || this.#isAborted || isRetriable(error)) return undefined;
       throw error;
     } finally {
       this.isBusy = false;
+      this.#isIdleFetch = false;
     }
   }
 

@@ -14,6 +14,11 @@ export interface PrefetchPolicy {
   processed(durationMs: number): void;
   /** How many messages the member may hold. `max` is the number that keeps all partition leaders busy. */
   limit(max: number): number;
+  /**
+   * How long a fetch waits for records while the member holds none. The default is `maxWaitMs`. A longer time saves
+   * requests if a process has many idle members.
+   */
+  readonly idleWaitMs?: number;
 }
 
 export class Prefetch implements PrefetchPolicy {

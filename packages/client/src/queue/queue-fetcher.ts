@@ -188,7 +188,7 @@ export class QueueFetcher {
    * their turn. Then a leader without records is asked for a shorter time.
    */
   #fetch(leaders: ReadonlyMap<number, readonly SharePartition[]>): void {
-    const { settings, prefetch } = this.#member;
+    const { settings, prefetch, deliveries } = this.#member;
     const { maxRecords, maxWaitMs, fetchMaxBytes: maxBytes } = settings;
     const most = this.#most;
     const limit = prefetch.limit(most);
@@ -200,11 +200,19 @@ export class QueueFetcher {
       if (free < 1) return;
       this.#links.delete(nodeId);
       this.#links.set(nodeId, link);
+      const isIdle =
+        prefetch.idleWaitMs !== undefined &&
+        leaders.size === 1 &&
+        deliveries.waiting + deliveries.started === 0 &&
+        link.acknowledgedAtMs === undefined;
       void this.#fetchFrom(link, wanted, {
         maxRecords: Math.min(share, free),
-        maxWaitMs: Math.ceil(maxWaitMs * Math.min(1, limit / leaders.size)),
+        maxWaitMs: isIdle
+          ? prefetch.idleWaitMs
+          : Math.ceil(maxWaitMs * Math.min(1, limit / leaders.size)),
         maxBytes,
         isByBatch: limit === most,
+        isIdle,
       });
     }
     this.#isExhausted = true;
