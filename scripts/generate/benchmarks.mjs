@@ -3,6 +3,9 @@ import { table } from './markdown.mjs';
 
 const figure = (value) => value.toLocaleString('en', { maximumFractionDigits: 2 });
 
+const machineOf = ({ machine }) =>
+  `${machine.cores} cores (${machine.model}), ${machine.memoryGiB} GiB, Node ${machine.node}`;
+
 export const benchmarks = (jsonl) => {
   const measurements = jsonl
     .trim()
@@ -10,10 +13,15 @@ export const benchmarks = (jsonl) => {
     .filter(Boolean)
     .map((line) => JSON.parse(line));
   const byName = groupBy(measurements);
-  const { machine, rounds, windowMs } = measurements[0];
+  const usual = machineOf(measurements[0]);
+  const { rounds, windowMs } = measurements[0];
+  const noteOf = (it) =>
+    machineOf(it) === usual && it.rounds === rounds
+      ? ''
+      : `${it.rounds} ${it.rounds === 1 ? 'round' : 'rounds'} on ${machineOf(it)}.\n\n`;
   const sections = [...byName].map(
     ([name, sides]) =>
-      `## ${name}\n\n${table(
+      `## ${name}\n\n${noteOf(sides[0])}${table(
         ['', `median, ${sides[0].unit}`, 'lowest', 'highest', 'ratio'],
         sides.map((it) => [
           it.side,
@@ -27,7 +35,7 @@ export const benchmarks = (jsonl) => {
   return `# Benchmarks
 
 \`npm run generate\` creates this page from docs/benchmarks.jsonl. To measure again:
-\`npm run bench -- --peer kafka --out docs/benchmarks.jsonl\`.
+\`npm run bench -- --peer kafka,nats,rabbitmq --out docs/benchmarks.jsonl\`.
 
 - **Method.** The candidates of a table take turns in one run, in ${rounds} rounds of ${windowMs / 1000} s each. The server runs on one
   core and the client on the other. The tables show medians, and the median of the ratios of all rounds.
@@ -39,10 +47,12 @@ export const benchmarks = (jsonl) => {
   system.
 - **Replication.** Three broker processes, the client and all three data folders are on one machine. So the disk writes
   each record three times.
+- **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
+  RabbitMQ is Debian's package, with its default settings.
 - **Clients that follow a topic** connect over WebSocket, and each record has 1,000 bytes. The times are measured from
   the write of a record until its arrival at each client. 10,000 ms stands for ten seconds or more.
 
-Machine: ${machine.cores} cores (${machine.model}), ${machine.memoryGiB} GiB, Node ${machine.node}.
+Unless a table says otherwise, the machine has ${usual}.
 
 ${sections.join('\n\n')}
 `;

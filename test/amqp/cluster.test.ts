@@ -65,6 +65,10 @@ it.each(seeds)(
     // Both consumers get messages, although they use different brokers.
     await until(() => received.every((it) => it.size > 0));
     const { admin } = kafkaAt(brokers.nodeIds.map((id) => brokers.broker(id).bootstrap).join());
+    // The first broker that is up creates this topic.
+    expect(
+      (await admin.describeTopic('__amqp_definitions')).partitions[0]!.replicaNodes,
+    ).toHaveLength(3);
     const random = seededRandom(seed);
     for (let kill = 0; kill < KILLS; kill++) {
       const victim = 1 + (random.uint32() % 3);

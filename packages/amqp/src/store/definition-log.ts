@@ -15,7 +15,7 @@ import { DEFINITIONS_TOPIC } from './names.ts';
 export type OnChange = (before: Definition | undefined, after: Definition | undefined) => void;
 
 const PARTITION = { topic: DEFINITIONS_TOPIC, partition: 0 };
-const REPLICAS_MAX = 3;
+const REPLICAS = 3;
 const CONFIGS = { 'cleanup.policy': 'compact', 'segment.bytes': String(4 * 1024 * 1024) };
 const READ_TIMEOUT_MS = 30_000;
 
@@ -106,12 +106,13 @@ export class DefinitionLog {
     const { admin, cluster } = this.#client;
     const { brokers, topics } = await cluster.metadata({ topics: [DEFINITIONS_TOPIC] });
     if (topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      const replicationFactor = Math.min(REPLICAS_MAX, brokers.length);
+      // A cluster with fewer brokers may still be starting. So the topic gets the default replication factor then.
+      const replicas = brokers.length >= REPLICAS ? { replicationFactor: REPLICAS } : {};
       await admin
         .createTopic({
           name: DEFINITIONS_TOPIC,
           partitions: 1,
-          replicationFactor,
+          ...replicas,
           configs: CONFIGS,
         })
         .catch(ignoring(ErrorCode.TOPIC_ALREADY_EXISTS));
