@@ -1,6 +1,6 @@
 /**
  * Runs a broker as a process of the `odradek` command. A test can send any signal to the process, and start the broker
- * again with the same folder and port. The process is killed when the test process exits.
+ * again with the same folder and port. The broker is killed when the test process exits.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

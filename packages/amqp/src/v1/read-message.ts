@@ -1,4 +1,4 @@
-/** Decodes a message of AMQP 1.0. Delivery annotations are meant only for the next receiver, so they are dropped. */
+/** Decodes a message of AMQP 1.0. Delivery annotations are meant only for this server, so it does not store them. */
 import { utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';
 import {

@@ -1,7 +1,7 @@
 /**
- * Asks brokers for the state of their replica logs, and answers such requests (KIP-966). The controller sends these
- * requests when all replicas of a partition may have lost committed records. It then compares the logs and chooses the
- * new leader.
+ * Implements both sides of a request for the state of replica logs (KIP-966). The controller asks, and a broker
+ * answers. The controller sends these requests when all replicas of a partition may have lost committed records. It
+ * then compares the logs and chooses the new leader.
  */
 import {
   ErrorCode,

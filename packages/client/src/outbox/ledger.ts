@@ -1,11 +1,12 @@
 /**
- * Defines the ledger, which is the state of an outbox's sender (docs/outbox.md). Each decision of the sender is an
- * event in a journal. The sender works in this order, so that the server stores each record exactly once:
+ * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). This file defines the ledger,
+ * which is the state that the sender builds from the events in its journal. Each decision of the sender is an event in
+ * a journal. The sender works in this order, so that the server stores each record exactly once:
  *
  * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
  *    sequence numbers.
- * 2. The sender sends the batches, one at a time to each partition. After a failure it repeats the same batches with
- *    the same numbers. So the server recognises a batch that it has already stored (KIP-98).
+ * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure it repeats the same
+ *    batches with the same numbers. So the server recognises a batch that it has already stored (KIP-98).
  * 3. When each batch has a result, the sender writes the results to the journal (`settled`).
  */
 import type { Identity } from '../producer/producer.machine.ts';

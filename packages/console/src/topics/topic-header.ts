@@ -1,4 +1,4 @@
-/** The header of all pages of a topic: its name and its navigation. */
+/** Renders the heading of each console page about a topic: the topic's name and the navigation links. */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { View } from '../shell/view.ts';
