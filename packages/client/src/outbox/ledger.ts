@@ -1,7 +1,7 @@
 /**
- * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). This file defines the ledger,
- * which is the state that the sender builds from the events in its journal. Each decision of the sender is an event in
- * a journal. The sender works in this order, so that the server stores each record exactly once:
+ * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). It writes each of its
+ * decisions to a journal, as an event. This file defines the ledger, which is the state that results from these events.
+ * The sender works in this order, so that the server stores each record exactly once:
  *
  * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
  *    sequence numbers.
