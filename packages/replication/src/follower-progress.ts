@@ -1,6 +1,7 @@
 /**
- * Contains what a leader knows about a follower: its fetch offset, and when it last caught up (KIP-16). Each leader
- * epoch starts without this knowledge. So only fetches of the current epoch advance the high watermark.
+ * Contains what a leader knows about a follower: the follower's fetch offset, and when the follower last caught up
+ * (KIP-16). These values are reset for each leader epoch. So only fetches of the current epoch advance the high
+ * watermark.
  */
 import type { NodeId, Offset } from '@odradek/protocol';
 

@@ -1,6 +1,7 @@
 /**
- * Stores the high watermark that a mirrored partition has in the source cluster. With this value, the broker recognises
- * offsets that exist in the source but not yet in the mirror. Consumers can then wait for these offsets.
+ * Stores the source's high watermark for one partition of a mirror. A mirror is a read-only copy of a topic in another
+ * cluster, the source. With the source's high watermark, the broker recognises offsets that exist in the source but not
+ * yet in the mirror. Consumers can then wait for these offsets.
  */
 import type { Offset } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * Stores what a page has computed from its topics (tables and views) in the browser's IndexedDB. So the page need not
- * read a topic from its beginning each time it is opened. If a snapshot is missing, damaged or from another version,
- * the state is computed from the topic again.
+ * Stores snapshots in the browser's IndexedDB. A snapshot contains state that a web page has computed from a topic (a
+ * table or a view). So the page need not read the whole topic again on each visit. If a snapshot is missing, damaged or
+ * from another version, the state is computed from the topic again.
  */
 import { openDB } from 'idb';
 import type { DBSchema, IDBPDatabase } from 'idb';

@@ -1,6 +1,6 @@
 /**
  * Receives the records of a topic for one table (the latest record of each key) or one view (state computed from all
- * records). Remembers how far the records were read. All tables and views of a topic share one consumer
+ * records). Remembers how far this table or view has read. All tables and views of a topic share one consumer
  * (topic-reader.ts).
  */
 import type { ConsumerRecord, OffsetAndEpoch } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Contains the application's changes that the topic does not contain yet. The page shows the state of the topic with
- * these changes, which are applied in the order in which they were made.
+ * Contains the application's changes that the topic does not contain yet. The web page shows these changes on top of
+ * the topic's state. The changes are applied in the order in which they were made.
  */
 import type { Message } from '@odradek/client';
 

@@ -1,7 +1,7 @@
 /**
- * Fetches a snapshot of the metadata from the leader in parts. A member needs the snapshot when the leader's log no
- * longer contains the member's next records. The snapshot stays in memory until it is complete, because its checksum
- * covers all of it.
+ * Fetches a snapshot of the metadata from the quorum's leader, one part at a time. A member needs the snapshot when the
+ * leader's log no longer contains the member's next records. The snapshot stays in memory until it is complete, because
+ * its checksum covers all of it.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,5 +1,5 @@
 /**
- * Checks the rules of a simulated metadata quorum after every event. The rules must hold even if there are faults.
+ * Checks these rules after every event in a simulated metadata quorum. The rules must hold even if there are faults.
  * ElectionSafety and LogMatching are names from the Raft paper.
  *
  *   ElectionSafety      an epoch has at most one leader

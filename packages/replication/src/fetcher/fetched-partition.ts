@@ -1,6 +1,6 @@
 /**
- * Contains the state that a follower's `LeaderFetcher` keeps for each partition, for example how long it waits after an
- * error before it fetches the partition again.
+ * Contains the state that a follower's `LeaderFetcher` keeps for each partition, for example how long the fetcher waits
+ * after an error before fetching the partition again.
  */
 import type { LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '../partition-replica.machine.ts';

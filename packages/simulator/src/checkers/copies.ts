@@ -1,6 +1,7 @@
 /**
- * Checks the copies that clients make in transactions. The clients copy each record of one partition to every partition
- * of another topic. So each partition of the other topic must contain the copies of all records, once and in order.
+ * Checks the records that simulated clients copy in transactions. The clients copy each record of one partition to
+ * every partition of another topic. So each partition of the other topic must contain the copies of all records, once
+ * and in order.
  */
 import type { History } from './history.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Detects when two members of a group own the same partition or message at the same time. A member that was removed
- * from the group may believe for a while that it is still the owner. This is correct as long as the broker refuses the
- * requests of this member. It is an error if the broker accepts new requests from both members.
+ * Detects when two members of a consumer group or share group own the same partition or message at the same time. A
+ * member that was removed from the group may believe for a while that it is still the owner. That is allowed as long as
+ * the broker refuses the requests of this member. It is an error if the broker accepts new requests from both members.
  */
 import type { History, Rule } from './history.ts';
 

@@ -1,4 +1,7 @@
-/** Tests the check of the coordination tree: it must report outdated reads, and locks with two holders. */
+/**
+ * Tests the simulator's check of the coordination tree, which is like ZooKeeper's tree. The check must report stale
+ * reads, and locks with two holders.
+ */
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../time/scheduler.ts';
 import { hostJobs } from '../testing/host-jobs.ts';

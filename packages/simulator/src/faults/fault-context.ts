@@ -1,4 +1,7 @@
-/** Types for the parts of a simulation that faults read and change, for example brokers, machines and the network. */
+/**
+ * Types for the parts of a simulation that the fault injection code reads and changes, for example brokers, machines
+ * and the network.
+ */
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Network } from '../network/network.ts';
 import type { BrokerNode } from '../nodes/broker-node.ts';

@@ -1,7 +1,7 @@
 /**
  * Defines bugs that tests add on purpose to the code of consumer groups. The simulator must find each of these bugs.
- * The bugs concern groups whose partitions the broker assigns (KIP-848). known-bug.ts explains where the bugs come
- * from.
+ * The bugs concern groups in which the broker assigns the partitions (KIP-848). known-bug.ts explains where the bugs
+ * come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Lists all known bugs that the simulator must find. known-bug.ts explains what a known bug is. This file also exports
- * the functions that add a known bug to the text of a source file.
+ * Lists all known bugs: bugs that tests add to the code on purpose, and that the simulator must find (known-bug.ts).
+ * This file also exports the functions that add a known bug to the text of a source file.
  */
 import { BROKER_BUGS } from './broker.ts';
 import { CONSUMER_GROUP_BUGS } from './consumer-groups.ts';

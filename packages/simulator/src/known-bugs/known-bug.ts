@@ -1,7 +1,7 @@
 /**
- * Defines the type of a known bug. A known bug is a bug that real brokers had, or that a specification warns of. It is
- * stored as edits of Odradek's sources that add the bug. Tests check that the simulator finds each known bug. The edits
- * are made only in memory, when the sources are bundled (scripts/known-bugs.mjs).
+ * Defines the type of a known bug. A known bug is a bug that real brokers had, or that a specification warns of. Each
+ * known bug is stored as edits that add the bug to Odradek's source code. Tests check that the simulator finds each
+ * known bug. The edits are made only in memory, when the sources are bundled (scripts/known-bugs.mjs).
  */
 import type { ClusterShape } from '../simulation-options.ts';
 import type { GroupProtocol } from '../workload/group-member.ts';

@@ -1,6 +1,6 @@
 /**
- * Applies the edits of a known bug (known-bug.ts) to the text of a source file. The simulator then runs the changed
- * source, and must find the bug.
+ * Adds a bug on purpose, by editing the text of a source file (known-bug.ts describes these bugs). The simulator then
+ * runs the changed source, and must find the bug.
  */
 import type { SourceEdit } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Simulates a consumer in a consumer group. It commits its offsets after some of its batches, and not after others.
- * Sometimes it leaves the group and joins it again.
+ * Simulates a consumer in a consumer group. The consumer commits its offsets after only some of the batches. Sometimes
+ * the consumer leaves the group and rejoins.
  */
 import { Consumer, type AssignorName, type ConsumerOptions } from '@odradek/client';
 import type { GroupCheck } from '../checkers/group.ts';

@@ -1,4 +1,7 @@
-/** Calls a function with each request and each response of a client, so that the simulator can check them. */
+/**
+ * Passes each request that a client sends, and the response, to a callback. So the simulator can check requests and
+ * responses.
+ */
 import { Cluster, type ClientHost, type ClusterOptions } from '@odradek/client';
 
 /** Returns a function that gets the response, or undefined if the request has failed. */

@@ -1,7 +1,7 @@
 /**
  * Simulates an application that uses the coordination tree, which is like ZooKeeper's. The application writes unique
- * values, reads them, and takes a lock from time to time. After it has written a node of the tree, it notifies the
- * other clients directly. They read the node at once, and must not get an older value.
+ * values, reads them, and takes a lock from time to time. After writing a node of the tree, the application notifies
+ * the other clients directly. These clients read the node at once, and must not get an older value.
  */
 import { Coordination, TreeRefused } from '@odradek/client/coordination';
 import type { TreeCheck } from '../checkers/tree.ts';

@@ -1,6 +1,6 @@
 /**
- * Stores a snapshot of a table's rows in the browser when enough rows have changed. When the page is opened again, it
- * loads these rows, and reads only later records from the topic.
+ * Stores a snapshot of a table's rows in the browser when enough rows have changed. On the next visit, the web page
+ * loads the snapshot, and reads only later records from the table's topic.
  */
 import { serdes } from '@odradek/client/serdes';
 import type { Snapshots } from '../snapshots.ts';

@@ -1,5 +1,5 @@
 /**
- * Tests which rows of a table match the `where` of a TanStack DB query. If this module does not know a condition, it
+ * Decides which rows of a table match the `where` of a TanStack DB query. If this module does not know a condition, it
  * treats the condition as true for every row. So it may select too many rows, but never too few. The query itself
  * checks all conditions again.
  */

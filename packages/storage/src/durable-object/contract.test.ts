@@ -1,6 +1,6 @@
 /**
  * Tests that a broker can store its files in a Cloudflare Durable Object. Every kind of storage must pass the same
- * tests. SQLite in WebAssembly replaces the storage of the Durable Object.
+ * tests. In these tests, SQLite in WebAssembly stands in for the storage of the Durable Object.
  */
 import { volumeContract } from '@odradek/ports/testing';
 import initSqlJs from 'sql.js';

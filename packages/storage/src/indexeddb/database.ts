@@ -1,6 +1,7 @@
 /**
  * Manages the connection to the IndexedDB database in which a broker stores its files. All changes of the database go
- * through this class. If another page takes over the database, the old owner can no longer change it (fencing).
+ * through this class. If another web page takes over the database, the previous owner can no longer change the database
+ * (fencing).
  */
 import { VolumeError } from '@odradek/ports';
 import type { IDBPDatabase, StoreNames } from 'idb';

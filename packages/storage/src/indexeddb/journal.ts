@@ -1,7 +1,8 @@
 /**
  * The journal contains the bytes that were appended to files most recently. It is stored in IndexedDB, and the broker
  * keeps a copy in memory. An append to the journal needs only one IndexedDB request. When the journal is full, one
- * transaction moves its bytes to the extents, which contain the older bytes of the files (extents.ts).
+ * transaction moves the journal's bytes to the object store `extents`, which contains the older bytes of the files
+ * (extents.ts).
  */
 import { appendBytes, concat } from './extents.ts';
 import { ignoreRejection, type WriteTransaction } from './schema.ts';

@@ -1,7 +1,4 @@
-/**
- * Declares the object stores of the IndexedDB database in which a broker stores its files, and the types of its
- * transactions.
- */
+/** Declares the object stores and transaction types of the IndexedDB database in which a broker stores its files. */
 import type { DBSchema, IDBPTransaction, StoreNames } from 'idb';
 
 export interface Schema extends DBSchema {

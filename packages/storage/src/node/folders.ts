@@ -1,7 +1,7 @@
 /**
  * Syncs folders, so that the creation and the removal of files are durable. `fdatasync` makes the bytes of a file
- * durable, but not the file's entry in its folder. After a power failure, a new file could be missing, or a removed
- * file could be back.
+ * durable, but not the file's entry in its folder. Without a sync of the folder, a new file could be missing after a
+ * power failure, or a removed file could be back.
  */
 import { join } from 'node:path';
 import type { VolumeError } from '@odradek/ports';

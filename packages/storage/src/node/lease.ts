@@ -1,6 +1,6 @@
 /**
  * Renews the lock on a data folder each second while this process uses the folder. Processes in other containers and on
- * other machines cannot see whether the owner still runs. Such processes take the folder over if the lock was not
+ * other machines cannot see whether this process still runs. Such processes take the folder over if the lock was not
  * renewed for five seconds.
  */
 import { VolumeError } from '@odradek/ports';

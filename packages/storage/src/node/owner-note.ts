@@ -1,6 +1,6 @@
 /**
- * Reads and writes the file `~owner`, which describes the process that uses a data folder. The lock file contains only
- * the id of this process. The file `~owner` names the machine and the container in which the id is valid.
+ * Reads and writes the file `~owner`, which describes the process that uses a data folder. The folder's lock file
+ * contains only the id of that process. The file `~owner` names the machine and the container in which the id is valid.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * A test worker that uses its files after the browser's storage was cleared. First the worker opens and writes files.
- * Then the page clears the storage and sends a message to the worker. The worker uses its files again, and reports the
- * result of each call.
+ * Then the test's web page clears the storage and sends a message to the worker. The worker uses its files again, and
+ * reports the result of each call.
  */
 import { openOpfsVolume } from './index.ts';
 import { newFolderName } from './testing.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads and writes the data files of a volume in the browser's origin private file system (OPFS). A data file contains
- * the bytes of one of the broker's files, and has a number as its name. The catalog (catalog.ts) maps the names of the
- * broker's files to these numbers.
+ * Reads and writes the data files of a broker's storage in the browser's origin private file system (OPFS). A data file
+ * contains the bytes of one of the broker's files, and has a number as its name. The catalog (catalog.ts) maps the
+ * names of the broker's files to these numbers.
  */
 import { isNamed, readUpTo, sizeOf, type Directory, type SyncHandle } from './handles.ts';
 import { openHandle } from './open-handle.ts';

@@ -1,7 +1,7 @@
 /**
  * Detects that the browser has closed a file in the origin private file system (OPFS). If the code reads or writes a
- * closed file, the browser throws an `InvalidStateError`. WebKit also throws this error if a read, a write or a flush
- * of an open file fails. So after this error, the code checks whether the file is still open.
+ * closed file, the browser throws an `InvalidStateError`. But WebKit throws the same error when it fails to read, write
+ * or flush a file that is still open. So after this error, the code checks whether the file is still open.
  */
 import { isNamed, type SyncHandle } from './handles.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Reads the bytes that arrive at a socket. There are two ways for plain TCP (see `ReaderName`), and one for TLS
- * (`readTogether`).
+ * Reads the bytes that arrive at a socket. There are two ways to read a plain TCP socket (see `ReaderName`), and one
+ * way to read a TLS socket (`readTogether`).
  */
 import { Socket, type OnReadOpts, type SocketConstructorOpts } from 'node:net';
 import { setImmediate } from 'node:timers';

@@ -1,4 +1,4 @@
-/** Divides the sent bytes into WebSocket messages, and creates the frame headers of messages. */
+/** Divides outgoing bytes into WebSocket messages, and creates the WebSocket frame headers for these messages. */
 
 /**
  * The largest WebSocket message that `send` creates. One call of `send` is one message up to this size, and several

@@ -1,6 +1,6 @@
 /**
- * Decides by the request headers Origin and Host which web pages may use this server. Without this check, any website
- * that the user visits could read or change data on this server.
+ * Decides which web pages may use this server, based on the HTTP headers Origin and Host. Without this check, any
+ * website that the user visits could read or change data on this server.
  */
 export type CheckResult =
   | { readonly allowed: true }

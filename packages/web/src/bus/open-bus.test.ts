@@ -1,6 +1,6 @@
 /**
- * Tests the bus that all tabs of a browser share. Instead of several tabs, a test opens several buses in one page. Each
- * bus has its own worker and client.
+ * Tests `openBus`, which connects a tab to the broker that all tabs of a browser share. To simulate several tabs, a
+ * test calls `openBus` several times in one web page. Each call creates its own worker and client.
  */
 import { Producer } from '@odradek/client';
 import { afterEach, describe, expect, it } from 'vitest';

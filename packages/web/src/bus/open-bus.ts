@@ -1,7 +1,7 @@
 /**
- * Opens the bus of a page: a broker that all tabs share, and a client. With the option `upstream`, the bus also
- * connects to a server. A page loads only this module before it renders. `openBus` then loads the worker and most of
- * the client (tab-bus.ts) at the same time.
+ * Opens the bus of a web page. The bus consists of a broker that all tabs share, and a client of this broker. With the
+ * option `upstream`, the bus also connects to a server. This module is the only part of the bus that a page loads
+ * before rendering. `openBus` then loads the worker and most of the client (tab-bus.ts) at the same time.
  */
 import { Cluster } from '@odradek/client/cluster';
 import type { Credentials } from '../credentials/token-source.ts';

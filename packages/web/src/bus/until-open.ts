@@ -1,6 +1,6 @@
 /**
- * Repeats the first requests to the broker until it answers. The broker may still be starting. Or the tab that ran the
- * broker was closed, and another tab now starts the broker again.
+ * Repeats a tab's first requests until the broker answers. All tabs share this broker. The broker may still be
+ * starting. Or the tab that ran the broker was closed, and another tab now starts the broker again.
  */
 import { ClientError } from '@odradek/client/errors';
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,7 @@
 /**
  * The connection of a page to the server. Only pages with the option `upstream` load this module. Every tab appends its
- * records to the outbox, a log in the browser. One of the tabs sends them to the server (sender-election.ts).
+ * records to the outbox, a log in the browser. One of the tabs sends the records in the outbox to the server
+ * (sender-election.ts).
  */
 import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';

@@ -1,6 +1,7 @@
 /**
- * The worker that runs in each tab if the tabs share a cluster of brokers. The leader among these workers starts the
- * brokers in separate workers, and connects clients to them. Tabs that share a single broker use tab.worker.ts instead.
+ * The worker that runs in each tab if the tabs share a cluster of brokers. The tabs' workers elect a leader. The leader
+ * starts each broker in a separate worker, and connects clients to the brokers. Tabs that share a single broker use
+ * tab.worker.ts instead.
  */
 import { expose } from 'comlink';
 import type { Connection } from '@odradek/ports';

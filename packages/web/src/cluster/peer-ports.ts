@@ -2,7 +2,7 @@
  * Connects the brokers of a cluster that runs in a web page. Each broker has its own worker, and this module runs in
  * each of these workers. Each connection between two brokers is a pair of MessagePorts. The broker that opens the
  * connection creates both ports and keeps one. The page passes the second port to the other broker. A MessagePort does
- * not report that the broker at the other end has stopped, so the page reports this.
+ * not report that the broker at the other end has stopped. So the page tells the remaining brokers when a broker stops.
  */
 import { TransportError, type Clock, type Connection, type Dial } from '@odradek/ports';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';

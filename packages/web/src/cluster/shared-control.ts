@@ -1,4 +1,7 @@
-/** The messages between pages and the worker that runs their cluster. They are sent over a BroadcastChannel. */
+/**
+ * The messages between browser tabs and the worker that runs the tabs' shared cluster of brokers. The messages are sent
+ * over a BroadcastChannel.
+ */
 
 export type BrokerState =
   | 'running'

@@ -1,6 +1,6 @@
 /**
  * The entry point `odradek/bus` for browsers. `openBus` runs a broker in a worker. The package contains the bundled
- * program of this worker, so the application's bundler does not build it.
+ * program of this worker, so the application's bundler does not have to build the worker.
  */
 import { makeWorker } from '#worker-maker';
 import { openBus as openBusWith } from '../bus/index.ts';

@@ -1,4 +1,7 @@
-/** Copies topics of a server to the broker of this worker. Only pages that use mirrors load this module. */
+/**
+ * Copies topics from a server to the broker that runs in this worker. Only web pages that use such copies (mirrors)
+ * load this module.
+ */
 import type { Broker } from '@odradek/broker';
 import { Mirror } from '@odradek/broker/mirror';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

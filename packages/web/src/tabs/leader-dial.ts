@@ -1,7 +1,7 @@
 /**
  * Opens connections from a tab to the leading worker, which runs one or more brokers for all tabs. For each connection,
- * the tab sends the address of the broker that it wants to reach. The tab closes all connections when another worker
- * becomes the leader, or when the leader sends no more heartbeats. The client then opens new connections.
+ * the tab sends the address of the target broker. The tab closes all connections when another worker becomes the
+ * leader, or when the leader sends no more heartbeats. The client then opens new connections.
  */
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';

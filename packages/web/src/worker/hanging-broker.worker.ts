@@ -1,4 +1,4 @@
-/** For tests: the worker of a broker, which can be made to hang. */
+/** For tests: a worker that runs a broker. A test can make this worker hang. */
 import './broker.worker.ts';
 import { hangOnRequest } from './hang-on-request.testing.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Detects that the broker cannot use its storage any more, for example because the browser has deleted it. The broker
- * must then stop, so that a new broker can open the storage again. If the storage is full, the broker does not have to
- * stop, because it recovers by itself.
+ * Detects that a broker in a browser cannot use its storage any more, for example because the browser has deleted the
+ * data. The broker must then stop, so that a new broker can open the storage again. If the storage is only full, the
+ * broker keeps running and recovers by itself.
  */
 import type { Clock, TimerHandle, Volume, VolumeError } from '@odradek/ports';
 
