@@ -1,6 +1,6 @@
 /**
- * Keeps the board's changes in `localStorage` until the brokers in the browser have stored them. If a page is closed
- * before that, another page of the demo sends the changes of the closed page. So a change may be sent twice. This does
+ * Keeps changes to the demo's board in `localStorage` until the brokers in the browser have stored them. If a tab is
+ * closed before that, another tab of the demo sends the closed tab's changes. So a change may be sent twice. This does
  * no harm, because the second record has the same key and the same value.
  */
 import { toRecord } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * The demo is a board with cards, which is stored in one partition. This module requests the metadata of the cluster
- * repeatedly, and reports changes to the demo's page. The page shows which brokers are running. It also shows the
- * leader and the in-sync replicas of the partition.
+ * Polls the cluster's metadata, and notifies the demo's web page when the metadata changes. The page shows which
+ * brokers are running. It also shows the leader and the in-sync replicas of the partition that stores the demo's board
+ * of cards.
  */
 import type { Cluster } from '@odradek/client';
 

@@ -1,7 +1,7 @@
 /**
- * Holds the state of one page of the demo, in which several people share a board of cards. The state contains the
- * board, the people, the states of the brokers, and the page's client. Changes of the board wait until the client is
- * connected.
+ * Holds the demo's state in one browser tab. In the demo, several people share a board of cards. The state contains the
+ * board, the people, the states of the brokers, and the tab's Kafka client. Changes to the board wait until the client
+ * is connected.
  */
 import { Bus } from '@odradek/client';
 import { BusNetwork, openBus } from '@odradek/web/bus';

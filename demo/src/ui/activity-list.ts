@@ -1,4 +1,4 @@
-/** Shows the latest changes of the board, and the progress of each change: pending, sent or replicated. */
+/** Shows the latest changes to the demo's board, and the progress of each change: pending, sent or replicated. */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';

@@ -1,6 +1,7 @@
 /**
- * Loads the code of a compression codec when a produce request first needs it. The log checks batches synchronously, so
- * it cannot wait for this code. Instead, the produce request waits here until the codecs of its batches are loaded.
+ * Loads the code of a compression codec when a produce request first needs it. The partition log checks batches
+ * synchronously, so it cannot wait for a codec to load. Instead, the produce request waits here until the codecs of its
+ * batches are loaded.
  */
 import type { Compression, CompressionName } from '@odradek/ports';
 import { BatchView } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** The interface through which the server checks logins. The broker or the gateway implements it for each connection. */
+/**
+ * The interface through which the AMQP server checks logins. The broker or Kafka gateway that runs the server provides
+ * an implementation for each connection.
+ */
 import type { User } from '../store/clients.ts';
 
 export type LoginStep =

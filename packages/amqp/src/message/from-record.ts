@@ -1,6 +1,7 @@
 /**
- * Converts a Kafka record to a message. If the record was not written by to-record.ts, or a Kafka client has changed it,
- * values in UTF-8 become strings and all other values stay bytes. So every record results in a message.
+ * Converts a Kafka record to an AMQP message. Every record can be converted, even one that to-record.ts did not write
+ * or that a Kafka client has changed. In such a record, values that are valid UTF-8 become strings, and all other
+ * values stay bytes.
  */
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

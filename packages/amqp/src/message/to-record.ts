@@ -1,6 +1,7 @@
 /**
- * Converts a message to a Kafka record. The body becomes the value, AMQP's group-id becomes the key, and everything
- * else becomes headers with readable values. docs/amqp.md has the table. from-record.ts converts the record back.
+ * Converts an AMQP message to a Kafka record. The body becomes the value, AMQP's group-id becomes the key, and
+ * everything else becomes record headers with readable values. docs/amqp.md has the table. from-record.ts converts the
+ * record back.
  */
 import type { ProducerRecord } from '@odradek/client';
 import { utf8Encode, type HeaderInput } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Gives the messages of one queue or subscription to its consumers on this server, in turn. A requeued message stays in
- * the dispatcher and keeps its position. The broker learns only the final outcome of each message.
+ * A dispatcher distributes the messages of one queue or subscription round-robin among the consumers on this AMQP
+ * server. A requeued message stays in the dispatcher and keeps its position. The broker learns only the final outcome
+ * of each message.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Opens the dispatchers of a server. A queue or subscription has one dispatcher for each user, so that the brokers can
- * check this user's ACLs. The user's consumers share the dispatcher.
+ * Opens the AMQP server's dispatchers, which distribute messages to consumers. A queue or subscription has one
+ * dispatcher for each user, so that the brokers can check this user's ACLs. The user's consumers share the dispatcher.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

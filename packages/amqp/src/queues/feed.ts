@@ -1,4 +1,7 @@
-/** The interface through which a dispatcher gets records: from a share group, or from the partitions of a topic. */
+/**
+ * The interface of a source of records: a share group, or the partitions of a topic. A dispatcher (dispatcher.ts) takes
+ * the records and distributes them to AMQP consumers.
+ */
 import type { ConsumerRecord } from '@odradek/client';
 
 export interface Taken {

@@ -1,4 +1,7 @@
-/** Turns a dispatcher's records into deliveries. Limits the number and total size of unacknowledged deliveries. */
+/**
+ * Turns Kafka records into deliveries: messages that dispatcher.ts distributes to AMQP consumers. Limits the number and
+ * total size of unacknowledged deliveries.
+ */
 import { HELD_BYTES_MAX } from '../limits.ts';
 import { fromRecord } from '../message/from-record.ts';
 import { expiryOf } from '../message/message.ts';

@@ -1,6 +1,6 @@
 /**
- * Gets the records of a queue as one member of its share group. The member holds only as many records as the consumers
- * can take, so that members on other servers get the rest.
+ * Fetches the records of an AMQP queue as one member of the queue's share group. The member holds only as many records
+ * as its AMQP consumers can take, so that members on other servers get the rest.
  */
 import { openQueueConsumer, type QueueConsumer, type QueueRecord } from '@odradek/client/queue';
 import type { Clock } from '@odradek/ports';

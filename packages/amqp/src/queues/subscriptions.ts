@@ -1,6 +1,6 @@
 /**
- * Creates and deletes the durable subscriptions of JMS. A subscription is a consumer group, which keeps its offsets while
- * no consumer is connected. Its definition contains the topic and the selector.
+ * Creates and deletes the durable subscriptions of JMS. A subscription is a Kafka consumer group, which keeps its
+ * offsets while no consumer is connected. The subscription's stored definition contains the topic and the selector.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

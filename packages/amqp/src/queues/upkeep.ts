@@ -1,9 +1,10 @@
 /**
- * Cleans up after queues, with the server's own rights:
+ * Cleans up after AMQP queues. It uses the server's own rights to delete:
  *
- * - It deletes exclusive queues when their connection or their server has ended. - It deletes auto-delete queues when
- * their last consumer has left. - It deletes the share group of a deleted queue. It deletes acknowledged records from
- * the topics that the server has created for queues.
+ * - exclusive queues, when their connection or their server has ended
+ * - auto-delete queues, when their last consumer has left
+ * - the share group of a deleted queue
+ * - acknowledged records in the topics that the server has created for queues
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Holds a dispatcher's messages while they wait for a consumer. They keep their original order. */
+/** Holds messages in their original order until dispatcher.ts can give them to an AMQP consumer. */
 import type { Delivery } from './delivery.ts';
 
 export class WaitingMessages {

@@ -1,4 +1,4 @@
-/** Converts the names of AMQP, which may contain any character, to the names of topics and groups. */
+/** Converts AMQP names, which may contain any character, to Kafka topic names and group ids. */
 import { murmur2 } from '@odradek/client';
 import { crc32cJs, utf8Encode } from '@odradek/protocol';
 import { AmqpError } from '../errors.ts';

@@ -1,7 +1,8 @@
 /**
- * Asks the brokers what a user may do. The brokers check each request in any case. The server also checks in advance,
- * for two reasons. A new link or consumer gets a clear error at once. And the server writes definitions with its own
- * principal, so the brokers cannot check the user there.
+ * Asks the brokers what a user may do. The brokers check each request in any case. The AMQP server also checks in
+ * advance, for two reasons. First, a client gets a clear error as soon as it opens an AMQP link or starts a consumer.
+ * Second, the server stores the definitions of queues and exchanges under its own principal, so the brokers cannot
+ * check the user's rights for these writes.
  */
 import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

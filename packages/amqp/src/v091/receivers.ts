@@ -1,4 +1,4 @@
-/** The two ways in which a channel of AMQP 0-9-1 gets messages from a dispatcher: a consumer, and basic.get. */
+/** The two ways in which an AMQP 0-9-1 channel gets messages from a queue: through a consumer, or with basic.get. */
 import type { AmqpError } from '../errors.ts';
 import type { Delivery, Receiver } from '../queues/delivery.ts';
 import type { Dispatcher } from '../queues/dispatcher.ts';

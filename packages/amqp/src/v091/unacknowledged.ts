@@ -1,4 +1,4 @@
-/** Sends the messages of a channel of AMQP 0-9-1, and keeps them until the client acknowledges them. */
+/** Sends messages to the client on one AMQP 0-9-1 channel, and keeps them until the client acknowledges them. */
 import { AmqpError } from '../errors.ts';
 import { EXCHANGE, ROUTING_KEY } from '../message/message.ts';
 import type { Delivery, Outcome } from '../queues/delivery.ts';

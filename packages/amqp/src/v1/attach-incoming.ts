@@ -1,4 +1,7 @@
-/** Attaches a link on which a client of AMQP 1.0 sends: to a queue, a topic, an exchange, or the address of each message. */
+/**
+ * Attaches an AMQP 1.0 link on which the client sends messages. The link's target is a queue, a topic or an exchange.
+ * If the target has no address, each message goes to the address that the message contains.
+ */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';
 import { MESSAGE_BYTES_MAX } from '../limits.ts';

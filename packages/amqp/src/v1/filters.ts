@@ -1,4 +1,7 @@
-/** Reads the filters of a source in AMQP 1.0: a JMS selector, and the position at which a reader of a topic begins. */
+/**
+ * Reads the filters that a client sets on the source of an AMQP 1.0 link: a JMS selector, and the start position in a
+ * topic.
+ */
 import { AmqpError } from '../errors.ts';
 import { isTyped, mapOf, numberIn, symbol, tableIn, textIn, type Value } from '../values/value.ts';
 

@@ -1,4 +1,7 @@
-/** Finds or creates the queue or topic behind the address of a link. AMQP 1.0 calls them nodes. */
+/**
+ * Finds or creates the queue or topic that the address of an AMQP 1.0 link refers to. AMQP 1.0 calls queues and topics
+ * nodes.
+ */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';
 import { declareQueue, declareTemporaryQueue } from '../queues/queue-commands.ts';

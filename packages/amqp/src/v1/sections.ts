@@ -1,4 +1,6 @@
-/** The sections of a message in AMQP 1.0, with the codes and the names of their descriptors. */
+/**
+ * Lists the sections of an AMQP 1.0 message. Each section is identified by a descriptor, which has a code and a name.
+ */
 import { isTyped, numberIn, textIn, type Value } from '../values/value.ts';
 
 export const Section = {

@@ -1,4 +1,4 @@
-/** One session of AMQP 1.0. It attaches and detaches links, and runs its frames in order. */
+/** Implements one AMQP 1.0 session: attaches and detaches links, and handles the session's frames in order. */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Describes a running state machine (XState actor) for the request DescribeActors. The broker keeps no list of its
- * state machines. It collects them when a client sends this request.
+ * Describes a running state machine (XState actor) for DescribeActors, a request that Odradek adds to Kafka's protocol.
+ * The broker keeps no list of its state machines. It finds the running ones when a client sends this request.
  */
 import type { AnyActorRef } from 'xstate';
 

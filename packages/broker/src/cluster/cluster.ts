@@ -1,7 +1,7 @@
 /**
- * Connects a broker with the other members of its cluster. This class contains the connections, the broker's
- * registration and heartbeats, the replication, and the controller of this node. A standalone broker does not use this
- * class.
+ * Connects a broker with the other members of its cluster. This class manages the connections, the broker's
+ * registration and heartbeats, and replication. It also holds the controller code that runs while this node leads the
+ * metadata quorum. A standalone broker does not use this class.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Probe, Random } from '@odradek/ports';
 import {

@@ -1,6 +1,6 @@
 /**
- * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, it
- * answers the request itself. `ask` makes one attempt. The other methods repeat the request until it succeeds or its
+ * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, the
+ * request is answered locally. `ask` makes one attempt. The other methods repeat the request until it succeeds or its
  * timeout ends, because the cluster has no controller during an election.
  */
 import type { Clock } from '@odradek/ports';

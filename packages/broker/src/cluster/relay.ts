@@ -1,6 +1,6 @@
 /**
  * Forwards client requests to brokers that clients cannot reach, for example to a broker in a browser tab. A broker in
- * a tab opens the connections to the other brokers itself, and the requests are sent over these connections. If an
+ * a tab connects to the other brokers itself, and receives the forwarded requests over these connections. If an
  * unreachable broker leads a partition, the metadata for clients names the forwarding broker as the leader of this
  * partition (handlers/current-leader.ts). So clients send their requests to the forwarding broker.
  */

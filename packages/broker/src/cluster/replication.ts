@@ -1,6 +1,6 @@
 /**
  * Lets the replicas on this broker fetch from the leaders that they follow. For partitions that this broker leads, this
- * class sends changes of the ISR to the controller. It also tells the replicas which other brokers are fenced or are
+ * class sends ISR changes to the controller. The class also tells the replicas which other brokers are fenced or are
  * shutting down.
  */
 import type { Clock, Logger, Probe } from '@odradek/ports';

@@ -1,7 +1,4 @@
-/**
- * Determines the configuration of a group. It consists of the values that are set for the group, and the broker's
- * values for all other keys.
- */
+/** Determines the configuration of a group. Keys that are not set for the group get the broker's values. */
 import type { BrokerConfig } from './broker-keys.ts';
 import { groupConfigKeys, groupRow, isGroupKey } from './group-keys.ts';
 import type { GroupKey, GroupSettings } from './group-keys.ts';

@@ -1,7 +1,4 @@
-/**
- * Determines the configuration of a topic. It consists of the values that are set for the topic, and the broker's
- * values for all other keys.
- */
+/** Determines the configuration of a topic. Keys that are not set for the topic get the broker's values. */
 import type { BrokerConfig } from './broker-keys.ts';
 import type { ConfigProblem } from './broker-config.ts';
 import type { ConfigKey, ConfigValue } from './key.ts';

@@ -1,6 +1,7 @@
 /**
- * Decides how partitions change when a broker joins or leaves. A broker that fails or stops leaves every ISR, and other
- * replicas take over its leaderships. When a broker returns, it can lead partitions that have no leader.
+ * Decides how partitions change when a broker joins or leaves. When a broker fails or stops, it is removed from every
+ * ISR, and the partitions that it led get new leaders. When a broker returns, it can lead partitions that have no
+ * leader.
  */
 import type { NodeId } from '@odradek/protocol';
 import { elrOf, lastKnownElrOf, offlineOf, type PartitionAssignment } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
- * Creates the metadata changes that delete a topic. For each broker with replicas of the topic, a note in the metadata
- * lists the partitions whose files the broker must remove.
+ * Creates the metadata changes that delete a topic. For each broker with replicas of the topic, a metadata entry (a
+ * pending deletion) lists the partitions whose files the broker must remove.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

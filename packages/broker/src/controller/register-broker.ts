@@ -1,7 +1,7 @@
 /**
  * Decides how the metadata changes when a starting broker registers. After an unclean stop, the broker may have lost
- * its last records. So it is removed from the ISRs and from the lists of eligible leader replicas (KIP-966). It returns
- * to an ISR when it has caught up.
+ * its last records. So such a broker is removed from the ISRs and from the lists of eligible leader replicas (KIP-966).
+ * It returns to an ISR when it has caught up.
  */
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

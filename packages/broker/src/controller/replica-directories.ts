@@ -3,7 +3,7 @@
  * with AssignReplicasToDirs (KIP-858). The directory id in the report shows the state of the log:
  *
  * - Kafka's id for a lost directory: the log has failed or is damaged. The replica leaves the ISR and cannot lead.
- * - The broker's own directory: the replica has started again without records, and has to catch up.
+ * - The id of the broker's own directory: the replica has started again without records, and has to catch up.
  * - An id that Kafka does not use: the log is open again, and still has its records.
  */
 import {

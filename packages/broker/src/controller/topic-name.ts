@@ -1,6 +1,6 @@
 /**
- * Checks topic names by Kafka's rules. A valid topic name can also be used as the name of a folder, and in the paths of
- * the metadata tree.
+ * Checks topic names by Kafka's rules. A valid topic name can also be used as the name of a folder, and in a path of
+ * the ZooKeeper-like tree that stores the cluster's metadata.
  */
 
 const TOPIC_NAME_LENGTH_MAX = 249;

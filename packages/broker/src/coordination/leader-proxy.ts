@@ -1,7 +1,7 @@
 /**
  * Forwards requests to the leader of the metadata quorum. If the leader does not respond, the sender of the request
  * gets an error code. REQUEST_TIMED_OUT means that the leader may have executed the request. NOT_CONTROLLER means that
- * the leader has not received it.
+ * the leader has not received the request.
  */
 import { ErrorCode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';

@@ -1,6 +1,7 @@
 /**
- * Answers ReadTree, the request that reads nodes of the coordination tree (docs/coordination.md). This broker reads
- * them from its own copy of the tree. All reads of a request see the same state.
+ * Answers ReadTree, the request that reads nodes of the coordination tree. Applications use this tree like ZooKeeper
+ * (docs/coordination.md). The broker reads the nodes from its own copy of the tree. All reads of a request see the same
+ * state.
  */
 import {
   type ErrorCode,

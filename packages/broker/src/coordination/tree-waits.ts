@@ -1,6 +1,6 @@
 /**
- * Lets requests wait until the metadata tree changes, or until this broker has applied the metadata log up to an
- * offset. Each wait has a timeout, and also ends when the client disconnects.
+ * Lets requests wait until the cluster's metadata (a ZooKeeper-like tree) changes, or until this broker has applied the
+ * metadata log up to an offset. Each wait has a timeout, and also ends when the client disconnects.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

@@ -1,7 +1,7 @@
 /**
- * Answers one fetch request with several responses, called parts, if the client allows it. So a consumer that follows
+ * Answers one fetch request with several responses, called parts, if the client allows it. So a consumer that waits at
  * the end of a log does not have to send a request for each response. The broker sends new records as they arrive,
- * until the time is over or the size limits of the request are reached. These limits apply to all parts together.
+ * until the request's time limit or one of its size limits is reached. The limits apply to all parts together.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

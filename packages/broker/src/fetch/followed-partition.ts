@@ -2,9 +2,9 @@
  * Sends new records of a partition to all consumers that wait at its end. The records are read and encoded once, and
  * the consumers get the same bytes.
  *
- * Sending to a thousand consumers takes some 20 ms. So the broker sends to a small group of consumers at a time, and
- * the event loop does other work after each group. If records arrive faster than they can be sent, each consumer gets
- * fewer responses with more records in each.
+ * Sending to a thousand consumers takes some 20 ms. So the broker sends to a few consumers at a time, and lets the
+ * event loop do other work in between. If records arrive faster than they can be sent, each consumer gets fewer
+ * responses with more records in each.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

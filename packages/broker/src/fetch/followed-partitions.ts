@@ -1,4 +1,7 @@
-/** Finds the consumers that wait at the end of the same partition and can get the same bytes. */
+/**
+ * Lets consumers share one encoded fetch response if they wait at the end of the same partition and need the same
+ * response format.
+ */
 import type { Clock } from '@odradek/ports';
 import { FollowedPartition, type FollowedPartitionOptions } from './followed-partition.ts';
 import type { GatheredRead, ReadablePartition } from './read-partitions.ts';

@@ -1,6 +1,7 @@
 /**
- * Parses the ACLs of a gateway. They have the format of `odradek acl list --json`, with one JSON object on each line. A
- * gateway stores no metadata, so it receives its ACLs as text each time it is started.
+ * Parses the ACLs of a gateway, which forwards client requests to a Kafka cluster. The ACLs have the same format as the
+ * output of `odradek acl list --json`, with one JSON object on each line. A gateway stores no metadata, so it receives
+ * its ACLs as text each time it is started.
  */
 import type { Random } from '@odradek/ports';
 import { BrokerFailure } from '../broker-options.ts';

@@ -1,6 +1,6 @@
 /**
- * Determines which API versions and features a gateway offers to its clients. The gateway itself and all brokers of its
- * cluster must support them.
+ * Determines which API versions and features a gateway offers to its clients. Each of them must be supported by the
+ * gateway itself and by all brokers of the Kafka cluster behind it.
  */
 import {
   ApiKey,

@@ -1,6 +1,7 @@
 /**
- * Connects a gateway to its cluster with the logins of the gateway's clients (`odradek.gateway.forward.logins`). So the
- * cluster checks the access rules of each client. Clients with the same login share connections.
+ * Lets a gateway log in to the Kafka cluster behind it with each client's own credentials
+ * (`odradek.gateway.forward.logins`). So the cluster checks the access rules of each client. Clients with the same
+ * login share connections.
  */
 import type { Clock } from '@odradek/ports';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';

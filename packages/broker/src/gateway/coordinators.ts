@@ -1,4 +1,4 @@
-/** Finds the coordinators of groups and transactional ids in the cluster of a gateway, and remembers them. */
+/** Finds and caches the group coordinators and transaction coordinators in the Kafka cluster behind a gateway. */
 import {
   ErrorCode,
   findCoordinatorRequest,

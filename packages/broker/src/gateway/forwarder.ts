@@ -1,6 +1,6 @@
 /**
  * Sends the requests of a gateway's clients to the cluster: to any broker, to all brokers, or to coordinators. If a
- * broker does not respond, the client gets an error code after which it repeats the request.
+ * broker does not respond, the client gets a retriable error.
  */
 import { ApiKey, ErrorCode, type Message } from '@odradek/protocol';
 import type { Handler, RequestContext } from '../handlers/handler.ts';

@@ -1,8 +1,8 @@
 /**
  * Stores the gateway's metadata about its cluster: the brokers, and the topics that clients use. Clients connect only
- * to the gateway, and cannot reach the brokers of the cluster. So the metadata image marks these brokers as unreachable
- * for clients. The class Relay (cluster/relay.ts) forwards requests to all brokers with this mark. A broker uses this
- * class to reach brokers in browser tabs, and the gateway uses it to reach the brokers of its cluster.
+ * to the gateway, and cannot reach the brokers of the cluster. So the stored metadata marks these brokers as
+ * unreachable for clients. The class Relay (cluster/relay.ts) forwards requests to all brokers with this mark. The
+ * gateway uses Relay to reach its cluster, just as a broker uses Relay to reach brokers in browser tabs.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import {

@@ -1,6 +1,7 @@
 /**
  * Creates the parts of a gateway that send requests to the cluster. Usually all clients share one set of these parts,
- * which uses the gateway's own login. If the gateway forwards the logins of its clients, each login has its own set.
+ * which logs in with the gateway's own credentials. If the gateway logs in with its clients' credentials instead, each
+ * login has its own set.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

@@ -1,6 +1,6 @@
 /**
- * InitProducerId: gives an idempotent producer its producer id. If the producer has a transactional id, it gets the
- * producer id of this transactional id and a new producer epoch. The new epoch fences the previous producer.
+ * InitProducerId: gives an idempotent producer its producer id. A transactional producer gets the producer id that
+ * belongs to its transactional id, and a new producer epoch. The new epoch fences the previous producer.
  */
 import { ErrorCode, initProducerIdRequest, initProducerIdResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

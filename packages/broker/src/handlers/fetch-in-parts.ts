@@ -1,4 +1,7 @@
-/** Connects the handler of Fetch with the code that answers a request in parts (fetch/answer-in-parts.ts). */
+/**
+ * Connects the Fetch handler with the code that answers one request with several responses, called parts
+ * (fetch/answer-in-parts.ts).
+ */
 import {
   ErrorCode,
   encodeResponse,
