@@ -1,6 +1,6 @@
 /**
  * Tests that a log survives crashes. Some tests simulate crashes during random operations. Others repeat a fixed
- * scenario, with the crash at another disk operation each time. After a crash the log must contain every acknowledged
+ * scenario, and crash at a different disk operation each time. After a crash the log must contain every acknowledged
  * batch once, in order and unchanged. Unacknowledged batches may be missing at the end. The log must still detect
  * duplicate batches.
  */

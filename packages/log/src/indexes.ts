@@ -1,7 +1,6 @@
 /**
- * Reads, checks and rebuilds the offset index and the time index of a segment. The indexes of older segments are read
- * from their files when they are needed. When these indexes use too much memory, the least recently used ones are
- * dropped from memory.
+ * Reads, checks and rebuilds the offset index and the time index of a segment. The indexes of older segments are loaded
+ * from disk on demand. When these indexes use too much memory, the least recently used ones are dropped from memory.
  */
 import { BATCH_HEADER_BYTES, BatchView } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Finds the largest timestamp of a sealed segment without loading its indexes, which can have megabytes. A lookup by
- * time uses this timestamp to decide whether it can skip a segment.
+ * Finds the largest timestamp of a sealed segment (one that no longer grows). Avoids loading the segment's indexes,
+ * which can be megabytes in size. A lookup by time uses this timestamp to decide whether it can skip a segment.
  */
 import type { Volume } from '@odradek/ports';
 import { areConsistent, indexesOf } from './indexes.ts';

@@ -1,6 +1,6 @@
 /**
- * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry contains the largest timestamp of
- * the segment up to the offset of the entry. So the last entry has the largest timestamp of the whole segment. A
+ * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry has an offset, and the largest
+ * timestamp in the segment up to that offset. So the last entry has the largest timestamp of the whole segment. A
  * missing or damaged index is rebuilt from the log.
  */
 import { offset } from '@odradek/protocol';

@@ -1,5 +1,5 @@
 /**
- * Opens the listeners of a broker, or of a gateway, which forwards requests to a Kafka cluster. A listener accepts
+ * Opens the listeners of a broker or a gateway. A gateway forwards requests to a Kafka cluster. A listener accepts
  * connections over TCP, or over HTTP with WebSocket.
  */
 import { hostname, networkInterfaces } from 'node:os';

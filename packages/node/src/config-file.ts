@@ -1,4 +1,4 @@
-/** Reads the configuration of a broker from .properties files, environment variables and the flags of the command. */
+/** Reads the configuration of a broker from .properties files, environment variables and command-line flags. */
 import { readFile } from 'node:fs/promises';
 import { parseEnvironment, parseProperties, type ConfigEntry } from '@odradek/broker';
 import { decodeText } from './text-encoding.ts';

@@ -1,4 +1,4 @@
-/** Tests the HTTP server of the broker, and its pages for health and metrics. */
+/** Tests the HTTP server of the broker, and its health and metrics endpoints. */
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { connect } from 'node:net';

@@ -1,7 +1,7 @@
 /**
  * Applies the flags --host, --port, --http-port and --no-http to the configured listeners. For TCP, the flags change
- * the PLAINTEXT listeners. For HTTP and WebSocket, they change the WS listeners. If there is no such listener, the
- * flags change the listeners that use TLS or SASL over the same transport. Names and advertised addresses do not
+ * the PLAINTEXT listeners. For HTTP and WebSocket, they change the WS listeners. If a transport has no PLAINTEXT or WS
+ * listener, the flags change that transport's TLS or SASL listeners instead. Names and advertised addresses do not
  * change.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';

@@ -1,4 +1,4 @@
-/** The interface to the clock and the timers of the host. */
+/** The interface to the clock and the timers of the host (Node or a browser). */
 
 /** Handle of a pending timer. Callers only pass it to `clearTimeout`. */
 export type TimerHandle = { readonly __timer?: never } | number | object;

@@ -1,4 +1,4 @@
-/** The interface to the compression codecs of the host. */
+/** The interface to the compression codecs of the host (Node or a browser). */
 
 /** Kafka's codec names, in the order of their numbers (1 to 4) in a record batch's attributes. */
 export type CompressionName = 'gzip' | 'snappy' | 'lz4' | 'zstd';

@@ -1,7 +1,7 @@
 /**
  * Random numbers from a pool that is filled with one system call. This is faster than one system call for each number,
- * because a system call takes longer than the generation of four random bytes. Each number is erased from the pool when
- * the caller receives it.
+ * because the overhead of a call exceeds the time to generate one number (four bytes). Each number is erased from the
+ * pool when the caller receives it.
  */
 import type { Random } from './random.ts';
 

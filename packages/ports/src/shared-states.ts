@@ -1,7 +1,7 @@
 /**
- * Gives an XState machine its effects, such as actions, faster than XState's own `provide`. XState's `provide` creates
- * all state nodes again. In a simulation, this took 10 % of the running time. `sharingStates` copies only the machine
- * object and reuses the state nodes.
+ * A faster replacement for XState's `provide`, which gives a machine its implementations, such as actions. XState's
+ * version creates all state nodes again. In a simulation, this took 10 % of the running time. `sharingStates` copies
+ * only the machine object and reuses the state nodes.
  */
 interface Machine {
   provide(effects: never): unknown;

@@ -1,7 +1,7 @@
 /**
- * The interface through which the leader of a partition stores the delivery states of the records. Each share partition
- * has its own states. A share partition is the combination of a partition and a share group. The broker implements this
- * interface with requests to the share coordinator, which may be on another broker.
+ * The interface through which a partition's leader stores the delivery states of records. Each share partition (a
+ * partition as read by one share group) has its own states. The broker implements this interface with requests to the
+ * share coordinator, which may be on another broker.
  */
 import type { ErrorCode, Uuid } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
  * Creates an XState actor for each share partition of a broker. To save memory, all actors share one state machine. So
- * the actions of this machine are the same for all share partitions. Each action first looks up the share partition of
- * the actor that runs the action.
+ * all actors run the same action functions, and each action first looks up the share partition that belongs to the
+ * calling actor.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';

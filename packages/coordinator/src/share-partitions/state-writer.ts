@@ -1,6 +1,6 @@
 /**
- * Stores the changed delivery states of a share partition, with one write at a time. Changes during a write are stored
- * together by the next write. If a write fails, its changes are undone in memory.
+ * Stores the changed delivery states of a share partition, with one write at a time. Changes that are made during a
+ * write are stored together by the next write. If a write fails, its changes are undone in memory.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Combines requests about share partitions, so that share coordinators get fewer and larger requests. Requests for one
- * group in the same turn of the event loop are sent together. If a coordinator has too many requests in progress, new
- * requests wait and are combined, too.
+ * share group are sent together if they are made in the same turn of the event loop. If a coordinator has too many
+ * requests in progress, new requests wait and are combined, too.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Tests the share coordinator with random requests, refused appends and restarts. After a restart the states must be
- * the same, although old records were pruned from the log. Every successful write must be in the states.
+ * Tests the share coordinator with random requests, refused appends and restarts. A restart must restore the same state
+ * for each share partition, although old records were pruned from the log. These states must include every successful
+ * write.
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * The stored state of one share partition, and the function that applies records to it. A snapshot record has the whole
- * state. An update record has only the changes since the previous record.
+ * The stored state of one share partition, and the function that applies the records of __share_group_state to this
+ * state. A snapshot record has the whole state. An update record has only the changes since the previous record.
  */
 import type { SharePartitionKey, StateBatch } from '../share-partitions/persister.ts';
 import { mergeBatches, type StateBatches } from './state-batches.ts';

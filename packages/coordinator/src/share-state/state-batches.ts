@@ -1,7 +1,7 @@
 /**
  * Merges new delivery states of records into the stored ones. The new state of a record always replaces the stored
- * state, even if the stored state was final. For example, a partition leader stores an acknowledgement, but the
- * response of the share coordinator is lost. The leader then delivers the record again, so the state of the record
+ * state, even if the stored state was final. For example, the share coordinator stores an acknowledgement, but its
+ * response to the partition leader is lost. The leader then delivers the record again, so the state of the record
  * changes again.
  */
 import type { StateBatch } from '../share-partitions/persister.ts';

@@ -1,6 +1,7 @@
 /**
- * Runs the changes of a share partition's state one after another. The next change is decided when the record of the
- * previous change is committed or has failed. So a decision never depends on a record that can still be lost.
+ * Runs the changes of a share partition's state one after another. Each change is written as a record to
+ * __share_group_state. The share coordinator decides on the next change only after this record is committed or its
+ * write has failed. So a decision never depends on a record that can still be lost.
  */
 export class Turns {
   /** The keys with a change in progress, and the steps that wait for its outcome. */

@@ -1,5 +1,5 @@
 /**
- * Decides which batches of transactions are removed during compaction. Batches of aborted transactions are removed at
+ * Decides which transactional batches are removed during compaction. Batches of aborted transactions are removed at
  * once. The commit or abort marker of a transaction stays as long as the log contains batches of the transaction.
  */
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';

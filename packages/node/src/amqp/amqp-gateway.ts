@@ -1,4 +1,4 @@
-/** Starts an AMQP server in front of another Kafka cluster. The gateway itself stores nothing. */
+/** Starts the AMQP gateway: an AMQP server in front of a separate Kafka cluster. The gateway itself stores nothing. */
 import { AmqpServer, type LoginStep, type Logins, type User } from '@odradek/amqp';
 import { ANONYMOUS, LISTENER_PROTOCOLS, configOfListener, plainLoginIn } from '@odradek/broker';
 import type { Cluster } from '@odradek/client';

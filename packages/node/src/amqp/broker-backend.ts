@@ -1,8 +1,8 @@
 /**
- * Connects a broker's AMQP server to the brokers of the cluster. Each connection acts for one logged-in user. The
- * server has neither their passwords nor their keys. So it tells each broker the name of the user. Another broker
- * trusts this name only on a connection that passes its checks for peer brokers (listen-http.ts). With TLS, the
- * connection needs a broker's certificate.
+ * Connects a broker's AMQP server to the brokers of the cluster. Each connection acts for one logged-in user. The AMQP
+ * server has neither the user's password nor the user's keys, so it only tells each broker the user's name. A remote
+ * broker trusts this name only after checking that the connection comes from a broker of the cluster (listen-http.ts).
+ * With TLS, this check requires a broker's certificate.
  */
 import type { Backend, User } from '@odradek/amqp';
 import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';

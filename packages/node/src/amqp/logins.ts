@@ -1,4 +1,4 @@
-/** Checks the logins of AMQP clients with the SASL mechanisms and the users of a Kafka listener. */
+/** Checks the logins of AMQP clients. The SASL mechanisms and the users are the same as on a Kafka listener. */
 import type { LoginExchange, LoginStep, Logins, User } from '@odradek/amqp';
 import { ANONYMOUS, type SaslListener } from '@odradek/broker';
 import type { Clock, Connection } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Replaces the file names in the settings of a client with the content of the files. So the settings also work on
- * another machine, for example in a broker that connects to another cluster.
+ * Replaces the names of keystore and truststore files in a client's settings with the certificates and keys in these
+ * files. So the settings also work on another machine, for example in a broker that connects to another cluster.
  */
 import { readClientSecurity } from './client-security.ts';
 import type { ClientSettings } from './settings.ts';

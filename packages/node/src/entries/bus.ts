@@ -1,6 +1,7 @@
 /**
- * The version of the module `odradek/bus` that Node loads, for example when a server renders a page. A bus can run only
- * in the tabs of a browser. So in Node, `openBus` always rejects, and the error explains the reason.
+ * The version of the module `odradek/bus` that Node loads, for example when a server renders a web page. This module's
+ * bus is a client plus a broker that browser tabs share, and it runs only in a browser. So in Node, `openBus` always
+ * rejects, and the error explains the reason.
  */
 export { topic } from '@odradek/client';
 

@@ -1,4 +1,7 @@
-/** Uses Odradek's client to send the requests of a gateway to the brokers of its cluster. */
+/**
+ * A gateway forwards its clients' requests to a Kafka cluster. This file sends these requests to the cluster's brokers,
+ * using Odradek's client.
+ */
 import { PeerError, RequestNotSentError, type Upstream } from '@odradek/broker/gateway';
 import {
   AuthenticationFailed,

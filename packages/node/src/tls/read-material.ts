@@ -1,7 +1,4 @@
-/**
- * Creates the options for Node's TLS from the settings ssl.* of a listener. If a setting is wrong, the error says what
- * to change.
- */
+/** Converts a listener's ssl.* settings to Node's TLS options. If a setting is wrong, the error says what to change. */
 import { X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
 import type { BrokerConfig } from '@odradek/broker';
 import type { TlsMaterial } from '@odradek/transport/tls';

@@ -1,4 +1,4 @@
-/** Reads the keystores and truststores that the settings ssl.keystore.* and ssl.truststore.* name. */
+/** Reads the keystores and truststores that are configured with ssl.keystore.* and ssl.truststore.*. */
 import { readFile } from 'node:fs/promises';
 import { DerError, WrongPassword, readPem, readPkcs12 } from '@odradek/transport/tls';
 import { BrokerConfigError } from '../running-broker.ts';

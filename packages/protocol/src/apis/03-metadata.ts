@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 1: null requests all topics. In version 0, an empty list requests all topics
+ * - 1: a null topic list means all topics. In version 0, an empty list means all topics
  * - 4: clients can forbid the creation of topics
  * - 7: leader epochs
  * - 10: topic ids in the response

@@ -1,7 +1,7 @@
 /**
  * Defines the request and response of AlterLink (API key 20107) in version 0, which is flexible.
  *
- * The request creates, promotes or deletes a link. A link copies topics from another cluster. When the link is
+ * The request creates, promotes or deletes a cluster link. A link copies topics from another cluster. When the link is
  * promoted, the copying ends, and clients can write to the copies. Kafka has no such API.
  */
 import { array, boolean, errorCode, int8, string } from '../schema/fields.ts';

@@ -1,8 +1,8 @@
 /**
  * Defines the request and response of ReadShareGroupState (API key 84) in version 0, which is flexible.
  *
- * Brokers send this request to each other. With it, the leader of a partition reads the state of its share partitions
- * from their share coordinator (KIP-932).
+ * Brokers send this request to each other. A partition leader uses the request to read the stored state of share
+ * partitions from the share coordinator (KIP-932).
  */
 import { array, errorCode, int16, int32, int64, int8, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,6 +1,6 @@
 /**
  * Creates the bytes of the WebAssembly module for crc32c-wasm.ts. The module has one function and is created at
- * runtime. So the repository contains no binary file, and a page does not have to download one. If the page has a
+ * runtime. So the repository contains no binary file, and a web page does not have to download one. If the page has a
  * content security policy, the policy must allow `wasm-unsafe-eval`.
  */
 

@@ -1,7 +1,7 @@
 /**
- * Sets the fields of a producer's batch that the broker decides: the base offset, the leader epoch and, if necessary,
- * the timestamps. The checksum of a batch does not cover the base offset and the leader epoch. So the checksum is
- * calculated again only when a timestamp changes.
+ * Writes the values that the broker assigns into a producer's batch: the base offset, the leader epoch and, if
+ * necessary, the timestamps. The checksum of a batch does not cover the base offset and the leader epoch. So the
+ * checksum is calculated again only when a timestamp changes.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';

@@ -1,7 +1,7 @@
 /**
- * Compares a follower's log with the leader's log (KIP-595). The follower's request contains the end offset of its log
- * and the epoch of its last record. If the leader's log has a record with the offset and the epoch of this last record,
- * both logs are equal up to this record.
+ * Compares a follower's metadata log with the leader's (KIP-595). The follower's Fetch request contains the follower's
+ * log end offset and the epoch of its last record. If the leader has a record with the same offset and epoch as that
+ * last record, the two logs are equal up to that record.
  */
 import { offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';

@@ -1,6 +1,7 @@
 /**
  * Applies committed records of the metadata log to the tree that contains the cluster's metadata. A follower applies
- * records as soon as they are committed. A new leader applies all committed records before its first proposal.
+ * records as soon as they are committed. A new leader applies all committed records before it proposes any change of
+ * the metadata.
  */
 import type { Crc32c } from '@odradek/ports';
 import type { Offset } from '@odradek/protocol';

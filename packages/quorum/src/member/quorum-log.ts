@@ -1,6 +1,6 @@
 /**
- * The interface of the log in which the metadata quorum stores its records. `flushedOffset` must not pass a record
- * before the record is on the disk, because votes and commits rely on it. PartitionLog does this only with the setting
+ * The interface of the log in which the metadata quorum stores its records. All records below `flushedOffset` must be
+ * on the disk, because votes and commits rely on this offset. PartitionLog guarantees this only with the setting
  * `flush.messages=1`.
  */
 import type { ErrorCode, LeaderEpoch, Offset } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** A connection handler that records its calls. This file also creates the bytes that the tests send. */
+/** A connection handler that records the calls it receives. This file also creates the bytes that the tests send. */
 import type { Connection, ConnectionHandler } from '../../transport.ts';
 
 /** The constructor starts the connection. */

@@ -1,4 +1,4 @@
-/** Tests how a volume appends to files and truncates them. */
+/** Tests how a volume (a broker's file storage) appends to files and truncates them. */
 import { describe, expect, it } from 'vitest';
 import {
   bytes,

@@ -1,4 +1,4 @@
-/** Tests how a volume reads a file, also while bytes are appended to the file. */
+/** Tests how a volume (a broker's file storage) reads a file, including reads during appends. */
 import { describe, expect, it } from 'vitest';
 import {
   bytes,

@@ -1,4 +1,6 @@
-/** Tests how a volume replaces the whole content of a small file, and how it removes files. */
+/**
+ * Tests how a volume (a broker's file storage) replaces the whole content of a small file, and how it removes files.
+ */
 import { describe, expect, it } from 'vitest';
 import { expectSameBytes, pattern, text, type VolumeSubject } from './subject.ts';
 

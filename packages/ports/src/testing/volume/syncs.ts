@@ -1,4 +1,7 @@
-/** Tests when the promise of `sync` settles. crashes.ts tests which data survives a crash after a `sync`. */
+/**
+ * Tests at what point the promise from a file's `sync` method settles. crashes.ts tests which data survives a crash
+ * after a `sync`.
+ */
 import { describe, expect, it } from 'vitest';
 import { bytes, pattern, whole, type VolumeSubject } from './subject.ts';
 
