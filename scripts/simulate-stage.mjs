@@ -1,5 +1,6 @@
-// Runs the simulations of `npm test`. Some simulations must find no bug. Other simulations run code to which a known
-// bug was added on purpose. They must find this bug. `npm run campaign` runs the same simulations for longer.
+// Runs the simulations of `npm test`. Some simulations run the unchanged code, and must find no bug. Others run code to
+// which a known bug was added on purpose, and must find that bug. `npm run campaign` runs the same simulations for
+// longer.
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';

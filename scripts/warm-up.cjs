@@ -5,8 +5,8 @@
 // build.mjs runs this script with three arguments: warm-up.cjs BUNDLE FINAL_PATH CACHE
 //
 // BUNDLE is the file with the bundle, and FINAL_PATH is the path to which the bundle will be moved. CACHE is the file
-// for the result. If this file exists and V8 accepts it, the script does not change it. The script reads the value of
-// the record from stdin, which must contain the line "warm".
+// for the result. If CACHE already exists and V8 accepts it, the script leaves the file unchanged. The script reads the
+// value of the record from stdin, which must contain the line "warm".
 'use strict';
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');

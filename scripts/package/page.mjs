@@ -1,5 +1,6 @@
-// Builds the files of the package `odradek` for pages and workers. Bundlers often do not find a separate file with a
-// worker's program or with WebAssembly. So the contents of these files are embedded in JavaScript modules.
+// Builds the files of the package `odradek` for web pages and workers. An application's bundler often misses separate
+// files that contain a worker's program or WebAssembly. So the workers' programs and the WebAssembly are embedded in
+// JavaScript modules.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Tests `odradek amqp` in front of another broker. With TEST_KAFKA=1, this broker is Apache Kafka. */
+/**
+ * Tests the command `odradek amqp`, a gateway through which AMQP clients use a separate broker. With TEST_KAFKA=1, that
+ * broker is Apache Kafka.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

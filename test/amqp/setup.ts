@@ -1,4 +1,7 @@
-/** Starts a broker with an AMQP port for the tests of a file, and connects the clients amqplib and rhea to it. */
+/**
+ * Starts a broker with an AMQP port, which all tests in one file share. Also connects the AMQP clients amqplib and rhea
+ * to this broker.
+ */
 import { once } from 'node:events';
 import {
   Admin,

@@ -1,9 +1,10 @@
 /**
- * Measures how long a record takes to reach thousands of clients that follow its topic. The benchmark compares:
+ * Measures how long a record takes to reach thousands of clients that wait for new records at the end of a topic. The
+ * benchmark compares:
  *
  * - an Odradek broker and a NATS server, over WebSocket
- * - Apache Kafka with a gateway and without one. For both, the benchmark also measures how many times Kafka sends each
- *   record.
+ * - Apache Kafka with and without Odradek's gateway, a proxy for Kafka clients. In these two cases, the benchmark also
+ *   measures how many times Kafka sends each record.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * The load generator of the benchmark. It sends requests to a broker and measures the throughput or the latency. Its
- * argument is a task in JSON, and it prints the result as a line of JSON. The throughput counts the requests whose
- * responses arrived in the window after the warm-up.
+ * argument is a task in JSON, and it prints the result as a line of JSON. A measuring period follows the warm-up. A
+ * request counts towards the throughput if its response arrives in this period.
  */
 import { batchesIn } from '@odradek/protocol';
 import { quantile, round } from './statistics.ts';

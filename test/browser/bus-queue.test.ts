@@ -1,4 +1,4 @@
-/** Tests a queue that pages of one browser share, without a server. */
+/** Tests a message queue that several web pages in the same browser share, without a server. */
 import { openBus } from '@odradek/web/bus';
 import { beforeAll, expect, it } from 'vitest';
 import { workersOf } from '../../packages/web/src/worker/testing.ts';

@@ -1,4 +1,4 @@
-/** Tests that a consumer which follows the end of a topic gets new records without a request for each of them. */
+/** Tests that a consumer at the end of a topic gets new records without sending a request for each record. */
 import { Admin, Cluster, Consumer, Producer } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { utf8Encode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Tests how a broker repairs its files when it starts again in a cluster. The broker replaces or repairs damaged logs
  * with the help of the other brokers. If a replica was moved to another broker in the meantime, the restarted broker
- * deletes its files of this replica.
+ * deletes its own copy of that replica.
  */
 import {
   closeSync,

@@ -1,6 +1,6 @@
 /**
- * Opens the web console of a broker in the system's Chromium. Each page records the hosts that it contacts and the
- * errors that occur, so that tests can check both. Screenshots go to test-results/console.
+ * Opens the web console of a broker in the system's Chromium. `ConsolePage` records the page's errors and the hosts
+ * that the page contacts, so that tests can check them. Screenshots go to test-results/console.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

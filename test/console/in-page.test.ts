@@ -1,4 +1,4 @@
-/** Tests the console in a page that also runs a cluster of three brokers, each in a worker. */
+/** Tests the web console in a page that also runs a cluster of three brokers, each in a worker. */
 import { describe, expect, it } from 'vitest';
 import { startSite } from '../page/page.ts';
 import { findChromium } from '../support/chromium.ts';

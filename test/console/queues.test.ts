@@ -1,4 +1,4 @@
-/** Tests how the console shows queues. A queue is a topic that a share group reads (KIP-932). */
+/** Tests how the web console shows queues. A queue is a topic that a share group reads (KIP-932). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';

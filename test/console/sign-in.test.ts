@@ -1,4 +1,4 @@
-/** Tests the console of a broker that requires a login. */
+/** Tests the web console of a broker that requires a login. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,7 +1,8 @@
 /**
  * Tests that the files of a partition are the same in Odradek and in Apache Kafka, byte for byte. The test uses files
- * that a real Apache Kafka has written (make-golden.ts). Odradek must read them, and derive the same indexes and
- * snapshots from their records. When it appends the same batches to a new log, it must write the same files.
+ * that a real Apache Kafka has written (make-golden.ts). Odradek must read these files, and derive the same indexes and
+ * producer snapshots from the records. Odradek must also write identical files when it appends the same batches to a
+ * new log.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';

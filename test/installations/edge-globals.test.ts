@@ -1,6 +1,6 @@
 /**
  * Tests that the client for browsers also works on Cloudflare's runtime (workerd). Some globals that every page has,
- * such as `isSecureContext`, do not exist there. They do not exist in Node either, so the test runs in Node.
+ * such as `isSecureContext`, do not exist in workerd. Node lacks these globals too, so the test runs in Node.
  */
 import { expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';

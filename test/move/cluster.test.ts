@@ -1,7 +1,7 @@
 /**
- * Tests `odradek move` with a source cluster of three brokers. The command copies a topic to another cluster. When it
- * switches to the copy, it pauses the topic at the source. From then on, all three brokers must refuse new records for
- * this topic.
+ * Tests `odradek move` with a source cluster of three brokers. The command copies a topic to another cluster. Before
+ * the command switches to the copy, it pauses the topic in the source cluster. While the topic is paused, all three
+ * brokers must refuse new records for it.
  */
 import { Admin } from '@odradek/client';
 import { expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * Tests that `odradek move` continues correctly after a crash. The command copies a topic to another cluster. The test
- * kills it with kill -9 at random moments and starts it again. In the end, the target must have each record once and in
- * order.
+ * kills the command with kill -9 at random moments and starts it again. In the end, the target must have each record
+ * once and in order.
  */
 import { Admin } from '@odradek/client';
 import { seeded } from '@odradek/protocol/testing';

@@ -1,7 +1,7 @@
 /**
- * Tests a broker that several tabs of a site share. It runs in one of the tabs. While all tabs send events, the test
- * repeatedly closes, crashes or blocks the tab with the broker, and another tab must take over. Each tab must receive
- * all events in the same order, and every acknowledged event must be among them.
+ * Tests a broker that several tabs of a site share. The broker runs in one of the tabs. While all tabs send events, the
+ * test repeatedly closes, crashes or blocks the tab with the broker, and another tab must take over. Each tab must
+ * receive all events in the same order, and every acknowledged event must be among them.
  */
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Finds the fenced code blocks of a page. A test runs each block as a program. A comment on the line above a block can
- * change how the block runs:
+ * Finds the fenced code blocks in a Markdown file. A test runs each block as a program. A comment on the line above a
+ * block can change how the block runs:
  *
  *     <!-- continues -->             Run an earlier block and this block together, as one program.
  *     <!-- runs until: TEXT -->      Stop the program when it has printed this text.

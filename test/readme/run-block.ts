@@ -1,6 +1,6 @@
 /**
- * Runs a code block from the documentation, as a reader would do. Only the address differs: the code uses a broker of
- * the test.
+ * Runs a code block from the documentation, as a reader would do. Only the broker's address differs: the code connects
+ * to a broker that the test has started.
  */
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Tests ACLs in a cluster. Any broker accepts a change, and it must take effect on all brokers. */
+/**
+ * Tests ACLs in a cluster. A client can change the ACLs through any broker. The change must take effect on all brokers.
+ */
 import {
   ErrorCode,
   createAclsRequest,

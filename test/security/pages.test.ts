@@ -1,6 +1,6 @@
 /**
- * Tests web pages that log in to a broker with tokens, over WebSocket with TLS. A page gets its tokens from the server
- * of its application.
+ * Tests web pages that log in to a broker with tokens, over WebSocket with TLS. A page gets its tokens from the web
+ * application's own server.
  */
 import { spawn } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';

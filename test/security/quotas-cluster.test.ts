@@ -1,6 +1,6 @@
 /**
- * Tests client quotas in a cluster. Any broker accepts a change, and it must take effect on all brokers. The quotas
- * must not slow down the replication between the brokers.
+ * Tests client quotas in a cluster. A client can change a quota through any broker. The change must take effect on all
+ * brokers. The quotas must not slow down the replication between the brokers.
  */
 import { Cluster } from '@odradek/client';
 import { alterQuotas, listQuotas } from '@odradek/client/quotas';

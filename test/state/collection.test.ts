@@ -1,6 +1,6 @@
 /**
- * Tests the integration with TanStack DB, a database for web pages. Its collections store their rows in topics of a
- * broker.
+ * Tests the integration with TanStack DB, a database for web pages. With this integration, TanStack DB's collections
+ * store their rows in a broker's topics.
  */
 import { createCollection, createLiveQueryCollection, eq } from '@tanstack/db';
 import { connect, topic, type Bus } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
  * Finds a port for a broker that must keep its address after a restart. A file in the temporary folder reserves the
- * port. So all test files and test runs of a user get different ports.
+ * port. So tests that run at the same time get different ports, even in separate test runs by the same user.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

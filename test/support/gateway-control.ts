@@ -1,7 +1,7 @@
 /**
- * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. The tests use the brokers
- * and the gateways together as if they were a single broker. When a test stops or kills this single broker, only the
- * first gateway ends. The clients then continue with the second gateway.
+ * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. The tests treat this
+ * whole setup as one broker. A call that stops or kills the broker ends only the first gateway. The clients then
+ * continue with the second gateway.
  */
 import type { BrokerControl, BrokerOptions, ControlledBroker } from './broker-control.ts';
 import { GatewayProcess } from './gateway-process.ts';

@@ -1,4 +1,4 @@
-/** A logger that keeps all lines. */
+/** A logger that keeps all logged lines in memory, so that a test can check them. */
 import type { LogFields, Logger } from '@odradek/ports';
 
 export interface RecordedLine {

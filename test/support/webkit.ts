@@ -1,6 +1,6 @@
 /**
  * Starts WebKit, the engine of Safari, on a virtual display. A test can open one page, but cannot control the browser.
- * The program WebKitWebDriver could control the browser, but then the browser would store nothing on the disk.
+ * The program WebKitWebDriver could control the browser, but under its control the browser stores nothing on the disk.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';

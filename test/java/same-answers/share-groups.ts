@@ -1,6 +1,6 @@
 /**
- * Compares the responses of Odradek and Apache Kafka to members of share groups (KIP-932). In these groups, the clients
- * and not the brokers choose the member ids. So the test can send the same requests to both brokers.
+ * Compares the responses of Odradek and Apache Kafka to requests from members of share groups (KIP-932). In these
+ * groups, each client chooses its own member id. So the test can send the same requests to both brokers.
  */
 import { AcknowledgeType, type Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
