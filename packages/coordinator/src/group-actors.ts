@@ -1,7 +1,6 @@
 /**
  * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine. So
- * the actions of this machine are the same for all groups. Each action first looks up the group of the actor that runs
- * the action.
+ * all groups have the same actions. When an actor runs an action, the action first looks up the actor's group.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
  * Creates the objects that manage consumer groups (KIP-848) and share groups (KIP-932). Each partition of
- * __consumer_offsets has one object for its consumer groups, and one for its share groups. `FamilyFactory` contains
- * what the objects of all partitions share.
+ * __consumer_offsets has one object for its consumer groups, and one for its share groups. `FamilyFactory` holds the
+ * parts that are common to all partitions.
  */
 import type { Settled } from './append-queue.ts';
 import { ConsumerGroupActors } from './consumer-groups/consumer-group-actors.ts';

@@ -1,7 +1,8 @@
 /**
  * Holds the committed state of one partition of __consumer_offsets. For each group, the state contains the last stored
- * generation and the offsets. Only committed records change the state, so clients never see an offset that could still
- * be lost. A new leader of the partition reads the records again and gets the same state.
+ * generation and the offsets. A record changes the state only after it is committed in the log (replicated), so clients
+ * never see an offset that could still be lost. A new leader of the partition reads the records again and gets the same
+ * state.
  */
 import { PendingOffsets } from './pending-offsets.ts';
 import type {

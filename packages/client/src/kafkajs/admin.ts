@@ -1,6 +1,6 @@
 /**
- * Implements KafkaJS's `admin` with the admin functions of this client. The functions for ACLs and reassignments reject
- * with KafkaJSNotImplemented.
+ * Implements KafkaJS's `admin` with the admin functions of Odradek's own client. The functions for ACLs and
+ * reassignments reject with KafkaJSNotImplemented.
  */
 import { Admin as Administrator } from '../admin/admin.ts';
 import { AdminConfigs } from './admin-configs.ts';

@@ -1,6 +1,7 @@
 /**
- * Stores two offsets for each partition: the resolved offset (KafkaJS's `resolveOffset`) and the committed offset. As
- * in Kafka, each of them is the offset of the next record to process.
+ * Stores two offsets for each partition: the resolved offset and the committed offset. The resolved offset says how far
+ * the application has processed the partition (KafkaJS's `resolveOffset`). As in Kafka, each of the two is the offset
+ * of the next record to process.
  */
 import { groupByTopic, keyOf, partitionKey } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements KafkaJS's producer with this client's producers. In KafkaJS, `acks` and `compression` are options of each
- * call. In this client, they are options of a producer. So this module creates one producer for each combination that
- * is used.
+ * Implements KafkaJS's producer with the producers of Odradek's own client. In KafkaJS, `acks` and `compression` are
+ * options of each call. In Odradek's client, they are options of a producer. So this module creates one producer for
+ * each combination that is used.
  */
 import type { Cluster } from '../cluster.ts';
 import { Producer as Accumulator } from '../producer/producer.ts';

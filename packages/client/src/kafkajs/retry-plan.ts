@@ -1,6 +1,6 @@
 /**
- * Converts KafkaJS's `retry` options to this client's retry policy. KafkaJS limits the number of attempts. This client
- * limits the time.
+ * Converts KafkaJS's `retry` options to the retry policy of Odradek's own client. KafkaJS limits the number of
+ * attempts. Odradek's client limits their total time.
  */
 import type { RetryPolicy } from '../retry.ts';
 import type { RetryOptions } from './types.ts';

@@ -1,7 +1,8 @@
 /**
  * Copies the records of topics that move to another cluster (docs/move.md). The records are written in transactions.
- * Each transaction also stores the source offset at which the next transaction begins, and an entry of the offset index
- * (offset-index.ts). So after a crash, the copier continues after the last committed transaction.
+ * Each transaction also stores the source offset at which the next transaction begins. So after a crash, the copier
+ * continues after the last committed transaction. Each transaction also adds an entry to the index that translates
+ * source offsets to target offsets (offset-index.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -2,8 +2,8 @@
  * Pauses topics that move to another cluster (docs/move.md). This module sets the topic configuration `odradek.paused`
  * at the source cluster. The setting has these effects:
  *
- * - Producers get a retriable error. They repeat their requests until a gateway to the target cluster takes over the
- *   address of the source.
+ * - Producers get a retriable error. They repeat their requests until a gateway takes over the address of the source
+ *   cluster. The gateway forwards the requests to the target cluster.
  * - The members of consumer groups give back the partitions of the topics.
  * - Open transactions can still write to the topics. The coordinator aborts each transaction that does not end within
  *   its timeout.

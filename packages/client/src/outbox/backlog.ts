@@ -1,7 +1,7 @@
 /**
  * Counts the records of an outbox that are pending, sent or refused. An outbox keeps records on a local broker until a
- * sender has delivered them to the server. Each tab has its own `Backlog`, which reads the records and the sender's
- * journal.
+ * sender has delivered them to the server. Each browser tab has its own `Backlog`. A `Backlog` reads the records, and
+ * the journal topic in which the sender stores its results.
  */
 import { AbortSource } from '../abort-source.ts';
 import type { Cluster } from '../cluster.ts';

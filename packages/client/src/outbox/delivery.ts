@@ -1,6 +1,7 @@
 /**
- * Sends the planned batches of an outbox to the server (docs/outbox.md). Each batch is sent again until the server has
- * accepted or refused it. The sequence numbers of a batch stay the same, so the server recognises repeated batches.
+ * Sends batches of records from an outbox (a local store of unsent records, docs/outbox.md) to the server. Each batch
+ * is sent again until the server has accepted or refused it. The sequence numbers of a batch stay the same, so the
+ * server recognises repeated batches.
  */
 import { ErrorCode, buildBatch } from '@odradek/protocol';
 import type { RecordInput } from '@odradek/protocol';

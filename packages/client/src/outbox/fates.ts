@@ -1,5 +1,6 @@
 /**
- * Remembers the results of an outbox's records: where the server has stored a record, or why it has refused the record.
+ * Remembers the result of each record that an outbox (a local store of unsent records) has sent to the server. The
+ * result says where the server has stored the record, or why the server has refused it.
  */
 import type { JournalRecord } from './journal.ts';
 

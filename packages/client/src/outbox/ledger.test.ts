@@ -1,6 +1,6 @@
 /**
- * Tests the ledger, which is the state of an outbox's sender. Whatever a server answers, every record gets one result,
- * and the order in each partition is kept.
+ * Tests the ledger, which is the state of an outbox's sender. The sender uploads locally stored records to a server.
+ * Whatever a server answers, every record gets one result, and the order in each partition is kept.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

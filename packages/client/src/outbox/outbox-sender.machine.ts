@@ -1,5 +1,6 @@
 /**
- * Contains the state machine of an outbox's sender (docs/outbox.md). The sender repeats three steps:
+ * Contains the state machine of an outbox's sender (docs/outbox.md). The sender uploads locally stored records to the
+ * server, and keeps its own state in a journal topic. It repeats three steps:
  *
  * 1. It writes a plan to its journal. The plan says which records form which batch (planner.ts).
  * 2. It sends the planned batches to the server.

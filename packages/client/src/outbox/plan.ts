@@ -1,6 +1,6 @@
 /**
- * Groups the records of an outbox into batches, one for each partition. Each batch keeps the order in which the records
- * were appended.
+ * Groups the records of an outbox (a local store of unsent records) into batches, one for each partition. Each batch
+ * keeps the order in which the records were appended.
  */
 import { partitionOfKey } from '../producer/murmur2.ts';
 import { partitionKey } from '../consumer/topic-partition.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends the requests of an outbox to the server. Failed requests are repeated by the outbox's sender, not by this
- * class.
+ * Sends the requests of an outbox (a local store of unsent records) to the server. This class does not repeat failed
+ * requests. `OutboxSender` does that.
  */
 import { ErrorCode, batchesIn, errorName } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Gives waiting records more time after the computer slept or the browser froze the page. Otherwise the producer would
- * give up records whose responses arrive a moment after such a pause.
+ * Extends the timeouts of a producer's waiting records after the computer slept or the browser froze the page.
+ * Otherwise the producer would fail records whose responses arrive a moment after such a pause.
  */
 export interface Wait {
   deadlineMs: number;

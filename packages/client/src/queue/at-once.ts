@@ -1,7 +1,7 @@
 /**
- * Opens a queue for the simulator and for the AMQP server. This file imports the code for queues directly, because a
- * simulation cannot wait in real time until code is loaded. Other programs use `Bus.queue`, which loads this code when
- * a program first reads from a queue.
+ * Opens a queue (a topic that a share group reads, KIP-932) for the simulator and for the AMQP server. This file
+ * imports the code for queues directly, because a simulation cannot wait in real time until code is loaded. Other
+ * programs call the client's method `Bus.queue`, which loads the code for queues at the first read.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';

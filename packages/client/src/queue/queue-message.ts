@@ -1,4 +1,4 @@
-/** A message of a queue. */
+/** A message of a queue. A queue is a topic that a share group reads (KIP-932). */
 import { AcknowledgeType } from '@odradek/protocol';
 import type { Message } from '../bus/message.ts';
 import type { QueueRecord } from './delivery.ts';

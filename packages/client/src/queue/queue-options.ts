@@ -1,4 +1,4 @@
-/** The options of a queue. */
+/** The options of a queue. A queue is a topic that a share group reads (KIP-932). */
 
 export interface QueueConsumerOptions {
   /**

@@ -1,7 +1,7 @@
 /**
- * Defines the APIs for both versions of Kafka's transaction protocol. Version 2 (KIP-890) has two differences: the
- * producer gets a new epoch at the end of each transaction, and partition leaders add their partitions to the
- * transaction, so the client does not have to do that.
+ * Defines the APIs for both versions of Kafka's transaction protocol. Version 2 (KIP-890) differs in two ways. The
+ * producer gets a new epoch at the end of each transaction. And the partition leaders, not the client, add partitions
+ * to the transaction.
  */
 import {
   addOffsetsToTxnRequest,

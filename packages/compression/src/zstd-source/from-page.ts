@@ -1,6 +1,7 @@
 /**
- * Gets zstd.wasm for a worker of the package `odradek`. The worker was started from a blob URL, and cannot load files
- * by a relative URL. So it sends the message `ZSTD_REQUEST` to its page, and the page answers with the file.
+ * Gets zstd.wasm for a web worker that the package `odradek` has started. The worker's script has a blob URL, so the
+ * worker cannot load files by a relative URL. Instead it sends the message `ZSTD_REQUEST` to its page, and the page
+ * answers with the file.
  */
 export const ZSTD_REQUEST = 'odradek: zstd.wasm';
 

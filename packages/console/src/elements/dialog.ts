@@ -1,6 +1,6 @@
 /**
- * A modal dialog with a heading. The browser keeps the focus inside the dialog, and restores it when the dialog is
- * closed. Then the dialog fires the event "closed".
+ * A modal dialog with a heading. The browser keeps the focus inside the dialog, and moves the focus back when the
+ * dialog is closed. After closing, the dialog fires the event "closed".
  */
 import { css, html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * The records of a topic as a list. Only visible rows are loaded, in pieces of 200 rows. The pieces that were visible
- * most recently stay in memory.
+ * The records of a topic as a list. The list is divided into pieces of 200 rows, and a piece is loaded only when it is
+ * visible. The pieces that were visible most recently stay in memory.
  */
 import type { Bus } from '@odradek/client';
 import { readExisting } from './read-existing.ts';

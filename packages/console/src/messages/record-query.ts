@@ -1,5 +1,5 @@
 /**
- * Parses the address of the console's page that shows records. The address contains the topic, the partition, the
+ * Parses the URL of the view in which the console shows records. The URL contains the topic, the partition, the
  * starting position, the order and the filters.
  */
 import { recordFilter } from '@odradek/client/filter';

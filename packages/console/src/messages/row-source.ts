@@ -1,4 +1,7 @@
-/** The source of the rows in a list of records: the log itself, the results of a search, or a live tail. */
+/**
+ * The source of the rows in a list of records: the log itself, the results of a search, or a live tail, which shows new
+ * records as they arrive.
+ */
 import type { RecordRow } from './record-row.ts';
 
 export interface RowSource {

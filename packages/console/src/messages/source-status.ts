@@ -1,4 +1,7 @@
-/** The status line above the list: number of records, progress of a search, or rate of a live tail. */
+/**
+ * The status line above the list of a topic's records. The line shows the number of records, the progress of a search,
+ * or how many new records arrive per second.
+ */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { formatCount } from '../look/figures.ts';

@@ -1,7 +1,7 @@
 /**
- * The base class of all views. A view receives its context and its route from the console. Views access the cluster
- * only through the client in the context (`bus`). So the same views work with a remote broker and with a broker in the
- * page.
+ * The base class of all views of the web console. The console gives each view a context and a route (the view's
+ * address). Views access the cluster only through the client in the context (`bus`). So the same views work with a
+ * remote broker and with a broker that runs in the web page.
  */
 import { LitElement } from 'lit';
 import type { CSSResultGroup } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * The settings of a consumer group. The values of the keys `consumer.…` can differ between groups. The values of the
- * keys `group.consumer.…` are the same for all groups.
+ * The settings of a consumer group. Settings whose names begin with `consumer.` can differ between groups. Settings
+ * whose names begin with `group.consumer.` are the same for all groups.
  */
 export interface ConsumerGroupConfig {
   /** consumer.session.timeout.ms */

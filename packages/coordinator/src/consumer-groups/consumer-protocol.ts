@@ -1,7 +1,8 @@
 /**
  * Encodes and decodes the subscriptions and assignments of group members that use the classic protocol
  * (ConsumerProtocolSubscription and ConsumerProtocolAssignment). In a classic group, only the clients need these
- * formats. In a consumer group, the coordinator also needs these formats, for members that use the classic protocol.
+ * formats. A group with the new protocol (KIP-848) can also have classic members. For such members, the coordinator
+ * needs these formats, too.
  */
 import { decode, MalformedFrame, write } from '@odradek/protocol';
 import { array, bytes, int32, message, string } from '@odradek/protocol/schema';

@@ -1,6 +1,6 @@
 /**
- * Runs tasks one after the other. Tasks that create and delete the states of a group's partitions must not overlap.
- * Otherwise a state that was just created could be deleted.
+ * Runs tasks one after the other. A share group has a delivery state for each partition that it reads. The tasks that
+ * create and delete these states must not overlap. Otherwise a state that was just created could be deleted.
  */
 export class TaskOrder {
   #last: Promise<unknown> = Promise.resolve();

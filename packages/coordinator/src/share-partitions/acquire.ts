@@ -2,7 +2,7 @@
  * Selects the records that a member of a share group gets from a partition. Records that are delivered again come
  * before new records. The number of delivery attempts is limited for each record. If one record makes the member fail,
  * the failed attempt also counts for all records that were delivered together with this record. So after several failed
- * deliveries, records are delivered in smaller groups.
+ * deliveries, fewer records are delivered together.
  */
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';

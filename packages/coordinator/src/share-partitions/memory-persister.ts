@@ -1,5 +1,6 @@
 /**
- * Stores the delivery states of share partitions in memory, for tests. A broker stores them at the share coordinator.
+ * Stores the delivery states of share partitions in memory, for tests. A real broker stores these states at the share
+ * coordinator.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {
