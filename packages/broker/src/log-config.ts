@@ -1,4 +1,4 @@
-/** Converts Kafka's configuration keys to the names that the log uses. */
+/** Converts a topic's configuration, which has Kafka's keys, to the options of a partition's log (`LogConfig`). */
 import type { LogConfig } from '@odradek/log';
 import type { TopicConfig } from './config/index.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Contains the current configuration of the broker. A value in the metadata log has priority over a value with which
- * the broker was started, and both have priority over the default. Settings can change, so code that needs a setting
- * reads it here each time. Open logs and replicas have copies of their settings, which the replica manager updates.
+ * Contains the current configuration of the broker. A value in the metadata log overrides the value with which the
+ * broker was started. If there is neither, the default applies. Settings can change, so code that needs a setting reads
+ * it here each time. Open logs and replicas have copies of their settings, which the replica manager updates.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';

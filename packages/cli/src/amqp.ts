@@ -1,4 +1,4 @@
-/** The command `odradek amqp`, which serves AMQP clients in front of a Kafka cluster until it is stopped. */
+/** `odradek amqp`: starts a server that lets AMQP clients use a Kafka cluster. The server runs until it is stopped. */
 import { applyListenerFlags, readConfigEntries, startAmqpGateway } from '@odradek/node';
 import { openCluster, readAccess } from './connect.ts';
 import { createLogger, untilStopped, type LogOptions } from './serving.ts';

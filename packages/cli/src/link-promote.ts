@@ -1,6 +1,6 @@
 /**
- * `odradek link promote` makes the copied topics of a link writable. The command waits until the broker has copied all
- * records and clients may write to the topics.
+ * A link copies topics from another cluster. `odradek link promote` makes these copies writable. The command waits
+ * until the broker has copied all records and clients may write to the topics.
  */
 import { describeLinks, promoteLink } from '@odradek/client/links';
 import type { ClientOptions } from './connect-options.ts';

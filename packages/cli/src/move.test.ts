@@ -1,5 +1,6 @@
 /**
- * Tests that `odradek move` switches to the new cluster only if the user agrees, and that it finds groups by patterns.
+ * Tests that `odradek move` switches to the new cluster only if the user agrees, and that the command finds consumer
+ * groups by name patterns.
  */
 import { describe, expect, it } from 'vitest';
 import { followAndSwitch, matcherOf } from './move.ts';

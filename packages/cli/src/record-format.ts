@@ -1,4 +1,4 @@
-/** Output formats of `tail`. */
+/** The formats in which `odradek tail` prints records. */
 import type { ReadRecord } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol';
 import { envelopeOf } from './envelope.ts';

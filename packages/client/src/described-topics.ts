@@ -1,6 +1,6 @@
 /**
- * Creates missing topics with the settings that the program has passed to the function `topic`. If the program has
- * passed no settings for a missing topic, the broker creates the topic with default settings.
+ * Creates missing topics with the settings that the application has declared with `topic()`. If a missing topic has no
+ * declared settings, the broker creates the topic with default settings.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { loadFunctions } from './admin/load-functions.ts';

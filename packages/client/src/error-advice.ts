@@ -1,6 +1,6 @@
 /**
- * Explains Kafka errors whose names are unclear. It covers only errors of producers and consumers, to keep the download
- * of web pages small. `errorInfo` in the protocol package explains all errors.
+ * Explains Kafka errors whose names are unclear. This module covers only errors of producers and consumers, so that
+ * browsers download less code. `errorInfo` in the protocol package explains all errors.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 

@@ -1,4 +1,4 @@
-/** Builds the results of the partitions in a ShareFetch response. */
+/** Builds the result for each partition in a ShareFetch response. */
 import { ErrorCode, type Input, type shareFetchResponse } from '@odradek/protocol';
 import type { Acknowledged } from '../shares/acknowledging.ts';
 import { partitionKey, type PartitionId } from '../shares/share-partitions.ts';

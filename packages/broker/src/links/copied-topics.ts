@@ -1,4 +1,7 @@
-/** Finds out whether a link of this cluster copies the topic with a given name. The copy need not exist yet. */
+/**
+ * Finds out whether this cluster has a link that copies a given topic from another cluster. The copy need not exist
+ * yet.
+ */
 import type { LinkNode } from '../metadata/nodes.ts';
 import { topicSelector } from './topic-patterns.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Copies the committed offsets of consumer groups from the source cluster of a link to this cluster. Copied records
- * keep their offsets, so the committed offsets need no translation. If a group has members in this cluster, its offsets
- * are not copied.
+ * Copies the committed offsets of consumer groups for a link. A link copies topics from another cluster to this one.
+ * Copied records keep their offsets, so the committed offsets need no translation. If a group has members in this
+ * cluster, its offsets are not copied.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { byTopic } from '../handlers/by-topic.ts';

@@ -1,5 +1,5 @@
 /**
- * Entry point for links between clusters. The code that copies topics has its own entry point,
+ * Entry point for links, which copy topics between clusters. The code that does the copying has its own entry point,
  * `@odradek/broker/copying-links`. So a broker without links does not load that code.
  */
 export { LinkManager, type LinkManagerOptions } from './link-manager.ts';

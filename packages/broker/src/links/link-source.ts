@@ -1,7 +1,7 @@
 /**
- * The interface through which a link reads another cluster, the source. `@odradek/client/link-source` implements this
- * interface. The broker does not import the client, so the program that runs the broker passes the implementation to
- * it.
+ * A link copies topics from another cluster, the source. This file defines the interface for reading the source.
+ * `@odradek/client/link-source` implements this interface. The broker does not import the client, so the program that
+ * runs the broker provides the implementation.
  */
 import type { MirrorSource } from '../mirror/mirror-source.ts';
 import type { LinkNode } from '../metadata/nodes.ts';

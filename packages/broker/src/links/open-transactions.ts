@@ -1,8 +1,8 @@
 /**
- * Aborts open transactions in the topics that a link has copied. This happens when the link is promoted, that is, when
- * clients may write to these topics. A transaction can still be open if the source cluster could not be reached during
- * the promotion. The coordinator of the transaction is in the source cluster, and writes no marker here. Without a
- * marker, consumers with `read_committed` would wait forever.
+ * Aborts open transactions in the topics that a link has copied from another cluster, the source. This happens when the
+ * link is promoted, that is, when clients may write to these topics. A transaction can still be open if the source
+ * cluster could not be reached during the promotion. The coordinator of the transaction is in the source cluster, and
+ * writes no marker here. Without a marker, consumers with `read_committed` would wait forever.
  */
 import type { BrokerServices } from '../services.ts';
 

@@ -1,9 +1,9 @@
 /**
- * The interface through which a mirror reads topics from another cluster, the source. The mirror sends only ordinary
- * client requests, so the source does not have to trust the mirroring broker.
+ * The interface through which the class `Mirror` reads the topics that it copies from another cluster, the source.
+ * `Mirror` sends only ordinary client requests, so the source does not have to trust this broker.
  *
  * `@odradek/client/mirror-source` implements this interface with a client's connections. The program that runs the
- * broker passes the implementation to the mirror.
+ * broker passes the implementation to `Mirror`.
  */
 import type { FetchResponse, OffsetForLeaderEpochResponse, Uuid } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

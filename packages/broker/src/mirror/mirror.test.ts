@@ -1,6 +1,6 @@
 /**
- * Tests a mirror with two whole brokers. The local broker reads the topics of the source broker as a client, and copies
- * them.
+ * Tests mirroring (copying topics from another cluster) with two complete brokers. The local broker reads the topics of
+ * the source broker as a client, and copies them.
  */
 import { ClusterSource } from '@odradek/client/mirror-source';
 import type { ClientHost } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * The first frame that two members of a cluster send each other. It identifies the sender. If the receiver refuses the
- * sender, for example because their cluster ids differ, the receiver sends the reason, reads nothing else and closes
- * the connection.
+ * Defines the hello, the first frame that two members of a cluster send each other. The hello identifies the sender. If
+ * the receiver refuses the sender, for example because their cluster ids differ, the receiver sends the reason, reads
+ * nothing else and closes the connection.
  */
 import { utf8Decode, utf8Encode, type NodeId, type Uuid } from '@odradek/protocol';
 

@@ -1,8 +1,8 @@
 /**
  * Sends requests to the other members of the cluster, and accepts their connections. To send a request, this member
- * usually connects to the other member. But nobody can connect to a broker in a browser page, because it has no
- * address. Instead, the broker in the page opens the connections, and the other members send their requests over the
- * same connections.
+ * usually connects to the other member. But a broker in a browser page has no address, so nobody can connect to it.
+ * Instead, the broker in the page opens the connections, and the other members send their requests over the same
+ * connections.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Random } from '@odradek/ports';
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';

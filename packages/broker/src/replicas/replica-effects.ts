@@ -1,5 +1,6 @@
 /**
- * The effects of the replicas' state machines: what happens to logs, fetchers and coordinators when a role changes.
+ * Implements the side effects of a replica's state machine: what happens to logs, fetchers and coordinators when the
+ * replica changes its role, for example from follower to leader.
  */
 import { sharingStates, type Logger } from '@odradek/ports';
 import {

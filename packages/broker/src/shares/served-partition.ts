@@ -1,7 +1,7 @@
 /**
- * Connects a share partition with the replica whose log contains its records. The class also keeps the fetches that
- * wait for records. When records arrive, the class wakes one fetch after the other until no records are left. So a
- * single record does not wake a thousand members.
+ * Connects a share partition (a share group's state for one partition) with the replica that stores the records. The
+ * class also keeps the fetches that wait for records. When records arrive, the class wakes one fetch after the other
+ * until no records are left. So a single record does not wake a thousand members.
  */
 import type { AcquireRequest, AcquiredRecords, SharePartition } from '@odradek/coordinator';
 import type { Clock } from '@odradek/ports';

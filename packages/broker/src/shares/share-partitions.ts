@@ -1,6 +1,6 @@
 /**
- * Manages the share partitions of this broker. A share partition belongs to one share group and one partition. It
- * tracks which records of the partition the group has processed. It exists on the broker that leads the partition.
+ * Manages the share partitions of this broker. A share partition belongs to one share group and one partition. The
+ * partition's leader keeps the share partition, which tracks the records that the group has processed.
  */
 import {
   SharePartition,

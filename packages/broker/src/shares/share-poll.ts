@@ -1,6 +1,6 @@
 /**
- * Handles one fetch of a share group's member. The fetch acquires records from the requested partitions, in order and
- * within the limits of the request. If there are too few records, the fetch waits. It acquires no records while it
+ * Handles one fetch by a member of a share group. The fetch acquires records from the requested partitions, in order
+ * and within the limits of the request. If there are too few records, the fetch waits. It acquires no records while it
  * waits, so other members can acquire the available records in the meantime.
  */
 import type { Clock } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Requests that most tests need. */
+/** Test helpers that send common requests to a broker, for example to create a topic or to produce records. */
 import { ErrorCode } from '@odradek/protocol';
 import { api } from './api.ts';
 import { batchOf, valuesIn, type BatchOptions } from './records.ts';

@@ -1,4 +1,4 @@
-/** Compares an existing topic with the settings that the program has passed to the function `topic`. */
+/** Compares the settings of an existing topic with those that the application has declared with `topic()`. */
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import { configsOf } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster.ts';

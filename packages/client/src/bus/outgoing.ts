@@ -1,6 +1,6 @@
 /**
- * Turns the messages of a program into records, for a broker or for the outbox. The outbox stores records until a
- * server has accepted them.
+ * Turns the messages of an application into records. The records go to a broker or to the outbox, which stores them
+ * locally until a server has accepted them.
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';

@@ -1,6 +1,6 @@
 /**
- * Converts keys and values to bytes and back. Null stays null, because Kafka has null as well: for a record without a
- * key, and for a tombstone.
+ * Converts keys and values to bytes and back. Null is not converted, because Kafka uses null for a missing key and for
+ * the value of a tombstone.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 

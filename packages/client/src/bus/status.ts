@@ -1,6 +1,7 @@
 /**
- * The status of a `Bus`: the state of its connection, its producer and its consumers. `BusStatus` has the two functions
- * that React, Svelte and XState expect: `subscribe` and `getSnapshot`.
+ * The status of a `Bus`, the client's main class for applications. The status contains the states of the connection,
+ * the producer and the consumers. `BusStatus` has the two functions that React, Svelte and XState expect: `subscribe`
+ * and `getSnapshot`.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterState } from '../cluster.machine.ts';

@@ -1,6 +1,6 @@
 /**
  * Tests that a consumer gets records without delay, although brokers wait for new records before they answer a fetch.
- * Also tests compression codecs that cannot be loaded.
+ * Also tests what happens if a compression codec cannot be loaded.
  */
 import { describe, expect, it } from 'vitest';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Errors of requests to the coordination tree, in addition to the errors that every request can have. */
+/** Errors that only requests to the coordination tree can have. The tree works like ZooKeeper's. */
 import { TreeResult } from '@odradek/protocol';
 import { ClientError } from '../errors.ts';
 import type { ClientErrorOptions } from '../errors.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads logins that a gateway passes on to its cluster. The gateway does not check the password or the token: the
- * cluster does. SCRAM logins cannot be passed on, because the client never sends its password.
+ * Reads the logins of clients in a gateway, a server that forwards requests to a Kafka cluster. The gateway passes each
+ * login on, and the cluster checks the password or the token. SCRAM logins cannot be passed on, because the client
+ * never sends its password.
  */
 import { base64ToBytes } from '@odradek/protocol/sasl';
 import { utf8Decode } from '@odradek/protocol';

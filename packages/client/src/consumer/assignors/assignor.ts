@@ -1,7 +1,7 @@
 /**
- * Assignors distribute the partitions of a group among its members. In the classic protocol, one member is the leader
- * of the group. It runs an assignor that all members support. The names and data formats are Kafka's, so a group can
- * also have members with other clients.
+ * Assignors distribute the partitions of a group among its members. In the classic protocol, one member leads the group
+ * and runs an assignor that all members support. The names and data formats are Kafka's, so other members of the group
+ * can use other client libraries.
  */
 import { compareText } from '../topic-partition.ts';
 import type { TopicPartition } from '../topic-partition.ts';

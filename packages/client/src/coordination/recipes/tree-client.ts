@@ -1,6 +1,6 @@
 /**
- * Defines how locks, elections, memberships and counters access the coordination tree. A `TreeClient` belongs to a
- * session, and can create ephemeral nodes.
+ * Defines how locks, elections, memberships and counters access the coordination tree, which works like ZooKeeper's. A
+ * `TreeClient` belongs to a session, and can create ephemeral nodes.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { abandoned } from '../../retry.ts';
