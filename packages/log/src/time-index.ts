@@ -1,7 +1,7 @@
 /**
- * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry has an offset, and the largest
- * timestamp in the segment up to that offset. So the last entry has the largest timestamp of the whole segment. A
- * missing or damaged index is rebuilt from the log.
+ * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry holds a timestamp and an offset.
+ * The timestamp is the largest one in the segment up to that offset. So the last entry has the largest timestamp of the
+ * whole segment. A missing or damaged index is rebuilt from the log.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

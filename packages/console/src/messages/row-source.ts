@@ -1,6 +1,6 @@
 /**
- * The source of the rows in a list of records: the log itself, the results of a search, or a live tail, which shows new
- * records as they arrive.
+ * Supplies the rows for the console's list of records. They come from the log, from a search, or from a live tail (new
+ * records as they arrive).
  */
 import type { RecordRow } from './record-row.ts';
 
