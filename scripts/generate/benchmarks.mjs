@@ -47,6 +47,11 @@ export const benchmarks = (jsonl) => {
   system.
 - **Replication.** Three broker processes, the client and all three data folders are on one machine. So the disk writes
   each record three times.
+- **Kafka's tools** share both cores with the broker, and the producer tool alone uses most of them. This producer has
+  at most five batches of 16 KiB in flight. So with flush on, it waits for a flush after every 80 KiB. The row \`raw
+  append+flush\` sends the same requests to a minimal server, from a client that needs almost no CPU time.
+- **10,000 partitions.** Every partition has its own XState actor, folder and files. A CPU profile of the start shows no
+  single cause: garbage collection, the actors and the calls of the file system each take about a fifth of the time.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.
 - **Clients that follow a topic** connect over WebSocket, and each record has 1,000 bytes. The times are measured from

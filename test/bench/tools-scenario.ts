@@ -6,8 +6,9 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startKafka, runKafkaTool } from './apache-kafka.ts';
-import { compare, FLUSH_OFF, type Context, type Measurement } from './measurement.ts';
-import { odradek } from './programs.ts';
+import type { Throughput } from './load.ts';
+import { compare, FLUSH_OFF, WARMUP_MS, type Context, type Measurement } from './measurement.ts';
+import { load, odradek, rawServer } from './programs.ts';
 import { createTopic, type Target } from './wire.ts';
 
 interface Shape {
@@ -24,6 +25,8 @@ const SHAPES: readonly Shape[] = [
 /** The part of the records that the producer tool sends before it measures. */
 const WARMUP_PART = 0.2;
 const PARTITIONS = 1;
+const BATCH_BYTES = 16 * 1024;
+const RECORD_OVERHEAD_BYTES = 10;
 
 /** Topics of a broker, each of which is measured on its own. */
 interface Candidate {
@@ -67,6 +70,7 @@ export const tools = async (shared: Context): Promise<Measurement[]> => {
     await measureBroker(context, broker.target, [CACHED, FLUSHED], samples).finally(() =>
       broker.stop(),
     );
+    await measureFlushLimit(context, samples);
   }
   return [...samples].flatMap(([name, sides]) =>
     compare(
@@ -77,18 +81,50 @@ export const tools = async (shared: Context): Promise<Measurement[]> => {
   );
 };
 
+const noteIn =
+  (samples: Samples, context: Context) =>
+  (name: string, side: string, recordsPerSecond: number): void => {
+    const sides = samples.get(name) ?? new Map<string, number[]>();
+    samples.set(name, sides);
+    sides.set(side, [...(sides.get(side) ?? []), recordsPerSecond]);
+    context.progress(`   ${name}, ${side}: ${Math.round(recordsPerSecond)} records/s`);
+  };
+
+/**
+ * Kafka's producer has at most five requests in flight, each with a batch of 16 KiB. This function sends the same
+ * requests to a minimal server that appends and flushes them. The result is the limit of the disk for this producer.
+ */
+const measureFlushLimit = async (context: Context, samples: Samples): Promise<void> => {
+  const raw = await rawServer(context, 'flush');
+  for (const { name, recordBytes } of SHAPES) {
+    const { recordsPerSecond } = await load<Throughput>(context, {
+      kind: 'produce',
+      target: raw.target,
+      topic: 'raw',
+      partitions: 1,
+      acks: -1,
+      records: Math.floor(BATCH_BYTES / (recordBytes + RECORD_OVERHEAD_BYTES)),
+      recordBytes,
+      depth: 5,
+      warmupMs: WARMUP_MS,
+      windowMs: context.windowMs,
+    });
+    noteIn(samples, context)(
+      `kafka-producer-perf-test, ${name}`,
+      'raw append+flush',
+      recordsPerSecond,
+    );
+  }
+  await raw.stop();
+};
+
 const measureBroker = async (
   context: Context,
   target: Target,
   candidates: readonly Candidate[],
   samples: Samples,
 ): Promise<void> => {
-  const note = (name: string, side: string, recordsPerSecond: number): void => {
-    const sides = samples.get(name) ?? new Map<string, number[]>();
-    samples.set(name, sides);
-    sides.set(side, [...(sides.get(side) ?? []), recordsPerSecond]);
-    context.progress(`   ${name}, ${side}: ${Math.round(recordsPerSecond)} records/s`);
-  };
+  const note = noteIn(samples, context);
   await createTopic(target, 'warm-up', PARTITIONS);
   for (const shape of SHAPES) await produce(context, target, 'warm-up', shape);
   for (const [at, { side, configs, isConsumed }] of candidates.entries())

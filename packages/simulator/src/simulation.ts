@@ -15,6 +15,12 @@ const LIVENESS_MS_MAX = 180_000;
 /** How often a condition is checked. The check costs more than most events. */
 const CHECK_INTERVAL_MS = 20;
 const RESTART_AFTER_MS = 1_000;
+/**
+ * A restart cannot repair every problem. So after this many restarts of an unhealthy broker, a pause follows each
+ * further one. Otherwise a failing run would restart the broker thousands of times, which takes minutes.
+ */
+const QUICK_RESTARTS_MAX = 20;
+const RESTART_PAUSE_MS = 10_000;
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const trace = new Trace(options.print);
@@ -37,6 +43,7 @@ class Simulation {
   readonly #system: SimulatedSystem;
   /** Nodes that the supervisor is about to restart. */
   readonly #restarting = new Set<BrokerNode>();
+  readonly #restarts = new Map<BrokerNode, { readonly count: number; readonly lastMs: number }>();
 
   constructor(options: SimulationOptions, trace: Trace) {
     this.#options = options;
@@ -126,7 +133,7 @@ class Simulation {
   }
 
   async #checkLiveness(): Promise<void> {
-    const { nodes, workloads, trace } = this.#system;
+    const { nodes, workloads } = this.#system;
     const withinMs = LIVENESS_MS_MAX;
     const areUp = await this.#reach({
       what: 'all brokers run',
@@ -144,7 +151,7 @@ class Simulation {
       what: 'every partition takes records, and every send has a result',
       withinMs,
       isMet: () => {
-        for (const node of nodes) restartIfUnhealthy(node, { trace });
+        for (const node of nodes) this.#restartIfUnhealthy(node);
         return unsettled().length === 0;
       },
       missing: unsettled,
@@ -208,6 +215,16 @@ class Simulation {
     node.disk.removeLimit();
     node.disk.memory.failNothing();
     node.resume();
-    restartIfUnhealthy(node, { trace: this.#system.trace });
+    this.#restartIfUnhealthy(node);
+  }
+
+  #restartIfUnhealthy(node: BrokerNode): void {
+    const { trace, scheduler } = this.#system;
+    if (node.isUp && node.problems().length > 0) {
+      const { count, lastMs } = this.#restarts.get(node) ?? { count: 0, lastMs: 0 };
+      if (count >= QUICK_RESTARTS_MAX && scheduler.nowMs < lastMs + RESTART_PAUSE_MS) return;
+      this.#restarts.set(node, { count: count + 1, lastMs: scheduler.nowMs });
+    }
+    restartIfUnhealthy(node, { trace });
   }
 }
