@@ -17,6 +17,7 @@ const DOMAIN = [
   'broker',
   'client',
   'amqp',
+  'zookeeper',
   'simulator',
 ];
 const ADAPTERS = ['storage', 'transport', 'compression'];
@@ -40,7 +41,8 @@ const table = {
   transport: ['ports'],
   compression: ['ports'],
   amqp: ['client', ...SHARED],
-  node: [...HOST, 'amqp'],
+  zookeeper: ['quorum', ...SHARED],
+  node: [...HOST, 'amqp', 'zookeeper'],
   web: HOST,
   state: ['client', 'ports'],
   cli: ['node', 'client', ...SHARED],

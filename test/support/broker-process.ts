@@ -71,6 +71,7 @@ export class BrokerProcess {
   #websocket = '';
   #http = '';
   #amqp = '';
+  #zookeeper = '';
 
   static spawn(options: BrokerProcessOptions): BrokerProcess {
     return new BrokerProcess(options);
@@ -152,6 +153,11 @@ export class BrokerProcess {
     return this.#amqp;
   }
 
+  /** Empty unless `zookeeper.port` is set. */
+  get zookeeper(): string {
+    return this.#zookeeper;
+  }
+
   get hasExited(): boolean {
     return this.#exit !== undefined;
   }
@@ -203,12 +209,14 @@ export class BrokerProcess {
       websocket?: string;
       http?: string;
       amqp?: string;
+      zookeeper?: string;
     };
     const colon = where.kafka.lastIndexOf(':');
     this.#kafka = { host: where.kafka.slice(0, colon), port: Number(where.kafka.slice(colon + 1)) };
     this.#websocket = where.websocket ?? '';
     this.#http = where.http ?? '';
     this.#amqp = where.amqp ?? '';
+    this.#zookeeper = where.zookeeper ?? '';
   }
 
   /** Sends the signal and waits until the process has exited. */

@@ -7,6 +7,8 @@ export { handlers } from './handlers/index.ts';
 export type { Handler } from './handlers/handler.ts';
 export { IdentityError } from './identity-file.ts';
 export type { ListenerAddress as AdvertisedListener } from './metadata/nodes.ts';
+export { Operation, ResourceType } from './security/acl.ts';
+export { canonicalHost } from './security/host.ts';
 export { principalOfSubject } from './security/certificate-principal.ts';
 export { formatPrincipal, parseSuperUsers } from './security/principal.ts';
 export { parseJaas } from './security/sasl/jaas.ts';

@@ -21,6 +21,7 @@ import type { ReplicationThrottle } from './cluster/replication-throttle.ts';
 import type { ClusterController } from './controller/cluster-controller.ts';
 import type { Controller } from './controller/controller.ts';
 import type { ProducerIds } from './controller/producer-ids.ts';
+import type { ZooKeeperLink } from './coordination/zookeeper-link.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
 import type { FollowedPartitions } from './fetch/followed-partitions.ts';
 import type { InternalTopics } from './internal-topics.ts';
@@ -65,6 +66,8 @@ export interface BrokerServices {
   readonly actors: LiveActors;
   /** The part of the metadata tree that applications use. */
   readonly coordination: TreeService;
+  /** The host can add a server for ZooKeeper's clients after the start of the broker. */
+  readonly zookeeper: ZooKeeperLink;
   readonly producerIds: ProducerIds;
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;

@@ -4,11 +4,12 @@ import type { RunningBroker } from '@odradek/node';
 import type { World } from './world.ts';
 
 export function banner(broker: RunningBroker, world: World): string {
-  const { kafka, http, websocket, amqp } = broker.addresses;
+  const { kafka, http, websocket, amqp, zookeeper } = broker.addresses;
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['Kafka', kafka && format(reachable(kafka))],
     ['WebSocket', websocket],
     ['AMQP', amqp && format(reachable(amqp))],
+    ['ZooKeeper', zookeeper && format(reachable(zookeeper))],
     ['Console', http && `${urlOf(broker.addresses)}  (also /metrics /healthz /readyz)`],
     [
       'Data',
@@ -35,6 +36,7 @@ export const describe = ({
   http: urlOf(addresses),
   websocket: addresses.websocket,
   amqp: addresses.amqp && format(reachable(addresses.amqp)),
+  zookeeper: addresses.zookeeper && format(reachable(addresses.zookeeper)),
   data: dataLocation,
   nodeId,
   clusterId,

@@ -105,9 +105,11 @@ export const optionsOf = (
   set: [votersOf(layout), ...(options.set ?? layout.set).map((it) => withOwnPort(it, nodeId))],
 });
 
-/** Broker 1 uses the given port for AMQP, and the other brokers use the next ports. */
+/** Broker 1 uses the given port for AMQP or ZooKeeper, and the other brokers use the next ports. */
 const withOwnPort = (setting: string, nodeId: number): string =>
-  setting.replace(/^amqp\.port=([1-9]\d*)$/, (_, port) => `amqp.port=${Number(port) + nodeId - 1}`);
+  setting.replace(/(?<=^(?:amqp|zookeeper)\.port=)[1-9]\d*$/, (port) =>
+    String(Number(port) + nodeId - 1),
+  );
 
 export const dataFolder = ({ dataDir }: UpOptions, { environment }: World): string =>
   dataDir ?? environment['ODRADEK_DATA_DIR'] ?? DATA_FOLDER_DEFAULT;

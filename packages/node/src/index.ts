@@ -17,4 +17,5 @@ export * from './running-broker.ts';
 export { startBroker } from './start-broker.ts';
 export { startGateway } from './gateway/start-gateway.ts';
 export type { RunningGateway, StartGatewayOptions } from './gateway/start-gateway.ts';
+export { importZooKeeperTree } from './zookeeper/start-import.ts';
 export { startAmqpGateway } from './amqp/start-amqp-gateway.ts';

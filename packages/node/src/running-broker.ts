@@ -30,6 +30,8 @@ export interface RunningBroker {
     readonly websocket: string | undefined;
     /** The address for AMQP. Undefined unless `amqp.port` is set. */
     readonly amqp?: Endpoint | undefined;
+    /** The address for ZooKeeper's clients. Undefined unless `zookeeper.port` is set. */
+    readonly zookeeper?: Endpoint | undefined;
   };
   /** The data folder, or "memory". */
   readonly dataLocation: string;

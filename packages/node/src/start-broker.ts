@@ -40,6 +40,7 @@ import {
   type StartBrokerOptions,
 } from './running-broker.ts';
 import type { ListenerCertificates } from './tls/listener-certificates.ts';
+import type { BrokerZooKeeper } from './zookeeper/broker-zookeeper.ts';
 
 /**
  * Starts a broker from configuration entries, as the command `odradek up` does. Resolves when the broker accepts
@@ -65,6 +66,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
   let broker: Broker | undefined;
   let amqp: BrokerAmqp | undefined;
+  let zookeeper: BrokerZooKeeper | undefined;
   try {
     broker = new Broker({
       entries: options.entries,
@@ -80,13 +82,12 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       heapBytes: getHeapStatistics().heap_size_limit,
       dialPeer: dialPeer(),
     });
-    if (parsed.config['amqp.port'] !== null) {
-      const parts = { parsed, broker, clock, random, certificates, peerListener, dialPeer };
-      amqp = new (await import('./amqp/broker-amqp.ts')).BrokerAmqp({
-        ...parts,
-        logger: options.logger,
-      });
-    }
+    const { logger } = options;
+    const parts = { parsed, broker, clock, random, logger, certificates, peerListener, dialPeer };
+    if (parsed.config['amqp.port'] !== null)
+      amqp = new (await import('./amqp/broker-amqp.ts')).BrokerAmqp(parts);
+    if (parsed.config['zookeeper.port'] !== null)
+      zookeeper = new (await import('./zookeeper/broker-zookeeper.ts')).BrokerZooKeeper(parts);
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
     // early wait.
     const recovered = broker.isMember ? undefined : await broker.recover();
@@ -109,7 +110,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     certificates?.watch(broker.settings);
     if (!broker.isMember) startLinks(broker);
     await amqp?.open(listeners);
+    await zookeeper?.open(listeners);
   } catch (error) {
+    await amqp?.close();
+    await zookeeper?.close();
     for (const { listener } of listeners) await listener.close();
     // A broker that waits for its listeners holds logs and timers, which `stop` releases. A failed broker has already
     // released them.
@@ -118,7 +122,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     throw error;
   }
   warnAboutLocalhost(listeners, options.logger);
-  return running(broker, listeners, volume, certificates, amqp);
+  return running(broker, listeners, volume, certificates, { amqp, zookeeper });
 };
 
 const openFolder = (directory: string, buffers: BufferPool): Promise<Volume> =>
@@ -141,11 +145,12 @@ const running = (
   listeners: readonly OpenListener[],
   volume: Volume,
   certificates: ListenerCertificates | undefined,
-  amqp: BrokerAmqp | undefined,
+  { amqp, zookeeper }: { amqp: BrokerAmqp | undefined; zookeeper: BrokerZooKeeper | undefined },
 ): RunningBroker => {
   const closeAll = async (): Promise<void> => {
     certificates?.close();
     await amqp?.close();
+    await zookeeper?.close();
     await Promise.all(listeners.map((it) => it.listener.close()));
     await volume.close();
   };
@@ -159,11 +164,17 @@ const running = (
   const stop = async (): Promise<void> => {
     // The AMQP server needs the broker to store its last messages and acknowledgements.
     if (amqp !== undefined) await amqp.close();
+    // ZooKeeper's clients move to other brokers while this one hands over its partitions.
+    if (zookeeper !== undefined) await zookeeper.close();
     await broker.stop();
     await stopped;
   };
   return {
-    addresses: { ...addressesOf(listeners), ...(amqp && { amqp: amqp.address }) },
+    addresses: {
+      ...addressesOf(listeners),
+      ...(amqp && { amqp: amqp.address }),
+      ...(zookeeper && { zookeeper: zookeeper.address }),
+    },
     dataLocation: volume.traits.location,
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,

@@ -1,5 +1,5 @@
 export { QuorumError, type QuorumErrorKind } from './errors.ts';
-export { QUORUM_LIMITS, type QuorumLimits, type TreeLimits } from './limits.ts';
+export { QUORUM_LIMITS, TREE_LIMITS, type QuorumLimits, type TreeLimits } from './limits.ts';
 export type { ChangeListener } from './member/committed-tree.ts';
 export type { QuorumAppend, QuorumLog, QuorumRead } from './member/quorum-log.ts';
 export type { VoterChange } from './member/voter-changes.ts';
@@ -20,14 +20,24 @@ export {
 export type { MemberRole } from './member/quorum-member.events.ts';
 export type { ReplicaDescription, ReplicaKey } from './member/replica-progress.ts';
 export type { Voter, VoterEndpoint, VoterSet } from './member/voters.ts';
+export {
+  allowsAnyone,
+  DEFAULT_ATTRIBUTES,
+  NodePermission,
+  type AclEntry,
+  type NodeAttributes,
+} from './tree/attributes.ts';
 export { deleteAll } from './tree/delete-all.ts';
+export { joined } from './tree/joined.ts';
 export type {
+  ImportedStat,
   ReadonlyTree,
   Session,
   SessionEnd,
   SessionId,
   TreeChange,
   TreeNode,
+  TreeView,
 } from './tree/node.ts';
 export type { OpResult, TreeError, TreeErrorCode, TreeOp } from './tree/operation.ts';
 export { childPath, nameOf, parentOf, ROOT } from './tree/path.ts';

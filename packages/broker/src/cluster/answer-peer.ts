@@ -67,6 +67,7 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
     quorum: member,
     controllerRequests,
     replicas: () => services().replicas,
+    zookeeper: () => services().zookeeper,
     brokerEpoch: options.brokerEpoch,
   });
 

@@ -4,11 +4,13 @@
  * - requests of the metadata quorum
  * - requests of brokers to the controller
  * - the controller's request for the state of replica logs
+ * - the writes and sessions of ZooKeeper's clients, which other brokers pass to the leader of the metadata quorum
  *
  * Members use only one version of each API.
  */
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
+import { CALL_ZOOKEEPER_LEADER, type ZooKeeperLink } from '../coordination/zookeeper-link.ts';
 import type { Hello } from '../peers/hello.ts';
 import { PeerError, type PeerApi, type PeerRequest } from '../peers/peer-channel.ts';
 import {
@@ -34,6 +36,7 @@ export interface MemberApisOptions {
   readonly quorum: () => QuorumMember;
   readonly controllerRequests: () => ControllerRequestHandler;
   readonly replicas: () => ReplicaManager;
+  readonly zookeeper: () => ZooKeeperLink;
   readonly brokerEpoch: () => number;
 }
 
@@ -44,6 +47,7 @@ export const memberApis = ({
   quorum,
   controllerRequests,
   replicas,
+  zookeeper,
   brokerEpoch,
 }: MemberApisOptions): ReadonlyMap<number, MemberApi> =>
   new Map([
@@ -62,6 +66,9 @@ export const memberApis = ({
     ),
     answering(COMPLETE_DELETION, (body, from) => controllerRequests().completeDeletion(from, body)),
     answering(GET_REPLICA_LOG_INFO, async (body) => answerLogInfo(body, replicas(), brokerEpoch())),
+    answering(CALL_ZOOKEEPER_LEADER, async ({ bytes }) => ({
+      bytes: await zookeeper().answer(bytes),
+    })),
   ]);
 
 const answering = <Request extends Message, Response extends Message>(

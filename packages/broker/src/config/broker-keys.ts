@@ -16,12 +16,14 @@ import { tlsKeys } from './keys/tls.ts';
 import { topicDefaultKeys } from './keys/topics.ts';
 import { transactionKeys } from './keys/transactions.ts';
 import { keysWithoutEffect } from './keys/without-effect.ts';
+import { zookeeperKeys } from './keys/zookeeper.ts';
 
 export const brokerKeys = {
   ...identityKeys,
   ...clusterKeys,
   ...networkKeys,
   ...amqpKeys,
+  ...zookeeperKeys,
   ...tlsKeys,
   ...saslKeys,
   ...authorizationKeys,

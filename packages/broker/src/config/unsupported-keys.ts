@@ -31,7 +31,7 @@ const families: readonly (readonly [prefix: string, what: string])[] = [
   ['config.providers', 'configuration providers'],
   ['metrics.', "Kafka's metrics reporters (the broker's metrics are at /metrics)"],
   ['kafka.metrics.', "Kafka's metrics reporters (the broker's metrics are at /metrics)"],
-  ['zookeeper.', 'ZooKeeper, which Kafka 4 does not use any more'],
+  ['zookeeper.', 'an external ZooKeeper, which Kafka 4 does not use any more'],
 ];
 
 const singles: Readonly<Record<string, string>> = {

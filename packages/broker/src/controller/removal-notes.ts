@@ -18,7 +18,7 @@ export const withRemovalNotes = (
 ): readonly TreeOp[] => {
   const leaving = new Map<string, { node: NodeId; topic: string; partitions: number[] }>();
   for (const op of ops) {
-    if (op.op !== 'set' || op.value === undefined) continue;
+    if (op.op !== 'set' || op.value === null) continue;
     const at = parsePath(op.path);
     if (at.kind !== 'partition') continue;
     const known = image.partition(at.topic, at.partition);

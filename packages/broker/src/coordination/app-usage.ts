@@ -26,7 +26,7 @@ export class AppUsage {
 
   apply(changes: readonly TreeChange[]): void {
     for (const change of changes) {
-      if (change.kind === 'sessionOpened' || change.kind === 'sessionClosed') continue;
+      if (!('node' in change) || change.kind === 'aclChanged') continue;
       if (toApp(change.path) === undefined) continue;
       if (change.kind === 'nodeChanged')
         this.#bytes += change.node.value.length - change.previous.value.length;

@@ -46,7 +46,7 @@ export class ChangeHistory {
   append(changes: readonly TreeChange[], offset: number): void {
     const found: AppChange[] = [];
     for (const change of changes) {
-      if (change.kind === 'sessionOpened' || change.kind === 'sessionClosed') continue;
+      if (!('node' in change) || change.kind === 'aclChanged') continue;
       const path = toApp(change.path);
       if (path !== undefined) found.push({ kind: KINDS[change.kind], path });
     }

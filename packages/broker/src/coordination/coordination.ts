@@ -32,7 +32,8 @@ import { ChangeHistory } from './change-history.ts';
 import { askLeader, unknownOutcome, type LeaderProxy, type Refusal } from './leader-proxy.ts';
 import { APP_LIMITS, LEADER_TIMEOUT_MS, POSITION_CHECK_MS } from './limits.ts';
 import { LatestWatches } from './latest-watches.ts';
-import { readError, readHere, refusedRead } from './read.ts';
+import { isVisible, refusedByAcl } from './node-acls.ts';
+import { aclErrorOfReads, readError, readHere, refusedRead } from './read.ts';
 import { closeSession, openSession, renewSession } from './sessions.ts';
 import { TreeWaits, type WaitLimits } from './tree-waits.ts';
 import { WatchSet } from './watch-set.ts';
@@ -92,7 +93,10 @@ export class Coordination {
     this.#waitingForChange = new TreeWaits(clock, APP_LIMITS.waitingMax);
     quorum.onChange((changes, offset) => {
       this.#usage.apply(changes);
-      this.#history.append(changes, offset);
+      this.#history.append(
+        changes.filter((it) => isVisible(quorum.tree, it)),
+        offset,
+      );
       this.#waitingForOffset.changed();
       this.#waitingForChange.changed();
     });
@@ -166,6 +170,8 @@ export class Coordination {
         return refusedRead(unknownOutcome(error));
       }
     }
+    const denial = aclErrorOfReads(this.#quorum.tree, request.reads);
+    if (denial !== undefined) return refusedRead(refusedByAcl(denial));
     return {
       errorCode: ErrorCode.NONE,
       treeOffset: this.#treeOffset,

@@ -12,9 +12,10 @@ import {
   type ReadTreeRequest,
   type readTreeResponse,
 } from '@odradek/protocol';
-import type { ReadonlyTree } from '@odradek/quorum';
+import { NodePermission, type ReadonlyTree } from '@odradek/quorum';
 import { appPathError, toTree } from './app-paths.ts';
 import { APP_LIMITS } from './limits.ts';
+import { aclError } from './node-acls.ts';
 import { statOf } from './write.ts';
 
 type Response = Input<typeof readTreeResponse>;
@@ -39,6 +40,14 @@ export function readError({ reads }: ReadTreeRequest): string | undefined {
       return `the read kind ${kind} does not exist`;
   return undefined;
 }
+
+export const aclErrorOfReads = (
+  tree: ReadonlyTree,
+  reads: readonly RequestedRead[],
+): string | undefined =>
+  reads
+    .map(({ path }) => aclError(tree, toTree(path), NodePermission.read))
+    .find((it) => it !== undefined);
 
 export const refusedRead = (refusal: {
   readonly errorCode: ErrorCode;

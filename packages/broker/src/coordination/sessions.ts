@@ -23,6 +23,10 @@ const NOT_LEADER: Refusal = {
   errorMessage: 'this broker is not the leader of the metadata quorum',
 };
 
+/** Only a client that knows the password may use such a session. Kafka connections are told that it does not exist. */
+export const isOfZooKeeperClient = ({ tree }: Pick<QuorumMember, 'tree'>, id: SessionId): boolean =>
+  tree.session(id)?.password !== undefined;
+
 export async function openSession(
   quorum: QuorumMember,
   requestedMs: number,
@@ -55,7 +59,7 @@ export async function renewSession(
   quorum: QuorumMember,
   id: SessionId,
 ): Promise<Input<typeof renewTreeSessionResponse>> {
-  const isOpen = quorum.touchSession(id);
+  const isOpen = !isOfZooKeeperClient(quorum, id) && quorum.touchSession(id);
   try {
     await quorum.sync();
   } catch (error) {
@@ -69,6 +73,7 @@ export async function closeSession(
   quorum: QuorumMember,
   id: SessionId,
 ): Promise<Input<typeof closeTreeSessionResponse>> {
+  if (isOfZooKeeperClient(quorum, id)) return SESSION_ENDED;
   try {
     const closed = await quorum.closeSession(id);
     if (closed.status === 'notLeader') return NOT_LEADER;

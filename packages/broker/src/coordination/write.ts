@@ -27,6 +27,8 @@ import { appPathError, withAppPath, toApp, toTree, toTreePrefix } from './app-pa
 import type { AppUsage } from './app-usage.ts';
 import { unknownOutcome } from './leader-proxy.ts';
 import { APP_LIMITS } from './limits.ts';
+import { aclErrorOfOp, refusedByAcl } from './node-acls.ts';
+import { isOfZooKeeperClient } from './sessions.ts';
 
 type Response = Input<typeof writeTreeResponse>;
 type RequestedOp = WriteTreeRequest['ops'][number];
@@ -48,6 +50,8 @@ export async function writeAtLeader(
   usage: AppUsage,
   { sessionId, ops }: WriteTreeRequest,
 ): Promise<Response> {
+  if (sessionId >= 0 && isOfZooKeeperClient(quorum, sessionId as SessionId))
+    return refusedBy(TreeResult.sessionExpired, `session ${sessionId} is not open`, 0);
   const treeOps: TreeOp[] = [];
   for (let index = 0; index < ops.length; index++) {
     const op = ops[index]!;
@@ -57,10 +61,10 @@ export async function writeAtLeader(
   }
   let proposal: Awaited<ReturnType<QuorumMember['propose']>>;
   try {
-    proposal = await quorum.propose(
-      treeOps,
-      sessionId < 0 ? {} : { sessionId: sessionId as SessionId },
-    );
+    proposal = await quorum.propose(treeOps, {
+      sessionId: sessionId < 0 ? undefined : (sessionId as SessionId),
+      guard: (tree, index) => aclErrorOfOp(tree, treeOps[index]!),
+    });
   } catch (error) {
     return refusedWrite(unknownOutcome(error));
   }
@@ -128,7 +132,9 @@ const refusedBy = (result: TreeResult, errorMessage: string, failedOp: number): 
 });
 
 const refusedAs = ({ code, message, opIndex }: TreeError): Response =>
-  refusedBy(TreeResult[code], withAppPath(message), opIndex);
+  code === 'denied'
+    ? refusedWrite(refusedByAcl(message))
+    : refusedBy(TreeResult[code], withAppPath(message), opIndex);
 
 /**
  * Checks the limits for applications, which are lower than those of the tree. Writes that are not committed yet do not

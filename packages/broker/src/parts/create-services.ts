@@ -7,6 +7,7 @@ import { CodecLoader } from '../codec-loader.ts';
 import { RequestBudget } from '../connection/request-budget.ts';
 import type { Controller } from '../controller/controller.ts';
 import { Coordination } from '../coordination/coordination.ts';
+import { ZooKeeperLink } from '../coordination/zookeeper-link.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { FollowedPartitions } from '../fetch/followed-partitions.ts';
 import { handlers } from '../handlers/index.ts';
@@ -73,6 +74,7 @@ export const createServices = (broker: BrokerState, parts: ServiceParts): Broker
       clock,
       ...(cluster === undefined ? {} : { leader: cluster.leaderProxy }),
     }),
+    zookeeper: new ZooKeeperLink(cluster?.leaderProxy),
     producerIds,
     replicas,
     groups,

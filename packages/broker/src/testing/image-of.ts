@@ -67,7 +67,7 @@ export const imageOf = (
 export const applyOps = (image: MetadataImage, ops: readonly TreeOp[]): void => {
   image.apply(
     ops.flatMap((op): NodeChange[] =>
-      op.op === 'check'
+      op.op === 'check' || op.op === 'setAcl'
         ? []
         : [{ path: op.path, value: op.op === 'delete' ? null : (op.value ?? new Uint8Array(0)) }],
     ),

@@ -1,8 +1,9 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { integer } from '../arguments.ts';
+import { collect, integer } from '../arguments.ts';
 import { withClientOptions } from '../connect-options.ts';
 import type { ClientOptions } from '../connect-options.ts';
+import type { ImportOptions } from '../tree-import.ts';
 import type { CreateOptions, VersionOptions, WatchOptions } from '../tree.ts';
 import type { World } from '../world.ts';
 import type { Action } from './add-commands.ts';
@@ -18,6 +19,7 @@ const EXAMPLES = [
   'odradek tree set /settings/colour green --expected-version 0',
   'odradek tree watch /settings --scope subtree',
   'odradek tree delete /settings/colour',
+  'odradek tree import --from zk-1:2181,zk-2:2181 --to localhost:2181',
 ];
 
 const work = () => import('../tree.ts');
@@ -76,5 +78,23 @@ export function addTreeCommands(program: Command, world: World, action: Action):
     )
     .action((path: string, options: WatchOptions) =>
       action(async () => (await work()).watch(world, path, options)),
+    );
+
+  tree
+    .command('import [path]')
+    .description('copy a node (default: /) and everything below it from a running ZooKeeper')
+    .requiredOption('--from <servers>', 'the ZooKeeper, as host:port with commas between servers')
+    .option('--to <servers>', 'the zookeeper.port of the brokers', 'localhost:2181')
+    .option(
+      '--digest <user:password>',
+      'log in on both sides; repeatable (also: ZOOKEEPER_DIGEST)',
+      collect,
+    )
+    .option('--json', 'print the result as one line of JSON')
+    .addHelpText('after', examplesHelp(EXAMPLES, 'tree import'))
+    .action((path: string | undefined, options: ImportOptions) =>
+      action(async () =>
+        (await import('../tree-import.ts')).importTree(world, path ?? '/', options),
+      ),
     );
 }

@@ -47,6 +47,8 @@ export interface EmbeddedBroker {
   readonly url: string | undefined;
   /** The address for AMQP clients, for example "127.0.0.1:5672". It exists only if `config` sets `amqp.port`. */
   readonly amqp?: string;
+  /** The address for ZooKeeper's clients. It exists only if `config` sets `zookeeper.port`. */
+  readonly zookeeper?: string;
   /** Connects a client to this broker. Close it before you stop the broker. */
   connect(options?: Partial<ConnectOptions>): Promise<Bus>;
   /**
@@ -98,12 +100,13 @@ export const startBroker = async ({
     memory: dataDir === undefined,
     logger,
   });
-  const { kafka, http, websocket, amqp } = running.addresses;
+  const { kafka, http, websocket, amqp, zookeeper } = running.addresses;
   const brokers = addressOf(kafka!);
   return {
     brokers,
     url: http && `${websocket?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
     ...(amqp && { amqp: addressOf(amqp) }),
+    ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
     connect: (options) => connect({ host: createClientHost(), brokers, ...options }),
     stop: running.stop,
     stopped: running.stopped,

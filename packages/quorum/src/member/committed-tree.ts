@@ -28,6 +28,8 @@ export interface CommittedBatch {
   readonly baseOffset: Offset;
   readonly nextOffset: Offset;
   readonly epoch: LeaderEpoch;
+  /** The timestamp of all records in the batch. */
+  readonly timeMs: number;
   /** Empty for a control batch. */
   readonly records: readonly TreeRecord[];
   readonly sizeBytes: number;
@@ -79,7 +81,8 @@ export class CommittedTree {
     );
     const changes: TreeChange[] = [];
     for (let index = 0; index < batch.records.length; index++) {
-      for (const change of this.tree.apply(batch.records[index]!, offset(batch.baseOffset + index)))
+      const at = offset(batch.baseOffset + index);
+      for (const change of this.tree.apply(batch.records[index]!, at, batch.timeMs))
         changes.push(change);
     }
     this.#nextOffset = batch.nextOffset;
@@ -132,5 +135,5 @@ export function decodeBatch(view: BatchView): CommittedBatch {
       );
   }
   const { baseOffset, nextOffset, leaderEpoch: epoch, sizeBytes } = view;
-  return { baseOffset, nextOffset, epoch, records, sizeBytes };
+  return { baseOffset, nextOffset, epoch, timeMs: view.maxTimestampMs, records, sizeBytes };
 }

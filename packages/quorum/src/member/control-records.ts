@@ -12,7 +12,7 @@ import type { BatchView, LeaderEpoch, NodeId, Offset, RecordView } from '@odrade
 import { offset, recordsIn } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';
 import { QuorumError } from '../errors.ts';
-import { joined } from '../tree/record-codec.ts';
+import { joined } from '../tree/joined.ts';
 import { decodeVoters, encodeVoters } from './voters-record.ts';
 import type { VoterSet } from './voters.ts';
 

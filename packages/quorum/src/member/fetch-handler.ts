@@ -14,7 +14,7 @@ import {
   type Offset,
 } from '@odradek/protocol';
 import { FETCH_BYTES_MAX, SNAPSHOT_PART_BYTES } from '../limits.ts';
-import { joined } from '../tree/record-codec.ts';
+import { joined } from '../tree/joined.ts';
 import type { SnapshotId } from '../tree/snapshot.ts';
 import { alignmentOf, type Alignment } from './alignment.ts';
 import type { LogEnd } from './election.ts';

@@ -13,7 +13,7 @@ import { offset, type LeaderEpoch, type NodeId, type Offset } from '@odradek/pro
 import { asError, QuorumError } from '../errors.ts';
 import type { QuorumLimits } from '../limits.ts';
 import type { SessionId, TreeChange } from '../tree/node.ts';
-import type { SessionOp, TreeOp } from '../tree/operation.ts';
+import type { ProposalOptions, SessionOp, TreeOp } from '../tree/operation.ts';
 import { CheckQuorum } from './check-quorum.ts';
 import type { CommittedTree } from './committed-tree.ts';
 import { leaderChangeBatch } from './control-records.ts';
@@ -131,11 +131,11 @@ export class Leadership {
   /** Returns undefined if the leader is not active yet. Throws QuorumError 'storage'. */
   propose(
     ops: readonly (TreeOp | SessionOp)[],
-    sessionId: SessionId | undefined,
+    options: ProposalOptions,
   ): Promise<Outcome> | undefined {
     if (this.#proposals === undefined) return undefined;
-    if (sessionId !== undefined) this.#sessionClock.touch(sessionId);
-    const outcome = this.#proposals.propose(ops, sessionId);
+    if (options.sessionId !== undefined) this.#sessionClock.touch(options.sessionId);
+    const outcome = this.#proposals.propose(ops, options);
     this.#releaseFetches();
     return outcome;
   }

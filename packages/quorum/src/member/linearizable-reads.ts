@@ -47,9 +47,15 @@ export class LinearizableReads {
   }
 
   async sync(): Promise<Offset> {
-    const { clock, committed, waiters, stopReason, timeouts } = this.#core;
-    const timeoutMs = timeouts.requestMs;
     const readIndex = await this.#readIndex();
+    await this.reach(readIndex);
+    return readIndex;
+  }
+
+  async reach(readIndex: number): Promise<void> {
+    const { clock, committed, waiters, stopReason, timeouts } = this.#core;
+    if (committed.nextOffset >= readIndex) return;
+    const timeoutMs = timeouts.requestMs;
     let hasTimedOut = false;
     const applied = waiters.until(
       () => hasTimedOut || committed.nextOffset >= readIndex,
@@ -61,7 +67,6 @@ export class LinearizableReads {
       waiters.changed();
       throw unconfirmed('this member has not received the committed changes in time', cause);
     });
-    return readIndex;
   }
 
   /** Returns the high watermark of the leader, after a majority has confirmed that it still leads. */

@@ -4,7 +4,7 @@
  */
 import { asError, invariant } from '../errors.ts';
 import type { SessionEnd, SessionId } from '../tree/node.ts';
-import type { SessionOp, TreeOp } from '../tree/operation.ts';
+import type { ProposalOptions, SessionOp, TreeOp } from '../tree/operation.ts';
 import type { Leadership } from './leadership.ts';
 import type { MemberCore } from './member-core.ts';
 import type { NotLeader, Proposal, SessionOpened } from './quorum-member.types.ts';
@@ -19,11 +19,11 @@ export class MemberProposals {
     this.#leadership = leadership;
   }
 
-  submit(ops: readonly (TreeOp | SessionOp)[], sessionId?: SessionId): Promise<Proposal> {
+  submit(ops: readonly (TreeOp | SessionOp)[], options: ProposalOptions = {}): Promise<Proposal> {
     if (this.#isClosed) return Promise.resolve(this.notLeader());
     try {
       return (
-        this.#leadership()?.propose(ops, sessionId) ?? Promise.resolve<Proposal>(this.notLeader())
+        this.#leadership()?.propose(ops, options) ?? Promise.resolve<Proposal>(this.notLeader())
       );
     } catch (thrown) {
       this.#core.fail(asError(thrown));
@@ -31,8 +31,8 @@ export class MemberProposals {
     }
   }
 
-  async openSession(timeoutMs: number): Promise<SessionOpened> {
-    const proposal = await this.submit([{ op: 'openSession', timeoutMs }]);
+  async openSession(options: { timeoutMs: number; password?: Uint8Array }): Promise<SessionOpened> {
+    const proposal = await this.submit([{ op: 'openSession', ...options }]);
     if (proposal.status !== 'committed') return proposal;
     const [result] = proposal.results;
     invariant(result?.op === 'openSession', 'the result of opening a session contains the session');

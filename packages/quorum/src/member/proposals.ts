@@ -12,8 +12,14 @@ import { invariant, QuorumError } from '../errors.ts';
 import type { QuorumLimits } from '../limits.ts';
 import { decide, type Decision } from '../tree/decide.ts';
 import { Draft } from '../tree/draft.ts';
-import type { SessionId } from '../tree/node.ts';
-import type { OpResult, SessionOp, TreeError, TreeErrorCode, TreeOp } from '../tree/operation.ts';
+import type {
+  OpResult,
+  ProposalOptions,
+  SessionOp,
+  TreeError,
+  TreeErrorCode,
+  TreeOp,
+} from '../tree/operation.ts';
 import { encodeRecord } from '../tree/record-codec.ts';
 import type { CommittedBatch, CommittedTree } from './committed-tree.ts';
 import type { QuorumLog } from './quorum-log.ts';
@@ -91,9 +97,9 @@ export class Proposals {
   /** Throws QuorumError 'storage' if the log accepts no more batches. Nothing has changed then. */
   propose(
     ops: readonly (TreeOp | SessionOp)[],
-    sessionId: SessionId | undefined,
+    { sessionId, guard, valueBytesMax }: ProposalOptions,
   ): Promise<Outcome> {
-    const { log, limits } = this.#options;
+    const { log, limits, clock } = this.#options;
     if (
       this.pendingCount >= limits.pendingProposalsMax ||
       this.#pendingBytes >= limits.pendingBytesMax
@@ -101,9 +107,17 @@ export class Proposals {
       return Promise.resolve(OVERLOADED);
     }
     const nextOffset = log.logEndOffset;
-    const decision = decide(this.#decided, ops, { nextOffset, sessionId, limits });
+    const timeMs = clock.wallTimeMs();
+    const isUsual = valueBytesMax === undefined || valueBytesMax === limits.valueBytesMax;
+    const decision = decide(this.#decided, ops, {
+      nextOffset,
+      timeMs,
+      sessionId,
+      guard,
+      limits: isUsual ? limits : { ...limits, valueBytesMax },
+    });
     if (decision.status === 'refused') return this.#refuse(decision.error);
-    const batch = this.#append(decision, nextOffset);
+    const batch = this.#append(decision, nextOffset, timeMs);
     if ('code' in batch) return this.#refuse(batch);
     this.#decided.merge(decision.draft);
     return this.#wait({
@@ -137,7 +151,7 @@ export class Proposals {
       outcome: { status: 'committed', offset: offset(nextOffset - 1), results: [] },
       sizeBytes: 0,
       appended: {
-        batch: { baseOffset, nextOffset, epoch, records: [], sizeBytes: bytes.length },
+        batch: { baseOffset, nextOffset, epoch, timeMs: 0, records: [], sizeBytes: bytes.length },
         draft: undefined,
       },
     });
@@ -199,9 +213,9 @@ export class Proposals {
   #append(
     { records }: Decision & { status: 'decided' },
     baseOffset: Offset,
+    timestampMs: number,
   ): CommittedBatch | TreeError {
-    const { epoch, log, clock, crc32c } = this.#options;
-    const timestampMs = clock.wallTimeMs();
+    const { epoch, log, crc32c } = this.#options;
     const bytes = buildBatch({
       baseOffset,
       leaderEpoch: epoch,
@@ -222,7 +236,7 @@ export class Proposals {
       `a batch that was decided for offset ${baseOffset} was appended at ${appended.baseOffset} (${appended.status})`,
     );
     const nextOffset = offset(baseOffset + records.length);
-    return { baseOffset, nextOffset, epoch, records, sizeBytes: bytes.length };
+    return { baseOffset, nextOffset, epoch, timeMs: timestampMs, records, sizeBytes: bytes.length };
   }
 
   #wait(pending: Omit<Pending, 'resolve' | 'reject'>): Promise<Outcome> {

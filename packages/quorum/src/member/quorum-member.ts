@@ -29,7 +29,7 @@ import type {
 } from '@odradek/protocol';
 import { DRAIN_TIMEOUT_MS } from '../limits.ts';
 import type { ReadonlyTree, SessionId, TreeChange } from '../tree/node.ts';
-import type { TreeOp } from '../tree/operation.ts';
+import type { ProposalOptions, TreeOp } from '../tree/operation.ts';
 import { LinearizableReads } from './linearizable-reads.ts';
 import { MemberCore } from './member-core.ts';
 import { MemberParts } from './member-parts.ts';
@@ -107,6 +107,11 @@ export class QuorumMember {
     return this.#core.committed.tree;
   }
 
+  /** The first offset whose record is not in `tree`. */
+  get appliedOffset(): Offset {
+    return this.#core.committed.nextOffset;
+  }
+
   /** The state machine, for display. Code that depends on the state uses `snapshot`. */
   get actor(): AnyActorRef {
     return this.#core.actor;
@@ -179,16 +184,13 @@ export class QuorumMember {
    * Proposes a multi-operation: all operations take effect or none. The result arrives after the change is flushed,
    * committed and applied to the tree. The tree keeps the values, so the caller must not change their bytes.
    */
-  propose(
-    ops: readonly TreeOp[],
-    { sessionId }: { sessionId?: SessionId } = {},
-  ): Promise<Proposal> {
-    return this.#proposals.submit(ops, sessionId);
+  propose(ops: readonly TreeOp[], options?: ProposalOptions): Promise<Proposal> {
+    return this.#proposals.submit(ops, options);
   }
 
   /** Opens a session. The result contains the timeout, which may differ from `timeoutMs` because of the limits. */
-  openSession({ timeoutMs }: { timeoutMs: number }): Promise<SessionOpened> {
-    return this.#proposals.openSession(timeoutMs);
+  openSession(options: { timeoutMs: number; password?: Uint8Array }): Promise<SessionOpened> {
+    return this.#proposals.openSession(options);
   }
 
   /** Closes a session and deletes its ephemeral nodes. */
@@ -210,6 +212,11 @@ export class QuorumMember {
    */
   sync(): Promise<Offset> {
     return this.#reads.sync();
+  }
+
+  /** Resolves when `appliedOffset` is at least `nextOffset`. Rejects with QuorumError 'unconfirmed' after a timeout. */
+  reach(nextOffset: number): Promise<void> {
+    return this.#reads.reach(nextOffset);
   }
 
   /** Adds a voter, which must already follow the log as an observer. Voters change one at a time. */

@@ -5,7 +5,7 @@
 import { decode, encode, message, nodeId, Reader } from '@odradek/protocol';
 import { array, int16, int32, string, struct, uint16, uuid } from '@odradek/protocol/schema';
 import { QuorumError } from '../errors.ts';
-import { joined } from '../tree/record-codec.ts';
+import { joined } from '../tree/joined.ts';
 import type { VoterSet } from './voters.ts';
 
 const votersRecord = /*@__PURE__*/ message(

@@ -5,6 +5,7 @@
 import { offset, utf8Encode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { TREE_LIMITS, type TreeLimits } from '../limits.ts';
+import { DEFAULT_ATTRIBUTES } from './attributes.ts';
 import { decide, type Decision } from './decide.ts';
 import { deleteAll } from './delete-all.ts';
 import { sessionId, type SessionId, type TreeChange } from './node.ts';
@@ -63,6 +64,11 @@ describe('creating', () => {
       childCount: 0,
       createdAt: 2,
       modifiedAt: 2,
+      childrenChangedAt: 2,
+      createdMs: 0,
+      modifiedMs: 0,
+      isValueNull: false,
+      attributes: DEFAULT_ATTRIBUTES,
       ephemeralOwner: null,
     });
     expect(subject.tree.get('/topics')).toMatchObject({

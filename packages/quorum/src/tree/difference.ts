@@ -36,6 +36,8 @@ export function treeDifference(before: Tree, after: Tree): TreeChange[] {
       changes.push({ kind: 'nodeCreated', path, node });
     else if (previous.modifiedAt !== node.modifiedAt)
       changes.push({ kind: 'nodeChanged', path, node, previous });
+    else if (previous.attributes.aclVersion !== node.attributes.aclVersion)
+      changes.push({ kind: 'aclChanged', path, node, previous });
   }
   return changes;
 }

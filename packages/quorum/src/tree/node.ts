@@ -3,6 +3,7 @@
  * object, so a caller may keep the old one. Callers must not change the bytes of a node's value.
  */
 import type { Offset } from '@odradek/protocol';
+import type { NodeAttributes } from './attributes.ts';
 
 /** The offset of the record that opened the session. So the id is unique without a counter. */
 export type SessionId = number & { readonly __brand: 'SessionId' };
@@ -10,6 +11,8 @@ export const sessionId = (value: number): SessionId => value as SessionId;
 
 export interface TreeNode {
   readonly value: Uint8Array;
+  /** ZooKeeper's clients distinguish null from an empty value. `value` is empty in both cases. */
+  readonly isValueNull: boolean;
   /** Number of changes of the value since the creation of the node. */
   readonly version: number;
   /** Number of children that were created or deleted. Also the number of the next sequential child, as in ZooKeeper. */
@@ -18,13 +21,27 @@ export interface TreeNode {
   /** Offsets of the records that created the node and that last changed its value. */
   readonly createdAt: Offset;
   readonly modifiedAt: Offset;
+  /** Offset of the record that last created or deleted a child. Before the first child it is `createdAt`. */
+  readonly childrenChangedAt: Offset;
+  /** The leader's wall time at `createdAt` and at `modifiedAt`. It is 0 if it is unknown. */
+  readonly createdMs: number;
+  readonly modifiedMs: number;
+  readonly attributes: NodeAttributes;
   /** The session whose end deletes the node. A node with an owner has no children. */
   readonly ephemeralOwner: SessionId | null;
 }
 
+/** The counters and times that a node keeps when it is imported from ZooKeeper. */
+export type ImportedStat = Pick<
+  TreeNode,
+  'version' | 'childrenVersion' | 'createdMs' | 'modifiedMs'
+>;
+
 export interface Session {
   readonly id: SessionId;
   readonly timeoutMs: number;
+  /** A ZooKeeper client needs the password to continue the session on another connection. Other sessions have none. */
+  readonly password?: Uint8Array;
 }
 
 /** 'closed': the owner has closed the session. 'expired': the owner was silent for the session's timeout. */
@@ -37,7 +54,7 @@ export type SessionEnd = 'closed' | 'expired';
 export type TreeChange =
   | { readonly kind: 'nodeCreated'; readonly path: string; readonly node: TreeNode }
   | {
-      readonly kind: 'nodeChanged';
+      readonly kind: 'nodeChanged' | 'aclChanged';
       readonly path: string;
       readonly node: TreeNode;
       readonly previous: TreeNode;

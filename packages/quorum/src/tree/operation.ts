@@ -2,37 +2,57 @@
  * Defines the operations on the metadata tree, and the results of these operations. The operations are like
  * ZooKeeper's. A refused operation changes nothing. Its result is a `TreeError`, which is returned and not thrown.
  */
-import type { Session, SessionEnd, SessionId, TreeNode } from './node.ts';
+import type { AclEntry, NodeAttributes } from './attributes.ts';
+import type { ImportedStat, Session, SessionEnd, SessionId, TreeNode, TreeView } from './node.ts';
 
 export type TreeOp =
   | {
       readonly op: 'create';
       /** With `sequential`, the prefix of the path. Ten digits are appended. */
       readonly path: string;
-      readonly value?: Uint8Array;
+      readonly value?: Uint8Array | null;
       /** Binds the node to the session of the proposal. */
       readonly ephemeral?: boolean;
       readonly sequential?: boolean;
+      readonly attributes?: NodeAttributes;
+      readonly imported?: ImportedStat;
     }
   | {
       readonly op: 'set';
       readonly path: string;
-      readonly value: Uint8Array;
+      readonly value: Uint8Array | null;
       readonly expectedVersion?: number;
+    }
+  | {
+      readonly op: 'setAcl';
+      readonly path: string;
+      readonly acl: readonly AclEntry[];
+      readonly expectedAclVersion?: number;
     }
   | { readonly op: 'delete'; readonly path: string; readonly expectedVersion?: number }
   /** Requires that the node is there, in the expected version if one is given. */
   | { readonly op: 'check'; readonly path: string; readonly expectedVersion?: number };
 
+export interface ProposalOptions {
+  readonly sessionId?: SessionId | undefined;
+  /** Replaces the limit for the size of a value. */
+  readonly valueBytesMax?: number | undefined;
+  /**
+   * The caller's own check, for example of ACLs. It runs before each operation, and sees the tree with all earlier
+   * operations, including those that are not committed yet. If it returns a reason, the proposal is refused as `denied`.
+   */
+  readonly guard?: ((tree: TreeView, index: number) => string | undefined) | undefined;
+}
+
 export type SessionOp =
   /** A timeout outside the limits is replaced by the nearest allowed one. */
-  | { readonly op: 'openSession'; readonly timeoutMs: number }
+  | { readonly op: 'openSession'; readonly timeoutMs: number; readonly password?: Uint8Array }
   | { readonly op: 'closeSession'; readonly sessionId: SessionId; readonly end: SessionEnd };
 
 /** The results of a multi-operation, one for each operation, in order. */
 export type OpResult =
   | { readonly op: 'create'; readonly path: string; readonly node: TreeNode }
-  | { readonly op: 'set'; readonly path: string; readonly node: TreeNode }
+  | { readonly op: 'set' | 'setAcl'; readonly path: string; readonly node: TreeNode }
   | { readonly op: 'delete'; readonly path: string }
   | { readonly op: 'check'; readonly path: string; readonly node: TreeNode }
   | { readonly op: 'openSession'; readonly session: Session }
@@ -51,6 +71,8 @@ export type TreeErrorCode =
   | 'sessionExpired'
   /** A limit of TreeLimits is exceeded. The message names the limit. */
   | 'tooLarge'
+  /** The guard of the proposal has refused the operation. */
+  | 'denied'
   /** Too many proposals wait for their commit. The caller may try again. */
   | 'overloaded';
 

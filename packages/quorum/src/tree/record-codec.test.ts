@@ -10,6 +10,19 @@ import type { TreeRecord } from './record.ts';
 const text = fc.string({ minLength: 1, maxLength: 20 }).map((it) => `/${it}`);
 const value = fc.uint8Array({ maxLength: 3000 });
 const session = fc.nat({ max: Number.MAX_SAFE_INTEGER }).map(sessionId);
+const attributes = fc.record({
+  acl: fc.array(fc.record({ permissions: fc.integer(), scheme: text, id: text })),
+  aclVersion: fc.integer({ min: 1 }),
+  isContainer: fc.boolean(),
+  ttlMs: fc.nat(),
+});
+const imported = fc.record({
+  version: fc.nat(),
+  childrenVersion: fc.nat(),
+  createdMs: fc.nat(),
+  modifiedMs: fc.nat(),
+});
+const isValueNull = fc.constant(true);
 const record: fc.Arbitrary<TreeRecord> = fc.oneof(
   fc.record({
     type: fc.constant('nodeCreated' as const),
@@ -26,6 +39,22 @@ const record: fc.Arbitrary<TreeRecord> = fc.oneof(
     end: fc.constantFrom('closed' as const, 'expired' as const),
   }),
   fc.constant({ type: 'noOp' as const }),
+  fc.record({
+    type: fc.constant('nodeCreated' as const),
+    path: text,
+    value,
+    ephemeralOwner: fc.constant(null),
+    isValueNull,
+    attributes,
+    imported,
+  }),
+  fc.record({ type: fc.constant('nodeChanged' as const), path: text, value, isValueNull }),
+  fc.record({ type: fc.constant('aclChanged' as const), path: text, attributes }),
+  fc.record({
+    type: fc.constant('sessionOpened' as const),
+    timeoutMs: fc.nat(),
+    password: fc.uint8Array({ minLength: 1 }),
+  }),
 );
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
@@ -70,7 +99,7 @@ describe('an encoded record', () => {
   });
 
   it('is rejected if its type, version or frame version is unknown', () => {
-    expect(kindOf(Uint8Array.of(0x6f, 7, 0, 0))).toBe('unknownRecord');
+    expect(kindOf(Uint8Array.of(0x6f, 8, 0, 0))).toBe('unknownRecord');
     expect(kindOf(Uint8Array.of(0x6f, 6, 1, 0))).toBe('unknownRecord');
     // Kafka's own frame.
     expect(kindOf(Uint8Array.of(1, 6, 0, 0))).toBe('unknownRecord');

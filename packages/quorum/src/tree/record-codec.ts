@@ -2,54 +2,26 @@
  * Encodes and decodes the records of the metadata log. As in Kafka, a record begins with three varints: frame version,
  * type and version. The fields of the record follow, encoded like the fields of a request.
  */
-import { decode, MalformedFrame, message, Reader, write, Writer } from '@odradek/protocol';
-import { bytes, int32, int64, int8, string } from '@odradek/protocol/schema';
+import { decode, MalformedFrame, Reader, write, Writer } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';
+import { decodeAttributes, DEFAULT_ATTRIBUTES, encodeAttributes } from './attributes.ts';
+import { joined } from './joined.ts';
 import { sessionId, type SessionEnd } from './node.ts';
+import {
+  aclChanged,
+  NO_SESSION,
+  nodeChanged,
+  nodeCreated,
+  nodeDeleted,
+  noOp,
+  NOT_IMPORTED,
+  sessionClosed,
+  sessionOpened,
+} from './record-schemas.ts';
 import type { TreeRecord } from './record.ts';
 
 /** Kafka uses the frame version 1. So neither system accepts the metadata log of the other system. */
 const FRAME_VERSION = 0x6f;
-const NO_SESSION = -1;
-
-const nodeCreated = /*@__PURE__*/ message(
-  { name: 'NodeCreatedRecord', versions: [0, 0], flexible: 0 },
-  () => ({
-    path: string(),
-    value: bytes(),
-    ephemeralOwner: int64({ tag: 0, default: NO_SESSION }),
-  }),
-);
-const nodeChanged = /*@__PURE__*/ message(
-  { name: 'NodeChangedRecord', versions: [0, 0], flexible: 0 },
-  () => ({
-    path: string(),
-    value: bytes(),
-  }),
-);
-const nodeDeleted = /*@__PURE__*/ message(
-  { name: 'NodeDeletedRecord', versions: [0, 0], flexible: 0 },
-  () => ({
-    path: string(),
-  }),
-);
-const sessionOpened = /*@__PURE__*/ message(
-  { name: 'SessionOpenedRecord', versions: [0, 0], flexible: 0 },
-  () => ({
-    timeoutMs: int32(),
-  }),
-);
-const sessionClosed = /*@__PURE__*/ message(
-  { name: 'SessionClosedRecord', versions: [0, 0], flexible: 0 },
-  () => ({
-    sessionId: int64(),
-    end: int8(),
-  }),
-);
-const noOp = /*@__PURE__*/ message(
-  { name: 'NoOpRecord', versions: [0, 0], flexible: 0 },
-  () => ({}),
-);
 
 /** Stored numbers. Never reuse a number for another type. */
 const TypeId = {
@@ -59,6 +31,7 @@ const TypeId = {
   sessionOpened: 4,
   sessionClosed: 5,
   noOp: 6,
+  aclChanged: 7,
 } as const;
 
 /** The version of all record types. `readRecord` rejects every other one. */
@@ -73,23 +46,33 @@ export function encodeRecord(record: TreeRecord): Uint8Array {
   writer.unsignedVarint(VERSION);
   switch (record.type) {
     case 'nodeCreated': {
-      const { path, value, ephemeralOwner } = record;
+      const { path, value, isValueNull = false, imported } = record;
+      const ephemeralOwner = record.ephemeralOwner ?? NO_SESSION;
+      const attributes = encodeAttributes(record.attributes ?? DEFAULT_ATTRIBUTES);
       write(
         nodeCreated,
         VERSION,
-        { path, value, ephemeralOwner: ephemeralOwner ?? NO_SESSION },
+        { path, value, ephemeralOwner, isValueNull, attributes, ...imported },
         writer,
       );
       break;
     }
     case 'nodeChanged':
-      write(nodeChanged, VERSION, { path: record.path, value: record.value }, writer);
+      write(nodeChanged, VERSION, record, writer);
+      break;
+    case 'aclChanged':
+      write(
+        aclChanged,
+        VERSION,
+        { path: record.path, attributes: encodeAttributes(record.attributes) },
+        writer,
+      );
       break;
     case 'nodeDeleted':
       write(nodeDeleted, VERSION, { path: record.path }, writer);
       break;
     case 'sessionOpened':
-      write(sessionOpened, VERSION, { timeoutMs: record.timeoutMs }, writer);
+      write(sessionOpened, VERSION, record, writer);
       break;
     case 'sessionClosed':
       write(
@@ -139,18 +122,45 @@ function readRecord(reader: Reader, subject: string): TreeRecord {
 function readBody(reader: Reader, type: number): TreeRecord | undefined {
   switch (type) {
     case TypeId.nodeCreated: {
-      const { path, value, ephemeralOwner } = decode(nodeCreated, VERSION, reader);
+      const { path, value, ephemeralOwner, isValueNull, attributes, ...imported } = decode(
+        nodeCreated,
+        VERSION,
+        reader,
+      );
       const owner = ephemeralOwner === NO_SESSION ? null : sessionId(ephemeralOwner);
-      return { type: 'nodeCreated', path, value: value.slice(), ephemeralOwner: owner };
+      return {
+        type: 'nodeCreated',
+        path,
+        value: value.slice(),
+        ephemeralOwner: owner,
+        ...(isValueNull && { isValueNull }),
+        ...(attributes.length > 0 && { attributes: decodeAttributes(attributes) }),
+        ...(imported.version !== NOT_IMPORTED && { imported }),
+      };
     }
     case TypeId.nodeChanged: {
-      const { path, value } = decode(nodeChanged, VERSION, reader);
-      return { type: 'nodeChanged', path, value: value.slice() };
+      const { path, value, isValueNull } = decode(nodeChanged, VERSION, reader);
+      return {
+        type: 'nodeChanged',
+        path,
+        value: value.slice(),
+        ...(isValueNull && { isValueNull }),
+      };
+    }
+    case TypeId.aclChanged: {
+      const { path, attributes } = decode(aclChanged, VERSION, reader);
+      return { type: 'aclChanged', path, attributes: decodeAttributes(attributes) };
     }
     case TypeId.nodeDeleted:
       return { type: 'nodeDeleted', path: decode(nodeDeleted, VERSION, reader).path };
-    case TypeId.sessionOpened:
-      return { type: 'sessionOpened', timeoutMs: decode(sessionOpened, VERSION, reader).timeoutMs };
+    case TypeId.sessionOpened: {
+      const { timeoutMs, password } = decode(sessionOpened, VERSION, reader);
+      return {
+        type: 'sessionOpened',
+        timeoutMs,
+        ...(password.length > 0 && { password: password.slice() }),
+      };
+    }
     case TypeId.sessionClosed: {
       const body = decode(sessionClosed, VERSION, reader);
       const end = ENDS[body.end] ?? reader.fail(`unknown kind ${body.end} of a session's end`);
@@ -175,15 +185,3 @@ const unknown = (
     `${subject} is of type ${type}, version ${version} (frame ${frameVersion}), which this version of Odradek does not support. ` +
       'A newer version of Odradek or another system has written the metadata log: start the program that has written it.',
   );
-
-/** Joins the chunks into one array. A single chunk is returned as it is, not copied. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
-}

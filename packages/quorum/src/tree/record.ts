@@ -4,7 +4,8 @@
  * change, such as an expected version, because the leader checks them before it writes the record. The records of one
  * multi-operation form one batch, so a crash cannot leave only some of them.
  */
-import type { SessionEnd, SessionId } from './node.ts';
+import type { NodeAttributes } from './attributes.ts';
+import type { ImportedStat, SessionEnd, SessionId } from './node.ts';
 
 export type TreeRecord =
   | {
@@ -12,11 +13,20 @@ export type TreeRecord =
       readonly path: string;
       readonly value: Uint8Array;
       readonly ephemeralOwner: SessionId | null;
+      readonly isValueNull?: boolean;
+      readonly attributes?: NodeAttributes;
+      readonly imported?: ImportedStat;
     }
-  | { readonly type: 'nodeChanged'; readonly path: string; readonly value: Uint8Array }
+  | {
+      readonly type: 'nodeChanged';
+      readonly path: string;
+      readonly value: Uint8Array;
+      readonly isValueNull?: boolean;
+    }
+  | { readonly type: 'aclChanged'; readonly path: string; readonly attributes: NodeAttributes }
   | { readonly type: 'nodeDeleted'; readonly path: string }
   /** The id of the session is the offset of the record. */
-  | { readonly type: 'sessionOpened'; readonly timeoutMs: number }
+  | { readonly type: 'sessionOpened'; readonly timeoutMs: number; readonly password?: Uint8Array }
   /**
    * Also deletes the session's ephemeral nodes. Separate records could leave nodes behind after a crash between two
    * batches.

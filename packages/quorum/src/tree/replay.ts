@@ -5,6 +5,7 @@
  */
 import type { Offset } from '@odradek/protocol';
 import { invariant } from '../errors.ts';
+import { DEFAULT_ATTRIBUTES } from './attributes.ts';
 import { sessionId, type Session, type TreeChange, type TreeNode, type TreeStore } from './node.ts';
 import { parentOf, ROOT } from './path.ts';
 import type { TreeRecord } from './record.ts';
@@ -14,18 +15,24 @@ const NO_BYTES = new Uint8Array(0);
 /** The tree before its first record. */
 export const ROOT_NODE: TreeNode = {
   value: NO_BYTES,
+  isValueNull: false,
   version: 0,
   childrenVersion: 0,
   childCount: 0,
   createdAt: 0 as Offset,
   modifiedAt: 0 as Offset,
+  childrenChangedAt: 0 as Offset,
+  createdMs: 0,
+  modifiedMs: 0,
+  attributes: DEFAULT_ATTRIBUTES,
   ephemeralOwner: null,
 };
 
-export function replay(store: TreeStore, record: TreeRecord, at: Offset): TreeChange[] {
+/** `timeMs` is the timestamp of the record. */
+export function replay(store: TreeStore, record: TreeRecord, at: Offset, timeMs = 0): TreeChange[] {
   switch (record.type) {
     case 'nodeCreated': {
-      const { path, value, ephemeralOwner } = record;
+      const { path, value, ephemeralOwner, imported } = record;
       invariant(store.get(path) === undefined, `${path} is created twice, at offset ${at}`);
       invariant(
         ephemeralOwner === null || store.session(ephemeralOwner) !== undefined,
@@ -33,11 +40,16 @@ export function replay(store: TreeStore, record: TreeRecord, at: Offset): TreeCh
       );
       const node: TreeNode = {
         value,
-        version: 0,
-        childrenVersion: 0,
+        isValueNull: record.isValueNull ?? false,
+        version: imported?.version ?? 0,
+        childrenVersion: imported?.childrenVersion ?? 0,
         childCount: 0,
         createdAt: at,
         modifiedAt: at,
+        childrenChangedAt: at,
+        createdMs: imported?.createdMs ?? timeMs,
+        modifiedMs: imported?.modifiedMs ?? timeMs,
+        attributes: record.attributes ?? DEFAULT_ATTRIBUTES,
         ephemeralOwner,
       };
       countChild(store, path, 1, at);
@@ -45,16 +57,25 @@ export function replay(store: TreeStore, record: TreeRecord, at: Offset): TreeCh
       return [{ kind: 'nodeCreated', path, node }];
     }
     case 'nodeChanged': {
-      const { path, value } = record;
+      const { path, value, isValueNull = false } = record;
       const previous = present(store, path, at);
-      const node = { ...previous, value, version: previous.version + 1, modifiedAt: at };
+      const version = previous.version + 1;
+      const node = { ...previous, value, isValueNull, version, modifiedAt: at, modifiedMs: timeMs };
       store.put(path, node);
       return [{ kind: 'nodeChanged', path, node, previous }];
+    }
+    case 'aclChanged': {
+      const { path, attributes } = record;
+      const previous = present(store, path, at);
+      const node = { ...previous, attributes };
+      store.put(path, node);
+      return [{ kind: 'aclChanged', path, node, previous }];
     }
     case 'nodeDeleted':
       return [deleteNode(store, record.path, at)];
     case 'sessionOpened': {
-      const session: Session = { id: sessionId(at), timeoutMs: record.timeoutMs };
+      const { timeoutMs, password } = record;
+      const session: Session = { id: sessionId(at), timeoutMs, ...(password && { password }) };
       store.putSession(session);
       return [{ kind: 'sessionOpened', session }];
     }
@@ -92,6 +113,7 @@ function countChild(store: TreeStore, path: string, difference: 1 | -1, at: Offs
     ...parent,
     childrenVersion: parent.childrenVersion + 1,
     childCount: parent.childCount + difference,
+    childrenChangedAt: at,
   });
 }
 

@@ -62,6 +62,49 @@ describe('a snapshot', () => {
     expect(encodeSnapshot(one, ID, crc32c)).toEqual(encodeSnapshot(two, ID, crc32c));
   });
 
+  it("contains the attributes, times and session passwords of ZooKeeper's clients", () => {
+    const tree = smallTree();
+    const acl = [{ permissions: 5, scheme: 'digest', id: 'alice:hash' }];
+    const attributes = { acl, aclVersion: 2, isContainer: true, ttlMs: 2 ** 39 };
+    const node = { path: '/c', value: new Uint8Array(0), ephemeralOwner: null, isValueNull: true };
+    tree.apply({ type: 'nodeCreated', ...node, attributes }, offset(6), 1_700_000_000_000);
+    tree.apply({ type: 'sessionOpened', timeoutMs: 100, password: Uint8Array.of(9) }, offset(7));
+    const read = decodeSnapshot(encodeSnapshot(tree, ID, crc32c), crc32c, 'x.checkpoint').tree;
+    expect(read.get('/c')).toMatchObject({
+      attributes,
+      isValueNull: true,
+      createdMs: 1_700_000_000_000,
+    });
+    expect([...read.descend('/')]).toEqual([...tree.descend('/')]);
+    expect(read.sessions()).toEqual(tree.sessions());
+  });
+
+  // Commit 32c9a57 has written these bytes.
+  it.each([
+    [
+      0,
+      [],
+      '4f445453000c040206904e060100000200000002026102010200020808000202620000000a0a0800f05c0cb5',
+    ],
+    [
+      1,
+      [7, 8],
+      '4f445453010c040207080206904e060100000200000002026102010200020808000202620000000a0a080056aeea94',
+    ],
+  ])('is read in format %i', (_, voters, hex) => {
+    const read = decodeSnapshot(new Uint8Array(Buffer.from(hex, 'hex')), crc32c, 'x.checkpoint');
+    expect([...read.voters]).toEqual(voters);
+    expect(read.tree.sessions()).toEqual([{ id: 3, timeoutMs: 5000 }]);
+    expect(read.tree.ephemeralsOf(sessionId(3))).toEqual(['/a/b']);
+    expect(read.tree.get('/a')).toMatchObject({
+      value: Uint8Array.of(1, 2),
+      childCount: 1,
+      createdAt: 4,
+      createdMs: 0,
+      attributes: { acl: [] },
+    });
+  });
+
   it('has a fixed layout', () => {
     const tree = new Tree();
     tree.apply(
@@ -71,28 +114,9 @@ describe('a snapshot', () => {
     const bytes = encodeSnapshot(tree, { nextOffset: offset(2), epoch: leaderEpoch(1) }, crc32c);
     expect(Buffer.from(bytes.subarray(0, -4)).toString('hex')).toBe(
       [
-        '4f445453',
-        '00',
-        '04',
-        '04',
-        '00',
-        '04',
-        '01',
-        '00',
-        '00',
-        '02',
-        '00',
-        '00',
-        '00',
-        '02',
-        '0261',
-        '0176',
-        '00',
-        '00',
-        '02',
-        '02',
-        '00',
-        '00',
+        '4f445453' + '02' + '0404' + '00' + '00' + '04',
+        '01' + '00' + '000200000002' + '00020000' + '00',
+        '0261' + '0176' + '000002020000' + '00020000' + '00',
       ].join(''),
     );
   });
@@ -110,7 +134,7 @@ describe('a snapshot', () => {
 
   it('is rejected with `unknownRecord` if a newer version has written it', () => {
     const bytes = encodeSnapshot(new Tree(), ID, crc32c);
-    bytes[4] = 2;
+    bytes[4] = 3;
     new DataView(bytes.buffer).setUint32(bytes.length - 4, crc32c(bytes.subarray(0, -4)));
     expect(kindOf(bytes)).toBe('unknownRecord');
   });

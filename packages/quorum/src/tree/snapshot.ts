@@ -5,13 +5,15 @@
  *
  *   'ODTS', version byte
  *   nextOffset, epoch + 1                            first offset after the snapshot, and epoch of its last record
- *   length and bytes of a VotersRecord               only in version 1, which is written if the voters are known
- *   session count, then for each session: id, timeoutMs
+ *   length and bytes of a VotersRecord               empty if the voters are unknown
+ *   session count, then for each session: id, timeoutMs, password
  *   node count, then for each node, depth first from the root:
- *     name, value, version, childrenVersion, createdAt, modifiedAt, ephemeralOwner + 1 (0: none), child count
+ *     name, value, version, childrenVersion, createdAt, modifiedAt, ephemeralOwner + 1 (0: none), child count,
+ *     isValueNull, childrenChangedAt, createdMs, modifiedMs, attributes
  *   CRC-32C of everything before                     4 bytes, big-endian
  *
- * Counts and offsets are varlongs.
+ * Counts and offsets are varlongs. Older formats are still read. In format 1, a session has no password, and a node
+ * ends after its child count. Format 0 also lacks the voters.
  */
 import {
   leaderEpoch,
@@ -24,9 +26,10 @@ import {
 } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';
 import { QuorumError } from '../errors.ts';
-import { sessionId, type ReadonlyTree, type SessionId, type TreeNode } from './node.ts';
+import { joined } from './joined.ts';
+import { sessionId, type ReadonlyTree } from './node.ts';
 import { childPath, nameOf, ROOT } from './path.ts';
-import { joined } from './record-codec.ts';
+import { readBytes, readNode, writeBytes, writeNode } from './snapshot-node.ts';
 import { Tree } from './tree.ts';
 
 export interface SnapshotId {
@@ -42,9 +45,8 @@ export interface TreeSnapshot extends SnapshotId {
 }
 
 const MAGIC = 0x4f445453;
-/** Format version of a snapshot without voters. Then the voters from the configuration apply. */
-const WITHOUT_VOTERS = 0;
-const WITH_VOTERS = 1;
+const FORMAT_WITHOUT_VOTERS = 0;
+const FORMAT = 2;
 const CRC_BYTES = 4;
 const WRITER_BYTES = 64 * 1024;
 const NO_BYTES = new Uint8Array(0);
@@ -60,21 +62,22 @@ export function encodeSnapshot(
 ): Uint8Array {
   const writer = new Writer(WRITER_BYTES);
   writer.uint32(MAGIC);
-  writer.int8(voters.length === 0 ? WITHOUT_VOTERS : WITH_VOTERS);
+  writer.int8(FORMAT);
   writer.varlong(id.nextOffset);
   writer.varlong(id.epoch + 1);
-  if (voters.length > 0) {
-    writer.unsignedVarint(voters.length);
-    writer.raw(voters);
-  }
+  writeBytes(writer, voters);
   const sessions = tree.sessions();
   writer.varlong(sessions.length);
-  for (const { id: session, timeoutMs } of sessions) {
+  for (const { id: session, timeoutMs, password } of sessions) {
     writer.varlong(session);
     writer.varlong(timeoutMs);
+    writeBytes(writer, password ?? NO_BYTES);
   }
   writer.varlong(tree.nodeCount);
-  for (const [path, node] of tree.descend(ROOT)) writeNode(writer, nameOf(path), node);
+  for (const [path, node] of tree.descend(ROOT)) {
+    writer.compactString(nameOf(path));
+    writeNode(writer, node);
+  }
   const body = writer.finish();
   const crc = body.reduce((seed, chunk) => crc32c(chunk, seed), 0);
   const trailer = new Uint8Array(CRC_BYTES);
@@ -113,7 +116,7 @@ export function decodeSnapshot(bytes: Uint8Array, crc32c: Crc32c, name: string):
 function readSnapshot(reader: Reader, name: string): TreeSnapshot {
   if (reader.uint32() !== MAGIC) reader.fail('the bytes are not a snapshot of the tree');
   const version = reader.int8();
-  if (version !== WITHOUT_VOTERS && version !== WITH_VOTERS) {
+  if (version < FORMAT_WITHOUT_VOTERS || version > FORMAT) {
     throw new QuorumError(
       'unknownRecord',
       `snapshot ${name} has format version ${version}, which this version of Odradek does not support: start the version that has written it`,
@@ -121,25 +124,26 @@ function readSnapshot(reader: Reader, name: string): TreeSnapshot {
   }
   const nextOffset = offset(reader.varlong());
   const epoch = leaderEpoch(reader.varlong() - 1);
-  const votersBytes = version === WITHOUT_VOTERS ? 0 : reader.unsignedVarint();
-  const voters = votersBytes === 0 ? NO_BYTES : reader.raw(votersBytes).slice();
+  const voters = version === FORMAT_WITHOUT_VOTERS ? NO_BYTES : readBytes(reader);
   const tree = new Tree();
   for (let left = reader.varlong(); left > 0; left--) {
-    tree.putSession({ id: sessionId(reader.varlong()), timeoutMs: reader.varlong() });
+    const session = { id: sessionId(reader.varlong()), timeoutMs: reader.varlong() };
+    const password = version === FORMAT ? readBytes(reader) : NO_BYTES;
+    tree.putSession(password.length === 0 ? session : { ...session, password });
   }
   const nodeCount = reader.varlong();
-  readNodes(reader, tree, nodeCount);
+  readNodes(reader, tree, nodeCount, version === FORMAT);
   if (tree.nodeCount !== nodeCount || reader.bytesLeft > 0)
     reader.fail('the number of nodes is wrong');
   return { tree, nextOffset, epoch, voters };
 }
 
-function readNodes(reader: Reader, tree: Tree, nodeCount: number): void {
+function readNodes(reader: Reader, tree: Tree, nodeCount: number, isComplete: boolean): void {
   // The ancestors of the current node, outermost first, with the number of their children that are still to be read.
   const open: { readonly path: string; childrenLeft: number }[] = [];
   for (let read = 0; read < nodeCount; read++) {
     const name = reader.compactNullableString() ?? reader.fail('a node without a name');
-    const node = readNode(reader);
+    const node = readNode(reader, isComplete);
     while (open.length > 0 && open.at(-1)!.childrenLeft === 0) open.pop();
     const parent = open.at(-1);
     if (parent !== undefined) parent.childrenLeft -= 1;
@@ -149,36 +153,4 @@ function readNodes(reader: Reader, tree: Tree, nodeCount: number): void {
     tree.put(path, node);
     open.push({ path, childrenLeft: node.childCount });
   }
-}
-
-function writeNode(writer: Writer, name: string, node: TreeNode): void {
-  writer.compactString(name);
-  writer.unsignedVarint(node.value.length);
-  writer.raw(node.value);
-  writer.varlong(node.version);
-  writer.varlong(node.childrenVersion);
-  writer.varlong(node.createdAt);
-  writer.varlong(node.modifiedAt);
-  writer.varlong(node.ephemeralOwner === null ? 0 : node.ephemeralOwner + 1);
-  writer.varlong(node.childCount);
-}
-
-function readNode(reader: Reader): TreeNode {
-  const valueBytes = reader.unsignedVarint();
-  const value = valueBytes === 0 ? NO_BYTES : reader.raw(valueBytes).slice();
-  const version = reader.varlong();
-  const childrenVersion = reader.varlong();
-  const createdAt = offset(reader.varlong());
-  const modifiedAt = offset(reader.varlong());
-  const owner = reader.varlong();
-  const ephemeralOwner: SessionId | null = owner === 0 ? null : sessionId(owner - 1);
-  return {
-    value,
-    version,
-    childrenVersion,
-    childCount: reader.varlong(),
-    createdAt,
-    modifiedAt,
-    ephemeralOwner,
-  };
 }

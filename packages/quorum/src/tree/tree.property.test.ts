@@ -85,6 +85,7 @@ class Model {
       default: {
         const node = this.nodes.get(op.path);
         if (node === undefined) return 'noNode';
+        if (op.op === 'setAcl') return undefined;
         if (op.expectedVersion !== undefined && op.expectedVersion !== node.version)
           return 'badVersion';
         if (op.op === 'delete') {
@@ -92,7 +93,7 @@ class Model {
           if (this.childrenOf(op.path).length > 0) return 'notEmpty';
           this.#remove(op.path);
         } else if (op.op === 'set') {
-          node.value = utf8Decode(op.value);
+          node.value = utf8Decode(op.value ?? new Uint8Array());
           node.version += 1;
         }
         return undefined;

@@ -45,8 +45,8 @@ export class Tree implements ReadonlyTree, TreeStore {
     return this.#sessions.size;
   }
 
-  apply(record: TreeRecord, at: Offset): TreeChange[] {
-    return replay(this, record, at);
+  apply(record: TreeRecord, at: Offset, timeMs?: number): TreeChange[] {
+    return replay(this, record, at, timeMs);
   }
 
   /** Replaces the whole content with that of `other`. `other` must not be used afterwards. */

@@ -24,7 +24,7 @@ export class MetadataLog {
     }
     const changes = ops.flatMap((op): NodeChange[] => {
       const known = this.#versions.get(op.path);
-      if (op.op === 'check') return [];
+      if (op.op === 'check' || op.op === 'setAcl') return [];
       if (op.op === 'delete') {
         this.#versions.delete(op.path);
         return [{ path: op.path, value: null }];
@@ -41,7 +41,7 @@ export class MetadataLog {
   #fits(op: TreeOp): boolean {
     const known = this.#versions.get(op.path);
     if (op.op === 'create') return known === undefined;
-    if (known === undefined) return false;
+    if (known === undefined || op.op === 'setAcl') return false;
     return op.expectedVersion === undefined || op.expectedVersion === known;
   }
 }

@@ -1,0 +1,118 @@
+/** The server for ZooKeeper's clients in a broker. start-broker.ts loads this module only if `zookeeper.port` is set. */
+import { createHash } from 'node:crypto';
+import { canonicalHost, Operation, ResourceType } from '@odradek/broker';
+import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { Connection, Endpoint, Listener, Logger } from '@odradek/ports';
+import { listenTcp } from '@odradek/transport/tcp';
+import { ZooKeeperServer, type MemberAddresses, type ZooKeeperSettings } from '@odradek/zookeeper';
+import type { OpenListener } from '../broker-listeners.ts';
+import type { ListenerCertificates } from '../tls/listener-certificates.ts';
+import { modelListenerOf, settingsOf } from './settings.ts';
+
+export interface BrokerZooKeeperOptions {
+  readonly parsed: ParsedBrokerConfig;
+  readonly broker: Broker;
+  readonly logger: Logger;
+  readonly certificates: ListenerCertificates | undefined;
+  /** Undefined for a standalone broker. */
+  readonly peerListener: ListenerConfig | undefined;
+}
+
+export class BrokerZooKeeper {
+  readonly #options: BrokerZooKeeperOptions;
+  readonly #logger: Logger;
+  /** The listener whose host and TLS settings the ZooKeeper port has. */
+  readonly #model: ListenerConfig;
+  readonly #settings: ZooKeeperSettings;
+  #server: ZooKeeperServer | undefined;
+  #listener: Listener | undefined;
+
+  /** @throws BrokerConfigError if the configuration does not allow a ZooKeeper server */
+  constructor(options: BrokerZooKeeperOptions) {
+    this.#options = options;
+    this.#logger = options.logger.child({ protocol: 'zookeeper' });
+    this.#model = modelListenerOf(options.parsed);
+    this.#settings = settingsOf(options.parsed.config);
+  }
+
+  get address(): Endpoint | undefined {
+    return this.#listener?.address;
+  }
+
+  /** Call this when the broker runs. */
+  async open(listeners: readonly OpenListener[]): Promise<void> {
+    const { parsed, certificates, peerListener } = this.#options;
+    const logger = this.#logger;
+    const { name, host } = this.#model;
+    this.#listener = await listenTcp({
+      host: host || '0.0.0.0',
+      port: parsed.config['zookeeper.port']!,
+      tls: certificates?.of(name),
+      maxConnections: parsed.config['max.connections'],
+      portOption: '--set zookeeper.port=',
+      onConnection: (connection) => this.#accept(connection),
+      onError: (error) => logger.error('a connection could not be accepted', { error }),
+      onRejected: (remoteAddress, reason) =>
+        logger.warn(`connection refused: ${reason}`, { remoteAddress }),
+    });
+    const advertised = (wanted: string): Endpoint =>
+      listeners.find((it) => it.config.name === wanted)!.advertised;
+    this.#attach(
+      peerListener && {
+        peer: format(advertised(peerListener.name)),
+        client: format({ host: advertised(name).host, port: this.#listener.address.port }),
+      },
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#server?.close();
+    await this.#listener?.close();
+  }
+
+  #attach(addresses: MemberAddresses | undefined): void {
+    this.#options.broker.attach(({ nodeId, quorum, access, image, zookeeper, clock, random }) => {
+      const server = new ZooKeeperServer({
+        nodeId,
+        quorum,
+        clock,
+        random,
+        addresses,
+        logger: this.#logger,
+        settings: this.#settings,
+        askLeader: (request) => zookeeper.askLeader(request),
+        mayAccess: ({ user, host }, kind, path) =>
+          access.mayDo(
+            { principal: { type: 'User', name: user }, clientHost: host },
+            kind === 'read' ? Operation.READ : Operation.WRITE,
+            { type: ResourceType.TOPIC, name: path },
+          ),
+        isMember: (id) =>
+          image.brokers.has(id as typeof nodeId) || quorum.voterSet.some((it) => it.id === id),
+        digest: (bytes) => createHash('sha1').update(bytes).digest('base64'),
+      });
+      this.#server = server;
+      zookeeper.server = server;
+      return { stop: () => server.close() };
+    });
+  }
+
+  #accept(connection: Connection): void {
+    const { broker } = this.#options;
+    const { remoteAddress } = connection;
+    const principal = broker.authenticationOf(connection, this.#model.name)?.principal;
+    if (this.#server !== undefined && principal !== undefined) {
+      const host = canonicalHost(remoteAddress.replace(/:\d+$/, ''));
+      return this.#server.accept(connection, { user: principal.name, host });
+    }
+    if (broker.isReady && principal === undefined)
+      this.#logger.warn(
+        'connection refused: ssl.principal.mapping.rules gives no user for the certificate',
+        { remoteAddress },
+      );
+    connection.destroy();
+  }
+}
+
+const format = ({ host, port }: Endpoint): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -1,0 +1,51 @@
+/** Reads the settings for ZooKeeper's clients from a broker's configuration. */
+import { LISTENER_PROTOCOLS } from '@odradek/broker';
+import type { BrokerConfig, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { ZooKeeperSettings } from '@odradek/zookeeper';
+import { BrokerConfigError } from '../running-broker.ts';
+
+/** A user's name, and the SHA-1 hash of "name:password" in Base64. */
+const DIGEST = /^[^:]+:[A-Za-z0-9+/]{27}=$/;
+
+/** @throws BrokerConfigError if the settings are invalid */
+export function settingsOf(config: BrokerConfig): ZooKeeperSettings {
+  const settings: ZooKeeperSettings = {
+    sessionTimeoutMsMin: config['zookeeper.min.session.timeout.ms'],
+    sessionTimeoutMsMax: config['zookeeper.max.session.timeout.ms'],
+    requestBytesMax: config['zookeeper.max.request.bytes'],
+    outstandingRequestsMax: config['zookeeper.max.outstanding.requests'],
+    connectionsPerHostMax: config['zookeeper.max.connections.per.ip'],
+    nodesMax: config['zookeeper.max.nodes'],
+    bytesMax: config['zookeeper.max.bytes'],
+    containerCheckIntervalMs: config['zookeeper.container.check.interval.ms'],
+    superDigest: config['zookeeper.super.digest'],
+    fourLetterWords: config['zookeeper.four.letter.words'],
+  };
+  if (settings.sessionTimeoutMsMin > settings.sessionTimeoutMsMax)
+    throw new BrokerConfigError(
+      'zookeeper.min.session.timeout.ms is larger than zookeeper.max.session.timeout.ms: change one of them',
+    );
+  if (settings.superDigest !== null && !DIGEST.test(settings.superDigest))
+    throw new BrokerConfigError(
+      'zookeeper.super.digest is not NAME:HASH. Get the hash with: printf NAME:PASSWORD | openssl sha1 -binary | base64',
+    );
+  return settings;
+}
+
+/**
+ * Returns the listener whose host and TLS settings apply. A listener with SASL is refused, because the ZooKeeper port
+ * would let in clients that have not logged in.
+ */
+export function modelListenerOf({ config, listeners }: ParsedBrokerConfig): ListenerConfig {
+  const wanted = config['zookeeper.listener.name']?.toUpperCase();
+  const found = listeners.find(({ name }) => wanted === undefined || name === wanted);
+  if (found === undefined)
+    throw new BrokerConfigError(
+      `zookeeper.listener.name=${wanted} is not a listener: use one of ${listeners.map((it) => it.name).join(', ')}`,
+    );
+  if (LISTENER_PROTOCOLS[found.protocol].isSasl)
+    throw new BrokerConfigError(
+      `zookeeper.port does not support SASL, which the listener ${found.name} requires: name another listener in zookeeper.listener.name`,
+    );
+  return found;
+}

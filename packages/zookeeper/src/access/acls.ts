@@ -1,0 +1,80 @@
+/** Validates the ACLs that ZooKeeper's clients give to nodes, and decides what an ACL allows. */
+import type { AclEntry } from '@odradek/quorum';
+import { isIpId, matchesIp } from './ip-ranges.ts';
+
+/** What a connection has proved about itself, for example the scheme "digest" with the id "alice:HASH". */
+export interface Identity {
+  readonly scheme: string;
+  readonly id: string;
+}
+
+export const ALL_PERMISSIONS = 31;
+export const OPEN_ACL: readonly AclEntry[] = [
+  { permissions: ALL_PERMISSIONS, scheme: 'world', id: 'anyone' },
+];
+/** A connection with an identity of this scheme may do everything. */
+export const SUPER_SCHEME = 'super';
+export const ID_LENGTH_MAX = 4096;
+
+/** The schemes that name a user. An entry with the scheme "auth" stands for the client's identities of these schemes. */
+const USER_SCHEMES: ReadonlySet<string> = new Set(['digest', 'x509']);
+
+/** Whether the ACL gives at least one of the permissions to one of the identities. */
+export function allows(
+  acl: readonly AclEntry[],
+  identities: readonly Identity[],
+  permissions: number,
+): boolean {
+  if (acl.length === 0 || identities.some((it) => it.scheme === SUPER_SCHEME)) return true;
+  return acl.some(
+    (entry) =>
+      (entry.permissions & permissions) !== 0 &&
+      (entry.scheme === 'world' || identities.some((it) => matches(entry, it))),
+  );
+}
+
+const matches = (entry: AclEntry, { scheme, id }: Identity): boolean =>
+  entry.scheme === scheme && (scheme === 'ip' ? matchesIp(entry.id, id) : entry.id === id);
+
+/** Returns the ACL as the tree stores it, or undefined if it is invalid. The tree stores the open ACL as an empty list. */
+export function toStoredAcl(
+  requested: readonly AclEntry[],
+  identities: readonly Identity[],
+): readonly AclEntry[] | undefined {
+  if (requested.length === 1 && isOpen(requested[0]!)) return [];
+  const users = identities.filter((it) => USER_SCHEMES.has(it.scheme));
+  const entries = new Map<string, AclEntry>();
+  for (const entry of requested) {
+    const isAuth = entry.scheme === 'auth';
+    if (isAuth ? users.length === 0 : !isValid(entry)) return undefined;
+    const { permissions } = entry;
+    for (const { scheme, id } of isAuth ? users : [entry])
+      entries.set(`${permissions} ${scheme} ${id}`, { permissions, scheme, id });
+  }
+  return entries.size === 0 ? undefined : [...entries.values()];
+}
+
+const isOpen = ({ permissions, scheme, id }: AclEntry): boolean =>
+  permissions === ALL_PERMISSIONS && scheme === 'world' && id === 'anyone';
+
+function isValid({ scheme, id }: AclEntry): boolean {
+  if (id.length > ID_LENGTH_MAX) return false;
+  switch (scheme) {
+    case 'world':
+      return id === 'anyone';
+    case 'digest':
+      return /^[^:]*:[^:]+$/.test(id);
+    case 'ip':
+      return isIpId(id);
+    // No client can log in with SASL here. But an import must keep such entries, or it would change who has access.
+    case 'sasl':
+    case 'x509':
+      return id !== '';
+    default:
+      return false;
+  }
+}
+
+/** Hides the password hashes from a client that may not change the ACL. */
+export const withoutHashes = (acl: readonly AclEntry[]): readonly AclEntry[] =>
+  acl.map((it) => (it.scheme === 'digest' ? { ...it, id: it.id.replace(/:.*/, ':x') } : it));

@@ -1,0 +1,25 @@
+/**
+ * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. The clients see the node /app
+ * as their root, like all applications. So they cannot reach the cluster's own state.
+ */
+const APP_ROOT = '/app';
+const APP_PREFIX = `${APP_ROOT}/`;
+
+/** The nodes that every ZooKeeper has. Clients cannot delete them. */
+export const SYSTEM_PATH = '/zookeeper';
+export const CONFIG_PATH = '/zookeeper/config';
+export const QUOTA_PATH = '/zookeeper/quota';
+
+/** A path without the leading slash becomes the empty path, which is invalid in the tree. */
+export function toTree(path: string): string {
+  return path === '/' ? APP_ROOT : toTreePrefix(path);
+}
+
+/** For the beginning of a sequential node's path, which may end with a slash. */
+export const toTreePrefix = (path: string): string => (path.startsWith('/') ? APP_ROOT + path : '');
+
+/** Undefined for the cluster's own nodes. */
+export function toClient(treePath: string): string | undefined {
+  if (treePath.startsWith(APP_PREFIX)) return treePath.slice(APP_ROOT.length);
+  return treePath === APP_ROOT ? '/' : undefined;
+}

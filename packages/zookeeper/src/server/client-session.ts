@@ -1,0 +1,134 @@
+/** Serves the requests of a client while its session belongs to one connection. */
+import type { Reader } from '@odradek/protocol';
+import type { Session, TreeNode } from '@odradek/quorum';
+import { mayRead, type Caller } from '../access/caller.ts';
+import { callOf, CallKind, REJECTED, type Answer } from '../leader/calls.ts';
+import { OpCode, type EventType } from '../wire/codes.ts';
+import type { Client } from './local-request.ts';
+import { answerLocally } from './local-requests.ts';
+import type { Output } from './output.ts';
+import { RequestQueue, type RequestHandlers } from './request-queue.ts';
+import type { ServerParts } from './server-parts.ts';
+import { SessionLease } from './session-lease.ts';
+
+export interface SessionConnection {
+  readonly connectionId: number;
+  readonly output: Output;
+  close(reason: string): void;
+  /** Called after a response, because the server may be able to read further requests now. */
+  answered(): void;
+}
+
+/** Watch events cannot wait. The connection of a client that does not read them is closed at this limit. */
+const UNSENT_BYTES_MAX = 64 * 1024 * 1024;
+
+export class ClientSession implements Client, RequestHandlers {
+  readonly sessionId: number;
+  readonly timeoutMs: number;
+  readonly queue: RequestQueue;
+  readonly lease: SessionLease;
+  caller: Caller;
+  readonly #connection: SessionConnection;
+  readonly #parts: ServerParts;
+  #nextSequence = 0;
+  #isClosing = false;
+  #isStopped = false;
+  #endReason: string | undefined;
+
+  constructor(
+    { id: sessionId, timeoutMs }: Session,
+    connectedAtMs: number,
+    caller: Caller,
+    connection: SessionConnection,
+    parts: ServerParts,
+  ) {
+    this.sessionId = sessionId;
+    this.timeoutMs = timeoutMs;
+    this.caller = caller;
+    this.#connection = connection;
+    this.#parts = parts;
+    parts.sessions.get(sessionId)?.ended('the session has a new connection');
+    parts.sessions.set(sessionId, this);
+    this.queue = new RequestQueue(this, parts.outstanding);
+    this.lease = new SessionLease({
+      sessionId,
+      connectionId: connection.connectionId,
+      timeoutMs,
+      connectedAtMs,
+      link: parts.renewalLink,
+      clock: parts.clock,
+      onRenewed: () => this.queue.advance(),
+      onLost: (reason) => this.ended(reason),
+    });
+  }
+
+  /** A client that closes its session still gets the responses to its requests. */
+  ended(reason: string): void {
+    if (!this.#isClosing) this.#connection.close(reason);
+  }
+
+  stop(): void {
+    const { sessions, watches } = this.#parts;
+    this.#isStopped = true;
+    if (sessions.get(this.sessionId) === this) sessions.delete(this.sessionId);
+    this.queue.clear();
+    this.lease.stop();
+    watches.removeAll(this);
+  }
+
+  endAfterResponse(reason: string): void {
+    this.#endReason = reason;
+  }
+
+  notify(type: EventType, path: string, node: TreeNode | undefined, zxid: number): void {
+    const { output } = this.#connection;
+    const { caller } = this;
+    const isVisible =
+      node === undefined
+        ? this.#parts.mayAccess(caller, 'read', path)
+        : mayRead(caller, path, node, this.#parts);
+    if (this.#isStopped || !isVisible) return;
+    if (output.unsentBytes < UNSENT_BYTES_MAX) output.event(type, path, zxid);
+    else this.#connection.close('the client does not read its watch events');
+  }
+
+  mayRespond(): boolean {
+    if (this.#isStopped || this.#connection.output.isBlocked) return false;
+    return this.#isClosing || this.lease.mayRespond(this.#parts.clock.monotonicMs());
+  }
+
+  answerLocally(xid: number, opCode: number, body: Reader): void {
+    answerLocally(xid, opCode, body, this.#connection.output, this, this.#parts);
+    // The request may have added watches after its own events had closed the connection.
+    if (this.#isStopped) this.#parts.watches.removeAll(this);
+  }
+
+  forward(opCode: number, bytes: Uint8Array, onAnswer: (answer: Answer) => void): void {
+    if (opCode === OpCode.closeSession) this.#isClosing = true;
+    const { sessionId, caller } = this;
+    const { connectionId } = this.#connection;
+    const sequence = this.#nextSequence++;
+    const call = callOf(CallKind.request, { sessionId, connectionId, sequence, caller, bytes });
+    this.#parts.writeLink.call(call, (answer) => {
+      // Clients understand a lost connection as "the outcome is unknown". The protocol has no other way to say it.
+      if (answer === undefined || answer.code === REJECTED)
+        this.#connection.close('the leader has not confirmed a write');
+      else onAnswer(answer);
+    });
+  }
+
+  respond(xid: number, opCode: number, { code, bytes }: Answer): void {
+    const { output } = this.#connection;
+    const start = output.beginResponse(xid);
+    output.writer.raw(bytes);
+    output.endResponse(start, code);
+    if (opCode === OpCode.closeSession) this.endAfterResponse('the client has closed its session');
+  }
+
+  answered(receivedAtMs: number): void {
+    const { traffic, clock } = this.#parts;
+    traffic.answered(clock.monotonicMs() - receivedAtMs);
+    if (this.#endReason === undefined) this.#connection.answered();
+    else this.#connection.close(this.#endReason);
+  }
+}

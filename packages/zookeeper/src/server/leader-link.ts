@@ -1,0 +1,69 @@
+/**
+ * Sends calls to the leader of the metadata quorum, many in one request. A call is answered when this server's tree
+ * contains its effects. So a client reads its own writes, and gets its watch events before the response.
+ */
+import type { QuorumMember } from '@odradek/quorum';
+import type { Answer, Call, LeaderResponse } from '../leader/calls.ts';
+
+/** Receives undefined if the leader has not answered. The leader may have executed the call nevertheless. */
+export type OnAnswer = (answer: Answer | undefined) => void;
+
+export interface LeaderLinkOptions {
+  readonly quorum: Pick<QuorumMember, 'reach'>;
+  readonly ask: (calls: readonly Call[]) => Promise<LeaderResponse>;
+  /** Further calls wait and share the next request. */
+  readonly requestsInFlightMax: number;
+  readonly onFailure: (error: unknown) => void;
+}
+
+const REQUEST_BYTES_MAX = 4 * 1024 * 1024;
+const CALLS_PER_REQUEST_MAX = 2000;
+
+export class LeaderLink {
+  readonly #options: LeaderLinkOptions;
+  readonly #calls: Call[] = [];
+  readonly #listeners: OnAnswer[] = [];
+  #inFlight = 0;
+  #isScheduled = false;
+
+  constructor(options: LeaderLinkOptions) {
+    this.#options = options;
+  }
+
+  call(call: Call, onAnswer: OnAnswer): void {
+    this.#calls.push(call);
+    this.#listeners.push(onAnswer);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    void Promise.resolve().then(() => {
+      this.#isScheduled = false;
+      this.#sendWaiting();
+    });
+  }
+
+  #sendWaiting(): void {
+    while (this.#calls.length > 0 && this.#inFlight < this.#options.requestsInFlightMax) {
+      const countMax = Math.min(this.#calls.length, CALLS_PER_REQUEST_MAX);
+      let count = 0;
+      for (let bytes = 0; count < countMax && bytes < REQUEST_BYTES_MAX; count++)
+        bytes += this.#calls[count]!.bytes.length;
+      void this.#send(this.#calls.splice(0, count), this.#listeners.splice(0, count));
+    }
+  }
+
+  async #send(calls: readonly Call[], listeners: readonly OnAnswer[]): Promise<void> {
+    const { quorum, ask, onFailure } = this.#options;
+    let answers: readonly Answer[] = [];
+    this.#inFlight += 1;
+    try {
+      const response = await ask(calls);
+      await quorum.reach(response.nextOffset);
+      ({ answers } = response);
+    } catch (error) {
+      onFailure(error);
+    }
+    this.#inFlight -= 1;
+    listeners.forEach((onAnswer, index) => onAnswer(answers[index]));
+    this.#sendWaiting();
+  }
+}

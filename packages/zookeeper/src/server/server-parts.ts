@@ -1,0 +1,18 @@
+/** What the connections of one server share. */
+import type { Traffic } from '../monitoring/traffic.ts';
+import type { ZooKeeperOptions } from '../options.ts';
+import type { LeaderLink } from './leader-link.ts';
+import type { LocalParts } from './local-request.ts';
+import type { Outstanding } from './request-queue.ts';
+
+export interface ServerParts extends ZooKeeperOptions, LocalParts {
+  readonly writeLink: LeaderLink;
+  /** Renewals of sessions have their own link, so that they never wait for the disk. */
+  readonly renewalLink: LeaderLink;
+  readonly outstanding: Outstanding;
+  /** The sessions that are connected to this server, by id. */
+  readonly sessions: Map<number, { ended(reason: string): void }>;
+  readonly traffic: Traffic;
+  /** Returns the response to a four-letter word. */
+  readonly answerWord: (word: string) => string;
+}

@@ -1,0 +1,106 @@
+/**
+ * Keeps a client's session alive at the leader, and knows how long the session is certain to exist.
+ *
+ * A client regards its session as alive for two thirds of the timeout after each response. So the server responds only
+ * within one third of the timeout after a renewal that the leader has confirmed. Then the client learns that it is
+ * disconnected before the leader can give its locks to others.
+ */
+import type { Clock, TimerHandle } from '@odradek/ports';
+import { callOf, CallKind, REJECTED } from '../leader/calls.ts';
+import type { LeaderLink } from './leader-link.ts';
+
+export interface SessionLeaseOptions {
+  readonly sessionId: number;
+  readonly connectionId: number;
+  readonly timeoutMs: number;
+  /** When the server sent the call that connected the session. */
+  readonly connectedAtMs: number;
+  readonly link: Pick<LeaderLink, 'call'>;
+  readonly clock: Clock;
+  readonly onRenewed: () => void;
+  readonly onLost: (reason: string) => void;
+}
+
+/** A request is reported to the leader after at most this fraction of the timeout. */
+const REPORT_DELAY = 1 / 10;
+const RETRY_MS = 100;
+
+export class SessionLease {
+  readonly #options: SessionLeaseOptions;
+  /** When the last confirmed renewal was sent. The leader has started the timeout again after this time. */
+  #renewedAtMs: number;
+  /** Whether the client has sent a request since the last renewal was sent. */
+  #hasNews = false;
+  #isRenewing = false;
+  #isStopped = false;
+  #reportTimer: TimerHandle | undefined;
+  #endTimer: TimerHandle | undefined;
+
+  constructor(options: SessionLeaseOptions) {
+    this.#options = options;
+    this.#renewedAtMs = options.connectedAtMs;
+    this.#watchEnd();
+  }
+
+  /** Call this when bytes arrive from the client. */
+  clientIsAlive(): void {
+    this.#hasNews = true;
+    this.#reportAfter(this.#options.timeoutMs * REPORT_DELAY);
+  }
+
+  /** If the result is false, a renewal is on its way, and `onRenewed` or `onLost` follows. */
+  mayRespond(nowMs: number): boolean {
+    if (nowMs - this.#renewedAtMs < this.#options.timeoutMs / 3) return true;
+    this.#renew();
+    return false;
+  }
+
+  /** The session must not expire earlier than its timeout after the client's last request. So that request is reported. */
+  stop(): void {
+    const { clock } = this.#options;
+    if (this.#hasNews) this.#renew();
+    this.#isStopped = true;
+    for (const timer of [this.#reportTimer, this.#endTimer])
+      if (timer !== undefined) clock.clearTimeout(timer);
+  }
+
+  #reportAfter(delayMs: number): void {
+    this.#reportTimer ??= this.#options.clock.setTimeout(() => {
+      this.#reportTimer = undefined;
+      if (this.#hasNews) this.#renew();
+    }, delayMs);
+  }
+
+  #renew(): void {
+    if (this.#isRenewing || this.#isStopped) return;
+    const { link, clock, sessionId, connectionId, timeoutMs, onRenewed, onLost } = this.#options;
+    const sentAtMs = clock.monotonicMs();
+    this.#isRenewing = true;
+    this.#hasNews = false;
+    link.call(callOf(CallKind.renew, { sessionId, connectionId }), (answer) => {
+      this.#isRenewing = false;
+      if (this.#isStopped) return;
+      if (answer === undefined) {
+        this.#hasNews = true;
+        return this.#reportAfter(RETRY_MS);
+      }
+      if (answer.code === REJECTED)
+        return onLost('the session has ended, or another connection has it');
+      this.#renewedAtMs = sentAtMs;
+      if (this.#hasNews) this.#reportAfter(timeoutMs * REPORT_DELAY);
+      onRenewed();
+    });
+  }
+
+  #watchEnd(): void {
+    const { clock, timeoutMs, onLost } = this.#options;
+    const leftMs = (): number => this.#renewedAtMs + timeoutMs - clock.monotonicMs();
+    this.#endTimer = clock.setTimeout(
+      () => {
+        if (leftMs() > 0) this.#watchEnd();
+        else onLost(`the session was not renewed for ${timeoutMs} ms`);
+      },
+      Math.max(0, leftMs()),
+    );
+  }
+}
