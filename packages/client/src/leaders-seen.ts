@@ -33,8 +33,8 @@ export class LeadersSeen {
   readonly #topics = new Map<string, SeenTopic>();
   readonly #leaders = new Map<string, Map<number, PartitionLeader>>();
   /**
-   * Topics that this client has created, each with the time until which other brokers may not know it yet. Each broker
-   * learns of a new topic from the controller at its own time.
+   * Topics that this client has created, or that existed when it tried to. Each has the time until which other brokers
+   * may not know it yet. Each broker learns of a new topic from the controller at its own time.
    */
   readonly createdTopics = new Map<string, number>();
 

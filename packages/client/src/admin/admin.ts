@@ -99,7 +99,8 @@ export class Admin {
 
   /**
    * Creates a topic as `topic()` describes it, unless the topic exists. Resolves with true if this call has created the
-   * topic. An existing topic does not change: `topicDifferences` compares it with the description.
+   * topic. If the broker's answer was lost, the result can be false although this call has created it. An existing
+   * topic does not change: `topicDifferences` compares it with the description.
    *
    * @example
    * ```js

@@ -67,8 +67,10 @@ export async function createTopicsOnce(
   if (createdTopics.size > CREATED_TOPICS_MAX) createdTopics.clear();
   const knownByMs = cluster.host.clock.monotonicMs() + PROPAGATION_MS_MAX;
   for (const { name, errorCode, errorMessage } of answer.topics) {
+    // A topic that exists may be just as new: another client has created it, or an attempt whose answer was lost.
+    if (errorCode ? errorCode === ErrorCode.TOPIC_ALREADY_EXISTS : !validateOnly)
+      createdTopics.set(name, knownByMs);
     check(errorCode, { topic: name, detail: errorMessage });
-    if (!validateOnly) createdTopics.set(name, knownByMs);
   }
 }
 
