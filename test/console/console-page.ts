@@ -11,6 +11,7 @@ import { expect } from 'vitest';
 import type { Endpoint } from '@odradek/ports';
 import { keepLog } from '../support/broker-logs.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 
 const SCREENSHOTS = join(import.meta.dirname, '../../test-results/console');
 const axeFile = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
@@ -123,13 +124,12 @@ export class ConsoleBrowser implements AsyncDisposable {
       executablePath: findChromium()!,
       args: [...chromiumFlags],
     });
-    const context = await this.#browser.newContext({
+    const context = await patientContext(this.#browser, {
       viewport: isNarrow ? NARROW : WIDE,
       colorScheme: isDark ? 'dark' : 'light',
       permissions: ['clipboard-read', 'clipboard-write'],
     });
     const page = await context.newPage();
-    page.setDefaultTimeout(PAGE_TIMEOUT_MS);
     return new ConsolePage(page, `http://${host}:${port}`);
   }
 
@@ -138,6 +138,4 @@ export class ConsoleBrowser implements AsyncDisposable {
   }
 }
 
-/** Long enough for a busy machine. */
-const PAGE_TIMEOUT_MS = 60_000;
 const OUTLINE_TIMEOUT_MS = 5_000;

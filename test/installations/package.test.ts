@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { blocksOf } from '../readme/blocks.ts';
 import { withAddresses } from '../readme/run-block.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import { until } from '../support/until.ts';
 import { Installation, ROOT, copyOfSource, npm, packPackage } from './installation.ts';
@@ -177,7 +178,7 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
         args: [...chromiumFlags],
       });
       try {
-        const page = await browser.newPage();
+        const page = await patientPage(browser);
         const errors: string[] = [];
         page.on('pageerror', (error) => errors.push(String(error)));
         await page.goto(site.origin);

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessBroker } from '../support/in-process-broker.ts';
 import { run } from '../support/run.ts';
@@ -90,7 +91,7 @@ async function inPage(entry: string, topic: string, from?: string): Promise<Outc
     args: [...chromiumFlags],
   });
   try {
-    const page = await browser.newPage();
+    const page = await patientPage(browser);
     const errors: string[] = [];
     page.on('pageerror', (error) => errors.push(String(error)));
     await page.goto(`${originOf(pages)}/${topic}`);

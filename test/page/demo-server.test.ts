@@ -103,5 +103,11 @@ it.skipIf(!isPossible)(
       new Set([new URL(site.url).host, address]),
     );
   },
-  180_000,
 );
+
+it.skipIf(!isPossible)('says why the board cannot be opened', async () => {
+  await using visitor = await site.visitor();
+  await expect(visitor.open('?server=ftp://127.0.0.1')).rejects.toThrow(
+    /no card appeared[^]*The board cannot be opened: .* is not an address/,
+  );
+});

@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { build, preview } from 'vite';
+import { keepLog } from '../support/broker-logs.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export interface DemoSite extends AsyncDisposable {
@@ -23,11 +25,13 @@ export interface Visitor extends AsyncDisposable {
   readonly hosts: ReadonlySet<string>;
   /** Uncaught errors, and errors that the browser reports, such as violated content policies and missing files. */
   readonly errors: readonly string[];
-  /** Opens a tab with the board. */
+  /** Opens a tab, and waits for a card. If none appears, the error contains the page's text and the errors. */
   open(query?: string): Promise<Page>;
 }
 
 const SCREENSHOTS = join(import.meta.dirname, '../../test-results/demo');
+const TEXT_TIMEOUT_MS = 5_000;
+const ERRORS_SHOWN_MAX = 10;
 
 export async function startDemo(): Promise<DemoSite> {
   const folder = await temporaryFolder({ isInMemory: true });
@@ -43,7 +47,7 @@ export async function startDemo(): Promise<DemoSite> {
   return {
     url,
     async visitor(contextOptions) {
-      const context = await browser.newContext({
+      const context = await patientContext(browser, {
         viewport: { width: 1280, height: 860 },
         ...contextOptions,
       });
@@ -54,6 +58,13 @@ export async function startDemo(): Promise<DemoSite> {
       context.on('console', (message) => {
         if (message.type() === 'error') errors.push(message.text());
       });
+      const describe = async (pages: readonly Page[]): Promise<readonly string[]> => [
+        ...(await Promise.all(pages.map(textOf))),
+        ...errors.slice(-ERRORS_SHOWN_MAX).map((error) => `error: ${error}`),
+      ];
+      // The report of a failed test is written after the tabs were closed.
+      let lastShown: readonly string[] | undefined;
+      keepLog('the tabs of a visitor showed', () => lastShown ?? describe(context.pages()));
       return {
         context,
         hosts,
@@ -62,10 +73,20 @@ export async function startDemo(): Promise<DemoSite> {
           const page = await context.newPage();
           page.on('websocket', (socket) => hosts.add(new URL(socket.url()).host));
           await page.goto(url + query);
-          await page.waitForSelector('.card');
+          try {
+            // A page that has given up need not be waited for.
+            await page.waitForSelector('.card, .notice.failure');
+            if (await page.isVisible('.notice.failure')) throw new Error('the page has given up');
+          } catch (cause) {
+            const lines = [`no card appeared: ${String(cause)}`, ...(await describe([page]))];
+            throw new Error(lines.join('\n'), { cause });
+          }
           return page;
         },
-        [Symbol.asyncDispose]: () => context.close(),
+        async [Symbol.asyncDispose]() {
+          lastShown = await describe(context.pages());
+          await context.close();
+        },
       };
     },
     async release(title) {
@@ -82,6 +103,12 @@ export async function startDemo(): Promise<DemoSite> {
       await folder[Symbol.asyncDispose]();
     },
   };
+}
+
+/** The address and the text of a page, in one line. */
+async function textOf(page: Page): Promise<string> {
+  const text = await page.innerText('body', { timeout: TEXT_TIMEOUT_MS }).catch(String);
+  return `${page.url()}: ${text.replaceAll(/\s*\n\s*/g, ' | ')}`;
 }
 
 export const screenshot = (page: Page, name: string) =>

@@ -7,6 +7,7 @@ import { chromium } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 import { startHttpsProxy } from '../support/https-proxy.ts';
 import { until } from '../support/until.ts';
 import { serveSite } from './page.ts';
@@ -53,7 +54,7 @@ it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
     });
     try {
       for (const upstream of [`wss://localhost:${proxy.port}`, `localhost:${proxy.port}`]) {
-        const context = await browser.newContext();
+        const context = await patientContext(browser);
         const page = await context.newPage();
         await page.goto(proxy.origin);
         await page.waitForFunction(() => 'tab' in globalThis);
@@ -69,5 +70,4 @@ it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
       await browser.close();
     }
   },
-  60_000,
 );

@@ -71,7 +71,7 @@ const clusterWithTab = async () => {
       until(async () => {
         const { isrNodes } = (await admin.describeTopic(topic)).partitions[0]!;
         return isrNodes.toSorted().join() === ids.join();
-      }, 60_000),
+      }),
     /** The records in the tab must equal the beginning of the server's log. */
     async expectSameBytes(tab: Page, topic: string, nodeId: number): Promise<void> {
       const local = await ask(tab, 'replica', topic);

@@ -97,5 +97,4 @@ it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
     expectWithin('delay from one browser context to another, p50', at(0.5), P50_MS_MAX);
     for (const { errors } of [a, b]) expect(errors).toEqual([]);
   },
-  120_000,
 );

@@ -11,6 +11,7 @@ import type { Browser, Page } from 'playwright-core';
 import { build } from 'esbuild';
 import type { OutputFile } from 'esbuild';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 
 export interface OpenPage extends AsyncDisposable {
   readonly page: Page;
@@ -65,7 +66,7 @@ export const startSite = async (
         args: [...chromiumFlags],
       });
       policy = contentPolicy;
-      const context = await browser.newContext();
+      const context = await patientContext(browser);
       const page = await context.newPage();
       const requested: string[] = [];
       const errors: string[] = [];

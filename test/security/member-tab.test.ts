@@ -15,6 +15,7 @@ import type { JoinOptions, MemberApp } from '../page/member-app.ts';
 import { serveSite, type ServedSite } from '../page/page.ts';
 import { createAuthority, type TestAuthority } from '../support/certificates.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { logRecorder } from '../support/log-recorder.ts';
@@ -48,7 +49,7 @@ const sign = (user: string, lifetimeS = TOKEN_S): Promise<string> => {
 
 const open = async (newToken: () => Promise<string>): Promise<Page> => {
   // The browser does not know the certificate authority of the test.
-  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  const context = await patientContext(browser, { ignoreHTTPSErrors: true });
   const page = await context.newPage();
   await page.exposeFunction('newToken', newToken);
   await page.goto(site.origin);

@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveSite, type ServedSite } from '../page/page.ts';
 import { createAuthority, type TestAuthority } from '../support/certificates.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { patientContext } from '../support/patient-context.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { freePort } from '../support/free-port.ts';
 import { logRecorder } from '../support/log-recorder.ts';
@@ -134,7 +135,7 @@ describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')('a
 
   const open = async (newToken: () => Promise<string>): Promise<Page> => {
     // The browser does not know the certificate authority of the test.
-    const context = await browser.newContext({ ignoreHTTPSErrors: true });
+    const context = await patientContext(browser, { ignoreHTTPSErrors: true });
     const page = await context.newPage();
     await page.exposeFunction('newToken', newToken);
     await page.goto(site.origin);
@@ -274,7 +275,7 @@ describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')('a
       );
       await using bus = await connect({ host: createClientHost(), brokers: started.bootstrap });
       await bus.admin.createTopic({ name: 'orders', partitions: 1 });
-      const context = await browser.newContext({ ignoreHTTPSErrors: true });
+      const context = await patientContext(browser, { ignoreHTTPSErrors: true });
       // The page asks its own address for tokens, as in the example. Here another server issues them.
       await context.addCookies([{ name: 'session', value: '1', url: application.origin }]);
       await context.route('**/token', (route) => route.continue({ url: `${own}/token` }));

@@ -1,6 +1,6 @@
 /**
  * Collects the last log lines of the brokers for the report of a failed test (failure-report.ts). In tests of Odradek's
- * web console, it also collects the errors and the outline of the page.
+ * web console and of the demo, it also collects the errors and the content of the pages.
  */
 import type { LogFields, Logger } from '@odradek/ports';
 

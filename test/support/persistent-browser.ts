@@ -7,6 +7,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { chromium, type Browser, type BrowserContext } from 'playwright-core';
 import { killOnExit } from './broker-process.ts';
 import { chromiumFlags, findWholeChromium } from './chromium.ts';
+import { WAIT_MS_MAX } from './until.ts';
 
 export class PersistentBrowser implements AsyncDisposable {
   readonly #child: ChildProcess;
@@ -35,7 +36,11 @@ export class PersistentBrowser implements AsyncDisposable {
       child.on('exit', () => reject(new Error(`Chromium exited: ${output}`)));
     });
     // With Playwright's defaults, no tab would ever be frozen.
-    const browser = await chromium.connectOverCDP(address, { noDefaults: true });
+    const browser = await chromium.connectOverCDP(address, {
+      noDefaults: true,
+      timeout: WAIT_MS_MAX,
+    });
+    browser.contexts()[0]!.setDefaultTimeout(WAIT_MS_MAX);
     return new PersistentBrowser(child, browser);
   }
 

@@ -1,3 +1,5 @@
+/** How long a test waits for a fact. It is long enough for a busy machine. */
+export const WAIT_MS_MAX = 120_000;
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 100;
 
@@ -7,7 +9,7 @@ const PAUSE_MS_MAX = 100;
  */
 export const until = async (
   holds: () => boolean | Promise<boolean>,
-  timeoutMs = 120_000,
+  timeoutMs = WAIT_MS_MAX,
 ): Promise<void> => {
   const end = performance.now() + timeoutMs;
   for (
