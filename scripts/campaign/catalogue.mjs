@@ -202,6 +202,18 @@ export const CAMPAIGNS = [
     rounds: 1,
   },
   {
+    name: 'kazoo',
+    what: "kazoo's own tests against Apache ZooKeeper and Odradek; writes docs/zookeeper-kazoo.json; needs Java, Maven and Python",
+    script: ['test/zookeeper/kazoo/main.mjs'],
+  },
+  {
+    name: 'zookeeper-locks',
+    what: 'kill -9 of brokers while kazoo clients contend for a lock; needs Python',
+    test: ['test/zookeeper/locks.test.ts', 'test/zookeeper/locks-history.test.ts'],
+    variables: { TEST_CLIENTS: 'all' },
+    rounds: 8,
+  },
+  {
     name: 'moves',
     what: 'a topic of a million records moves to Apache Kafka and back, while a producer and three groups go on',
     test: 'test/move/there-and-back.test.ts',
