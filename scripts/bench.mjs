@@ -14,6 +14,7 @@ const { outputFiles } = await build({
     'load',
     'client-load',
     'amqp-load',
+    'zookeeper-load',
     'followers',
     'raw-server',
     'raw-append',

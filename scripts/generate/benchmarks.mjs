@@ -35,7 +35,7 @@ export const benchmarks = (jsonl) => {
   return `# Benchmarks
 
 \`npm run generate\` creates this page from docs/benchmarks.jsonl. To measure again:
-\`npm run bench -- --peer kafka,nats,rabbitmq --out docs/benchmarks.jsonl\`.
+\`npm run bench -- --peer kafka,nats,rabbitmq,zookeeper --out docs/benchmarks.jsonl\`.
 
 - **Method.** The candidates of a table take turns in one run, in ${rounds} rounds of ${windowMs / 1000} s each. The server runs on one
   core and the client on the other. The tables show medians, and the median of the ratios of all rounds.
@@ -54,6 +54,11 @@ export const benchmarks = (jsonl) => {
   single cause: garbage collection, the actors and the calls of the file system each take about a fifth of the time.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.
+- **ZooKeeper.** Three servers and the client share all cores and one disk. The client has 12 connections, four to each
+  server. Each connection reads or writes its own node, with 32 requests in flight. The p99 is measured under this load.
+  Apache ZooKeeper 3.9 runs with its default settings, and both products flush a write before they acknowledge it. In
+  each round, each product starts anew and is warmed up for 40 s, while the other one does not run. The raw rows are a
+  single server without replication.
 - **Clients that follow a topic** connect over WebSocket, and each record has 1,000 bytes. The times are measured from
   the write of a record until its arrival at each client. 10,000 ms stands for ten seconds or more.
 

@@ -1,9 +1,9 @@
 /**
  * Runs the benchmarks, which compare several servers or clients:
  *
- * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats,rabbitmq] [--out FILE [--keep]]
+ * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats,rabbitmq,zookeeper] [--out FILE [--keep]]
  *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
- *   failover,scale,amqp]
+ *   failover,scale,amqp,zookeeper]
  *
  * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios include a minimal
  * program that shows the limit of the machine. The results are the medians of all rounds, and ratios that compare the
@@ -28,6 +28,7 @@ import { restarts } from './restart-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
 import { tools } from './tools-scenario.ts';
+import { zookeeper } from './zookeeper-scenario.ts';
 
 const { values } = parseArgs({
   options: {
@@ -65,6 +66,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   client: clients,
   queue,
   amqp,
+  zookeeper,
   follow,
   restarts,
   replication,
