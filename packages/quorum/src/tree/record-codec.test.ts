@@ -103,8 +103,8 @@ describe('an encoded record', () => {
     expect(kindOf(Uint8Array.of(0x6f, 6, 1, 0))).toBe('unknownRecord');
     // Kafka's own frame.
     expect(kindOf(Uint8Array.of(1, 6, 0, 0))).toBe('unknownRecord');
-    expect(() => decodeRecord(Uint8Array.of(0x6f, 7, 0, 0), 'the record at offset 12')).toThrow(
-      /offset 12 is of type 7, version 0/,
+    expect(() => decodeRecord(Uint8Array.of(0x6f, 8, 0, 0), 'the record at offset 12')).toThrow(
+      /offset 12 is of type 8, version 0/,
     );
   });
 
