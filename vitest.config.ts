@@ -30,14 +30,14 @@ const browserTests = [
  * These tests run only in campaigns (`npm run campaign`), because they need other tools or a quiet machine.
  * `installations` downloads other tools, `apache-kafka` needs a JVM, and `timings` only measures. `clients` runs the
  * tests of the client over WebSocket from Node. `npm test` runs the same tests over TCP and in a page. `amqp-clients`
- * needs a JVM and Python, and `zookeeper-locks` needs Python.
+ * needs a JVM and Python, `zookeeper-locks` needs Python, and `zookeeper-apache` needs a JVM.
  */
 const campaignTests = [
   ...(process.env['TEST_KAFKA'] === '1'
     ? []
     : ['test/java/**', 'test/{client,links}/apache-kafka.test.ts']),
   ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/amqp/other-clients.test.ts']),
-  ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/zookeeper/locks*.test.ts']),
+  ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/zookeeper/{locks,apache}.test.ts']),
   ...(process.env['TEST_TIMINGS'] === 'measure' ? [] : ['test/cluster/idle.test.ts']),
   ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/client/websocket.test.ts']),
   ...(process.env['TEST_INSTALLATIONS'] === 'all'

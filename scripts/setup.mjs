@@ -40,8 +40,8 @@ function isInstalled() {
   const installed = readJson('node_modules/.package-lock.json')?.packages;
   if (installed === undefined) return false;
   const locked = readJson('package-lock.json').packages;
-  return Object.entries(locked).every(([path, { version, link, dev, optional, devOptional }]) => {
-    if (path === '' || !path.startsWith('node_modules/') || link) return true;
+  return Object.entries(locked).every(([path, { version, dev, optional, devOptional }]) => {
+    if (path === '' || !path.startsWith('node_modules/')) return true;
     const found = installed[path];
     if (found === undefined)
       return optional === true || devOptional === true || (product && dev === true);

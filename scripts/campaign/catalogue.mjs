@@ -207,6 +207,19 @@ export const CAMPAIGNS = [
     script: ['test/zookeeper/kazoo/main.mjs'],
   },
   {
+    name: 'zookeeper-order',
+    what: "kill -9 of brokers while ZooKeeper's clients write without waiting for each response, and damaged requests",
+    test: ['test/zookeeper/cluster.test.ts', 'test/zookeeper/sessions.test.ts'],
+    rounds: 10,
+  },
+  {
+    name: 'zookeeper-apache',
+    what: 'random requests to Apache ZooKeeper and Odradek, the import of a tree, and zkCli; needs Java and Maven',
+    test: 'test/zookeeper/apache.test.ts',
+    variables: { TEST_CLIENTS: 'all' },
+    rounds: 10,
+  },
+  {
     name: 'zookeeper-locks',
     what: 'kill -9 of brokers while kazoo clients contend for a lock; needs Python',
     test: ['test/zookeeper/locks.test.ts', 'test/zookeeper/locks-history.test.ts'],

@@ -98,14 +98,17 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     expect(succeeded).toBe(true);
   });
 
-  it('loads the code for AMQP only if amqp.port is set', () => {
+  it.each([
+    ['amqp', '__amqp_definitions'],
+    ['zookeeper', 'synced_followers'],
+  ])('loads the code for %s only if its port is set', (protocol, word) => {
     const program = `
       const { startTestBroker } = require('odradek/testing');
-      const isForAmqp = (file) => require('node:fs').readFileSync(file, 'utf8').includes('__amqp_definitions');
+      const isForProtocol = (file) => require('node:fs').readFileSync(file, 'utf8').includes('${word}');
       (async () => {
-        for (const config of [{}, { 'amqp.port': 0 }]) {
+        for (const config of [{}, { '${protocol}.port': 0 }]) {
           const broker = await startTestBroker({ config });
-          console.log(typeof broker.amqp + ' ' + Object.keys(require.cache).some(isForAmqp));
+          console.log(typeof broker.${protocol} + ' ' + Object.keys(require.cache).some(isForProtocol));
           await broker.stop();
         }
       })();

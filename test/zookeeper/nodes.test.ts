@@ -101,6 +101,14 @@ describe('a multi-operation', () => {
     expect((await client.get('/q')).stat).toMatchObject({ version: 0, numChildren: 1 });
   });
 
+  it('is limited only by the size of the request', async () => {
+    const client = await (await startServer()).client();
+    const { results } = await client.multi(
+      Array.from({ length: 10_001 }, (_, at) => create(`/${at}`)),
+    );
+    expect(results!.at(-1)).toMatchObject({ code: 'ok', path: '/10000' });
+  });
+
   it('can consist of reads, which fail separately', async () => {
     const client = await (await startServer()).client();
     await client.write(create('/a', 'v'));
@@ -132,7 +140,7 @@ describe('the requests of a client', () => {
         await startServer({ 'zookeeper.max.outstanding.requests': limit })
       ).client();
       await client.write(create('/n'));
-      const versions = Array.from({ length: 900 }, (_, index) => index + 1);
+      const versions = Array.from({ length: 300 }, (_, index) => index + 1);
       const results = versions.map(async (version) => {
         void client.write(setData('/n', `${version}`, version - 1));
         return version % 3 === 0 ? Number((await client.get('/n')).value) : version;

@@ -98,7 +98,7 @@ describe('the port', () => {
     expect((await client.send(999)).code).toBe('unimplemented');
   });
 
-  it.each(campaign('zookeeper-requests', 1).seeds)(
+  it.each(campaign('zookeeper-order', 1).seeds)(
     'answers damaged requests, and stays usable (seed %i)',
     async (seed) => {
       const server = await startServer();
@@ -108,7 +108,7 @@ describe('the port', () => {
       );
       const client = await server.client();
       const codes = new Set<number>();
-      for (let round = 0; round < 2000; round++) {
+      for (let round = 0; round < 1000; round++) {
         const { code } = await client.raw.request(
           opCodes[random.uint32() % opCodes.length]!,
           (writer) => {

@@ -8,6 +8,7 @@ export interface StartedBroker {
   readonly kafka: string;
   readonly http: string;
   readonly websocket: string;
+  readonly zookeeper?: string;
   readonly data: string;
   readonly clusterId: string;
   readonly pid: number;
@@ -25,12 +26,14 @@ export function clusterBanner(
     started.map(({ nodeId, kafka, http, data, pid }) => [nodeId, kafka, http, data, pid]),
   );
   const brokers = started.map(({ kafka }) => kafka).join(',');
+  const ensemble = started.flatMap(({ zookeeper }) => zookeeper ?? []).join(',');
+  const places = ensemble === '' ? table : `${table}\nZooKeeper's clients connect to ${ensemble}\n`;
   const lines = [
     `npx odradek topic create orders -p 3 -r ${Math.min(REPLICAS_MAX, started.length)} -b ${brokers}`,
     `echo hello | kcat -b ${brokers} -P -t orders -X acks=all`,
     `npx odradek cluster -b ${brokers}`,
   ];
-  return `\nodradek ${world.version}: ${started.length} brokers are up in ${Math.round(tookMs)} ms\n\n${indent(table)}\nTry:\n${indent(`${lines.join('\n')}\n`)}\n`;
+  return `\nodradek ${world.version}: ${started.length} brokers are up in ${Math.round(tookMs)} ms\n\n${indent(places)}\nTry:\n${indent(`${lines.join('\n')}\n`)}\n`;
 }
 
 /** The output of --json. */

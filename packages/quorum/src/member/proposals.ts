@@ -97,7 +97,7 @@ export class Proposals {
   /** Throws QuorumError 'storage' if the log accepts no more batches. Nothing has changed then. */
   propose(
     ops: readonly (TreeOp | SessionOp)[],
-    { sessionId, guard, valueBytesMax }: ProposalOptions,
+    { sessionId, guard, limits: ownLimits }: ProposalOptions,
   ): Promise<Outcome> {
     const { log, limits, clock } = this.#options;
     if (
@@ -108,13 +108,12 @@ export class Proposals {
     }
     const nextOffset = log.logEndOffset;
     const timeMs = clock.wallTimeMs();
-    const isUsual = valueBytesMax === undefined || valueBytesMax === limits.valueBytesMax;
     const decision = decide(this.#decided, ops, {
       nextOffset,
       timeMs,
       sessionId,
       guard,
-      limits: isUsual ? limits : { ...limits, valueBytesMax },
+      limits: ownLimits ?? limits,
     });
     if (decision.status === 'refused') return this.#refuse(decision.error);
     const batch = this.#append(decision, nextOffset, timeMs);

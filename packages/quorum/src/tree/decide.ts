@@ -4,7 +4,7 @@
  * tree.
  */
 import { offset, utf8Length, type Offset } from '@odradek/protocol';
-import { TREE_LIMITS, type TreeLimits } from '../limits.ts';
+import { TREE_LIMITS } from '../limits.ts';
 import { Draft } from './draft.ts';
 import { sessionId, type TreeView } from './node.ts';
 import type { OpResult, ProposalOptions, SessionOp, TreeError, TreeOp } from './operation.ts';
@@ -12,12 +12,11 @@ import type { TreeRecord } from './record.ts';
 import { replay } from './replay.ts';
 import { refusal, stepOf, type Refusal } from './step.ts';
 
-export interface DecisionContext extends Pick<ProposalOptions, 'sessionId' | 'guard'> {
+export interface DecisionContext extends ProposalOptions {
   /** The offset that the first record will have in the log. */
   readonly nextOffset: Offset;
   /** The timestamp that the records will have. */
   readonly timeMs?: number;
-  readonly limits?: TreeLimits;
 }
 
 export type Decision =

@@ -2,6 +2,7 @@
  * Defines the operations on the metadata tree, and the results of these operations. The operations are like
  * ZooKeeper's. A refused operation changes nothing. Its result is a `TreeError`, which is returned and not thrown.
  */
+import type { TreeLimits } from '../limits.ts';
 import type { AclEntry, NodeAttributes } from './attributes.ts';
 import type { ImportedStat, Session, SessionEnd, SessionId, TreeNode, TreeView } from './node.ts';
 
@@ -35,8 +36,8 @@ export type TreeOp =
 
 export interface ProposalOptions {
   readonly sessionId?: SessionId | undefined;
-  /** Replaces the limit for the size of a value. */
-  readonly valueBytesMax?: number | undefined;
+  /** Replaces the member's limits for this proposal. */
+  readonly limits?: TreeLimits | undefined;
   /**
    * The caller's own check, for example of ACLs. It runs before each operation, and sees the tree with all earlier
    * operations, including those that are not committed yet. If it returns a reason, the proposal is refused as `denied`.

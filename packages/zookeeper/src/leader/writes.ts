@@ -5,9 +5,11 @@ import type {
   SessionId,
   TreeError,
   TreeErrorCode,
+  TreeLimits,
   TreeOp,
   TreeView,
 } from '@odradek/quorum';
+import { TREE_LIMITS } from '@odradek/quorum';
 import type { Caller } from '../access/caller.ts';
 import type { ZooKeeperOptions } from '../options.ts';
 import { toClient } from '../paths.ts';
@@ -45,11 +47,15 @@ const WARNING_INTERVAL_MS = 60_000;
 export class Writes {
   readonly #options: ZooKeeperOptions;
   readonly #guardParts: GuardParts;
+  readonly #limits: TreeLimits;
   readonly #writer = new JuteWriter();
   readonly #warnedAtMs = new WeakMap<object, number>();
 
   constructor(options: ZooKeeperOptions, quotas: Quotas) {
     this.#options = options;
+    // As in ZooKeeper, only the size of the request limits its values and the number of its operations.
+    const valueBytesMax = options.settings.requestBytesMax;
+    this.#limits = { ...TREE_LIMITS, valueBytesMax, opsPerMultiMax: Infinity };
     const onExceeded = (quota: Quota, kind: 'hard' | 'soft'): void => this.#warn(quota, kind);
     this.#guardParts = { mayAccess: options.mayAccess, quotas, onExceeded };
   }
@@ -67,7 +73,7 @@ export class Writes {
     sessionId: SessionId,
     caller: Caller,
   ): Promise<Executed> {
-    const { quorum, settings } = this.#options;
+    const { quorum } = this.#options;
     const ops = writes.map((write) => toTreeOp(write, caller));
     const writeGuard = new WriteGuard(caller, this.#guardParts);
     let denial: Code = Code.ok;
@@ -79,7 +85,7 @@ export class Writes {
     try {
       const proposing = quorum.propose(
         ops.map((op) => (typeof op === 'number' ? PLACEHOLDER : op)),
-        { sessionId, guard, valueBytesMax: settings.requestBytesMax },
+        { sessionId, guard, limits: this.#limits },
       );
       if (denial !== Code.ok) writeGuard.release();
       const outcome = await proposing;
