@@ -18,7 +18,7 @@ const ACLS = [
   [{ permissions: 31, scheme: 'digest', id: 'no hash' }],
 ];
 /** Sequential nodes are missing, because their numbers differ. */
-const MODES = [Mode.persistent, Mode.persistent, Mode.persistent, Mode.ephemeral, 7];
+const MODES = [Mode.persistent, Mode.persistent, Mode.persistent, Mode.ephemeral];
 const VARYING: ReadonlySet<string> = new Set(['czxid', 'mzxid', 'pzxid', 'ctime', 'mtime']);
 
 type Pick = <Item>(items: readonly Item[]) => Item;
