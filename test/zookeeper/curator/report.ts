@@ -2,10 +2,14 @@
 import { SIDES, type Side } from './prepare.ts';
 import { classOf, shortName, type Results } from './side.ts';
 
-/** These classes run, and their failures count like all others. The report adds the explanation to the error. */
-const NEEDS_ZOOKEEPER_CLASSES: Readonly<Record<string, string>> = {
+/**
+ * Why Odradek does not pass a test, or the tests of a class. These tests run, and their failures count like all others.
+ */
+const EXPLANATIONS: Readonly<Record<string, string>> = {
   TestLeaderSelectorEdges:
     "The test injects its fault with a subclass of ZooKeeper's server, so the fault cannot occur in another server.",
+  'TestInterProcessSemaphoreCluster#testCluster':
+    'The test restarts two of three servers as an ensemble of two. Odradek refuses an even number of voters.',
 };
 
 export interface NotPassed {
@@ -58,7 +62,7 @@ const summarize = (tests: readonly string[], results: Results, side: Side): Summ
       passed++;
       if (attempts > 1) passedWhenRepeated.push(shortName(test));
     } else {
-      const explanation = side === 'odradek' ? NEEDS_ZOOKEEPER_CLASSES[classOf(test)] : undefined;
+      const explanation = side === 'odradek' ? explain(test) : undefined;
       notPassed.push({ test: shortName(test), status, reason: shorten(reason), explanation });
     }
   }
@@ -67,6 +71,9 @@ const summarize = (tests: readonly string[], results: Results, side: Side): Summ
   const percentPassed = percent(passed, passed + failed);
   return { passed, failed, skipped, percentPassed, passedWhenRepeated, notPassed };
 };
+
+const explain = (test: string): string | undefined =>
+  EXPLANATIONS[shortName(test)] ?? EXPLANATIONS[classOf(test)];
 
 /** JUnit's reason for a disabled test repeats the whole signature of its method. */
 const shorten = (reason: string): string =>
