@@ -14,8 +14,8 @@ import { VALUE_BYTES } from './zookeeper-wire.ts';
 
 const CONNECTIONS = 12;
 const DEPTH = 32;
-/** The time for each kind of request in which the JVM and Node compile the code that they run most. */
-const COMPILE_MS = 20_000;
+/** New servers are warmed up in steps, until their rates have not grown by this factor for some steps in a row. */
+const COMPILE = { stepMs: 5_000, growth: 1.05, steadySteps: 3, stepsMax: 24 } as const;
 const WARMUP_MS = 1_000;
 /** The heap that ZooKeeper's own start script sets. */
 const JAVA_FLAGS = ['-Xmx1000m'];
@@ -87,8 +87,7 @@ const ensemble = async (
   try {
     await using servers = await start(folder);
     const ports = servers.members.map((it) => it.port);
-    // Both kinds are warmed up first, because a new kind of request makes a compiler discard some of its code.
-    for (const kind of KINDS) await load(context, { kind, ports, windowMs: COMPILE_MS });
+    await untilCompiled(context, ports);
     return {
       read: await load(context, { kind: 'read', ports }),
       write: await load(context, { kind: 'write', ports }),
@@ -96,6 +95,26 @@ const ensemble = async (
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+};
+
+/**
+ * The JVM and Node compile the code that they run most. Three busy JVMs on few cores need a long time for this. Reads
+ * and writes alternate, because a new kind of request makes a compiler discard some of its code.
+ */
+const untilCompiled = async (context: Context, ports: readonly number[]): Promise<void> => {
+  const best = { read: 0, write: 0 };
+  let [steps, steady] = [0, 0];
+  for (; steady < COMPILE.steadySteps && steps < COMPILE.stepsMax; steps++) {
+    steady += 1;
+    for (const kind of KINDS) {
+      const task = { kind, ports, warmupMs: 0, windowMs: COMPILE.stepMs };
+      const { perSecond } = await load(context, task);
+      if (perSecond <= best[kind] * COMPILE.growth) continue;
+      [best[kind], steady] = [perSecond, 0];
+    }
+  }
+  const state = steady < COMPILE.steadySteps ? 'still grow' : 'are steady';
+  context.progress(`   the rates ${state} after ${steps} steps of warming up`);
 };
 
 /** The limits of the machine: one minimal server that gets the same requests, and answers each with 60 bytes. */
