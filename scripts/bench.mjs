@@ -16,6 +16,7 @@ const { outputFiles } = await build({
     'amqp-load',
     'zookeeper-load',
     'followers',
+    'profiler',
     'raw-server',
     'raw-append',
   ].map((it) => join(root, 'test', 'bench', `${it}.ts`)),

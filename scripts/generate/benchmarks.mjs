@@ -6,13 +6,48 @@ const figure = (value) => value.toLocaleString('en', { maximumFractionDigits: 2 
 const machineOf = ({ machine }) =>
   `${machine.cores} cores (${machine.model}), ${machine.memoryGiB} GiB, Node ${machine.node}`;
 
+const PROFILE = 'profile of the ';
+
+/** One row for each workload, and one column for each share. */
+const profileTable = (measurements, subject) => {
+  const prefix = `${PROFILE}${subject}: `;
+  const rows = [...groupBy(measurements.filter((it) => it.name.startsWith(prefix)))];
+  return table(
+    ['% of the time', ...(rows[0]?.[1] ?? []).map((it) => it.side)],
+    rows.map(([name, shares]) => [
+      name.slice(prefix.length),
+      ...shares.map((it) => figure(it.median)),
+    ]),
+  );
+};
+
+const profiles = (measurements) => {
+  const first = measurements.find((it) => it.name.startsWith(PROFILE));
+  if (first === undefined) return '';
+  return `
+## Profiles
+
+\`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler. The machine has
+${machineOf(first)}.
+
+This table shows who uses the cores. A core that waits for the disk counts as idle.
+
+${profileTable(measurements, 'cores')}
+
+This table shows what the main thread of the broker does. Native code consists mostly of system calls and checksums. If
+all cores are busy, each share includes time in which the thread waits for a core.
+
+${profileTable(measurements, 'thread')}
+`;
+};
+
 export const benchmarks = (jsonl) => {
   const measurements = jsonl
     .trim()
     .split('\n')
     .filter(Boolean)
     .map((line) => JSON.parse(line));
-  const byName = groupBy(measurements);
+  const byName = groupBy(measurements.filter((it) => !it.name.startsWith(PROFILE)));
   const usual = machineOf(measurements[0]);
   const { rounds, windowMs } = measurements[0];
   const noteOf = (it) =>
@@ -65,7 +100,7 @@ export const benchmarks = (jsonl) => {
 Unless a table says otherwise, the machine has ${usual}.
 
 ${sections.join('\n\n')}
-`;
+${profiles(measurements)}`;
 };
 
 const groupBy = (measurements) => {

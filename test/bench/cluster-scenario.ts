@@ -22,16 +22,44 @@ import {
 import { load } from './programs.ts';
 import { quantile, round } from './statistics.ts';
 
-const start = (context: Context, nodeFlags: readonly string[] = []): Promise<ClusterProcesses> =>
+export const startCluster = (
+  context: Context,
+  nodeFlags: readonly string[] = [],
+): Promise<ClusterProcesses> =>
   ClusterProcesses.start({
     folder: mkdtempSync(join(context.folder, 'cluster-')),
     config: { 'min.insync.replicas': '2' },
     nodeFlags,
   });
 
+/** Returns MiB/s. Broker 1 must lead the topic. */
+export const produceWithAllAcks = async (
+  context: Context,
+  brokers: ClusterProcesses,
+  topic: string,
+): Promise<number> =>
+  (
+    await load<Throughput>(
+      context,
+      {
+        kind: 'produce',
+        target: brokers.broker(1).kafka,
+        topic,
+        partitions: 1,
+        acks: -1,
+        records: 16,
+        recordBytes: 1000,
+        depth: 128,
+        warmupMs: WARMUP_MS,
+        windowMs: context.windowMs,
+      },
+      'any',
+    )
+  ).mibPerSecond;
+
 /** The throughput with acks=all, with one replica and with three. The brokers and the client share all cores. */
 export const replication = async (context: Context): Promise<Measurement[]> => {
-  await using brokers = await start(context);
+  await using brokers = await startCluster(context);
   const client = brokers.connect();
   const admin = new Admin(client);
   const results: Measurement[] = [];
@@ -52,31 +80,15 @@ export const replication = async (context: Context): Promise<Measurement[]> => {
       });
       await brokers.whenInSync(admin, name);
     }
-    const produce = async (topic: string): Promise<number> =>
-      (
-        await load<Throughput>(
-          context,
-          {
-            kind: 'produce',
-            target: brokers.broker(1).kafka,
-            topic,
-            partitions: 1,
-            acks: -1,
-            records: 16,
-            recordBytes: 1000,
-            depth: 128,
-            warmupMs: WARMUP_MS,
-            windowMs: context.windowMs,
-          },
-          'any',
-        )
-      ).mibPerSecond;
     results.push(
       ...(await measureInTurns(
         context,
         `acks=all, 1 KiB records, 16 KiB batches, flush ${flush}`,
         'MiB/s',
-        sides.map(({ side, name }) => ({ side, measure: () => produce(name) })),
+        sides.map(({ side, name }) => ({
+          side,
+          measure: () => produceWithAllAcks(context, brokers, name),
+        })),
       )),
     );
   }
@@ -90,7 +102,7 @@ const SEND_INTERVAL_MS = 5;
 
 /** The time from kill -9 of the leader until a record that was sent later is acknowledged by all in-sync replicas. */
 export const failover = async (context: Context): Promise<Measurement[]> => {
-  await using brokers = await start(context);
+  await using brokers = await startCluster(context);
   const client = brokers.connect({ retry: { timeoutMs: 60_000 } });
   const admin = new Admin(client);
   const producer = new Producer(client, { lingerMs: 0, deliveryTimeoutMs: 60_000 });
@@ -149,7 +161,7 @@ export const scale = async (context: Context): Promise<Measurement[]> => {
   const moved: number[] = [];
   const rounds = Math.min(context.rounds, SCALE_ROUNDS_MAX);
   for (let i = 0; i < rounds; i++) {
-    await using brokers = await start(context, INSPECTOR_FLAGS);
+    await using brokers = await startCluster(context, INSPECTOR_FLAGS);
     const client = brokers.connect({ retry: { timeoutMs: 60_000 } });
     const admin = new Admin(client);
     const memory = () =>

@@ -3,7 +3,7 @@
  *
  * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats,rabbitmq,zookeeper] [--out FILE [--keep]]
  *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
- *   failover,scale,amqp,zookeeper]
+ *   failover,scale,amqp,zookeeper,profiles]
  *
  * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios include a minimal
  * program that shows the limit of the machine. The results are the medians of all rounds, and ratios that compare the
@@ -23,6 +23,7 @@ import { latency } from './latency-scenario.ts';
 import { PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { partitions } from './partitions-scenario.ts';
 import { produce } from './produce-scenario.ts';
+import { profiles } from './profile-scenario.ts';
 import { queue } from './queue-scenario.ts';
 import { restarts } from './restart-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
@@ -72,6 +73,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   replication,
   failover,
   scale,
+  profiles,
 };
 const selected = values.only?.split(',');
 const measurements: Measurement[] = [];

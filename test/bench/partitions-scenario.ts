@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import type { Context, Measurement } from './measurement.ts';
 import { residentMiB } from './processes.ts';
 import { odradek } from './programs.ts';
+import { rawPartitions } from './raw-partitions.ts';
 import { median, quantile, round } from './statistics.ts';
 import { createTopic, produceToEach, type Target } from './wire.ts';
 
@@ -17,6 +18,14 @@ import { createTopic, produceToEach, type Target } from './wire.ts';
 const TOPICS = ['many-a', 'many-b'];
 const PARTITIONS_PER_TOPIC = 5_000;
 const NAME = `${(TOPICS.length * PARTITIONS_PER_TOPIC).toLocaleString('en')} partitions`;
+
+export const createPartitions = async (target: Target): Promise<void> => {
+  for (const topic of TOPICS) await createTopic(target, topic, PARTITIONS_PER_TOPIC);
+};
+
+export const writeToEachPartition = async (target: Target): Promise<void> => {
+  for (const topic of TOPICS) await produceToEach(target, topic, PARTITIONS_PER_TOPIC);
+};
 
 export const partitions = async (shared: Context): Promise<Measurement[]> => {
   const context: Context = { ...shared, serverCore: 'any' };
@@ -28,38 +37,44 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
     'start after kill -9': [] as number[],
     'a write to each': [] as number[],
   };
+  const limits = { create: [] as number[], 'start after kill -9': [] as number[] };
   const memory: number[] = [];
-  const timed = async <T>(figure: keyof typeof samples, work: () => Promise<T>): Promise<T> => {
+  const timed = async <T>(into: number[], work: () => Promise<T>): Promise<T> => {
     const startedAt = performance.now();
     const result = await work();
-    samples[figure].push(round(performance.now() - startedAt, 1));
+    into.push(round(performance.now() - startedAt, 1));
     return result;
   };
   const writeToEach = (target: Target): Promise<void> =>
-    timed('a write to each', async () => {
-      for (const topic of TOPICS) await produceToEach(target, topic, PARTITIONS_PER_TOPIC);
-    });
+    timed(samples['a write to each'], () => writeToEachPartition(target));
   for (let n = 0; n < context.rounds; n++) {
     const first = await odradek(context, directory);
-    await timed('create', async () => {
-      for (const topic of TOPICS) await createTopic(first.target, topic, PARTITIONS_PER_TOPIC);
-    });
-    await timed('describe', () => describe(context, first.target));
+    await timed(samples.create, () => createPartitions(first.target));
+    await timed(samples.describe, () => describe(context, first.target));
     await writeToEach(first.target);
     first.process.kill('SIGKILL');
     await new Promise((resolve) => first.process.once('exit', resolve));
-    const second = await timed('start after kill -9', () => odradek(context, directory));
+    const second = await timed(samples['start after kill -9'], () => odradek(context, directory));
     await writeToEach(second.target);
     await second.stop();
-    const third = await timed('start', () => odradek(context, directory));
+    const third = await timed(samples.start, () => odradek(context, directory));
     await writeToEach(third.target);
     memory.push(round(residentMiB(third.process.pid!) ?? Number.NaN, 1));
     await third.stop();
-    rmSync(directory, { recursive: true });
+    const rawDirectory = join(context.folder, 'many-raw');
+    const raw = rawPartitions(rawDirectory, TOPICS.length * PARTITIONS_PER_TOPIC);
+    await timed(limits.create, raw.create);
+    await raw.write();
+    await timed(limits['start after kill -9'], raw.recover);
+    for (const used of [directory, rawDirectory]) rmSync(used, { recursive: true });
     context.progress(`   ${NAME}, round ${n + 1}: ${JSON.stringify(samples)}`);
   }
   return [
     ...Object.entries(samples).map(([figure, values]) => summary(figure, 'ms', values)),
+    ...Object.entries(limits).map(([figure, values]) => ({
+      ...summary(figure, 'ms', values),
+      side: 'raw file calls',
+    })),
     summary('memory', 'MiB', memory),
   ];
 };

@@ -66,9 +66,11 @@ export const odradek = async (
   context: Context,
   dataDirectory?: string,
   more: readonly string[] = [],
+  nodeFlags: readonly string[] = [],
 ): Promise<RunningServer> => {
   const directory = dataDirectory ?? join(context.folder, `data-${brokers++}`);
   const args = [
+    ...nodeFlags,
     join(context.root, 'packages/cli/bin/odradek.js'),
     'up',
     '--port',

@@ -18,12 +18,12 @@ interface Shape {
   readonly records: number;
 }
 
-const SHAPES: readonly Shape[] = [
+export const SHAPES: readonly Shape[] = [
   { name: '1 KiB records', recordBytes: 1024, records: 1_000_000 },
   { name: '100 B records', recordBytes: 100, records: 5_000_000 },
 ];
 /** The part of the records that the producer tool sends before it measures. */
-const WARMUP_PART = 0.2;
+export const WARMUP_PART = 0.2;
 const PARTITIONS = 1;
 const BATCH_BYTES = 16 * 1024;
 const RECORD_OVERHEAD_BYTES = 10;
@@ -145,7 +145,7 @@ const measureBroker = async (
     }
 };
 
-const produce = async (
+export const produce = async (
   context: Context,
   target: Target,
   topic: string,
@@ -164,7 +164,7 @@ const produce = async (
   return Number(rates.at(-1)![1]);
 };
 
-const consume = async (
+export const consume = async (
   context: Context,
   target: Target,
   topic: string,

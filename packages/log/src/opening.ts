@@ -78,8 +78,18 @@ export function startParts(
     },
   });
   const background = new Serial((error) => writer.fail(asError(error)));
+  // With `...contents`, V8 would give each log a hidden class of its own. That makes thousands of logs slow.
   const log: LogState = {
-    ...contents,
+    ports,
+    folder,
+    config: contents.config,
+    segments: contents.segments,
+    epochs: contents.epochs,
+    producers: contents.producers,
+    snapshots: contents.snapshots,
+    logStartOffset,
+    logEndOffset,
+    isIncomplete: contents.isIncomplete,
     tail: new Tail(resources.tails),
     writer,
     background,

@@ -16,8 +16,11 @@ import type { Visit, WalkEnd } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { RecoveryOptions } from './recovery-options.ts';
 
+/** A broker with thousands of logs would bury its warnings under these messages. */
+const SCANS_REPORTED_MAX = 100;
+
 export async function recoverSegments(log: LogContents, options: RecoveryOptions): Promise<void> {
-  const { logger } = log.ports;
+  const { logger, resources } = log.ports;
   let firstIndex = Math.max(
     0,
     segmentIndexOf(
@@ -57,7 +60,8 @@ export async function recoverSegments(log: LogContents, options: RecoveryOptions
     log.producers.endOffset = log.segments[n + 1]!.baseOffset;
     await saveSnapshot(log, snapshotOf(log));
   }
-  logger.info('scanned the log after an unclean stop', {
+  const level = ++resources.scannedLogs <= SCANS_REPORTED_MAX ? 'info' : 'debug';
+  logger[level]('scanned the log after an unclean stop', {
     folder: log.folder,
     fromOffset: first.baseOffset,
     logEndOffset: log.logEndOffset,

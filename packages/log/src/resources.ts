@@ -28,6 +28,8 @@ export class LogResources {
   readonly readAhead: ReadAhead;
   /** Appended bytes of all logs that are not yet acknowledged. */
   pendingBytes = 0;
+  /** Number of logs that were scanned after an unclean stop. */
+  scannedLogs = 0;
 
   constructor({ clock, traits, tailBytesMax, indexBytesMax, openFilesMax }: LogResourcesOptions) {
     this.openFiles = new OpenFiles(

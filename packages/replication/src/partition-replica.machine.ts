@@ -206,7 +206,10 @@ export const partitionReplicaMachine = setup({
 }).createMachine({
   id: 'partitionReplica',
   context: ({ input }) => ({
-    ...input,
+    key: input.key,
+    nodeId: input.nodeId,
+    assignment: input.assignment,
+    isMirror: input.isMirror ?? false,
     failure: null,
     isDamaged: false,
     shortSince: null,

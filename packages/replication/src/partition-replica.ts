@@ -63,9 +63,21 @@ export class PartitionReplica {
   readonly #state: ReplicaState;
 
   constructor(options: PartitionReplicaOptions) {
-    const { cluster = ALONE, isMirror = false, ...rest } = options;
+    const {
+      cluster = ALONE,
+      isMirror = false,
+      topic,
+      partition,
+      nodeId,
+      settings,
+      onReadFailed,
+    } = options;
     this.#state = {
-      ...rest,
+      topic,
+      partition,
+      nodeId,
+      settings,
+      onReadFailed,
       cluster,
       mirror: isMirror ? { sourceEnd: this.sourceEnd, areReadsHeld: false } : undefined,
       role: { kind: 'loading' },

@@ -20,6 +20,9 @@ export interface MetadataChangesOptions {
   readonly observer: BrokerObserver | undefined;
 }
 
+/** Applications may change these nodes thousands of times a second. The image does not contain them. */
+const APPLICATION_NODES = '/app/';
+
 export class MetadataChanges {
   readonly #options: MetadataChangesOptions;
   #reached: { readonly replicas: ReplicaManager; readonly groups: GroupCoordinator } | undefined;
@@ -50,10 +53,12 @@ export class MetadataChanges {
     const { image, settings, cluster } = this.#options;
     const nodes: NodeChange[] = [];
     for (const change of changes) {
+      if ('path' in change && change.path.startsWith(APPLICATION_NODES)) continue;
       if (change.kind === 'nodeCreated' || change.kind === 'nodeChanged') {
         nodes.push({ path: change.path, value: change.node.value });
       } else if (change.kind === 'nodeDeleted') nodes.push({ path: change.path, value: null });
     }
+    if (nodes.length === 0) return;
     const delta = image.apply(nodes);
     this.#observe(delta);
     if (delta.brokerConfigs.size > 0) settings.refresh();

@@ -140,6 +140,12 @@ export class Leadership {
     return outcome;
   }
 
+  /** The leader must be active. Throws QuorumError 'storage'. */
+  shareBatches(propose: () => void): void {
+    this.#proposals!.shareBatches(propose);
+    this.#releaseFetches();
+  }
+
   /** Appends a control batch. Resolves when it is committed. The leader must be active. */
   appendControl(batch: Uint8Array): Promise<Outcome> {
     const outcome = this.#proposals!.appendControl(batch);

@@ -31,6 +31,16 @@ export class MemberProposals {
     }
   }
 
+  shareBatches(propose: () => void): void {
+    const leadership = this.#leadership();
+    if (leadership?.isActive !== true) return propose();
+    try {
+      leadership.shareBatches(propose);
+    } catch (thrown) {
+      this.#core.fail(asError(thrown));
+    }
+  }
+
   async openSession(options: { timeoutMs: number; password?: Uint8Array }): Promise<SessionOpened> {
     const proposal = await this.submit([{ op: 'openSession', ...options }]);
     if (proposal.status !== 'committed') return proposal;

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { QUORUM_LIMITS } from '../limits.ts';
 import { create, recordingLogger, startLoneMember } from '../testing/lone-member.ts';
 import { freshVolume, LOG, pathsOf, rejection, runPromises } from '../testing/member-tests.ts';
+import type { Proposal } from './quorum-member.types.ts';
 
 describe('a proposal', () => {
   it('is answered only when it is flushed and applied to the tree', async () => {
@@ -44,6 +45,42 @@ describe('a proposal', () => {
       'committed',
     ]);
     expect(member.tree.get('/a')).toMatchObject({ version: 0, createdAt: 4 });
+  });
+
+  it('can share a batch with others, and still succeeds or fails on its own', async () => {
+    const { member } = await startLoneMember(freshVolume());
+    const batches: number[] = [];
+    member.onChange((changes) => batches.push(changes.length));
+    const large = { op: 'create', path: '/large', value: new Uint8Array(300_000) } as const;
+    const proposals = [
+      [create('/a')],
+      [create('/b'), create('/a')],
+      [create('/a/b')],
+      [large],
+      [create('/b')],
+    ];
+    let answers: Promise<Proposal>[] = [];
+    member.shareBatches(() => (answers = proposals.map((ops) => member.propose(ops))));
+    const outcomes = (await Promise.all(answers)).map((it) =>
+      it.status === 'committed' ? it.offset : it.status,
+    );
+    expect(outcomes).toEqual([1, 'refused', 2, 3, 4]);
+    expect(batches).toEqual([3, 1]);
+    expect(await member.propose([{ op: 'delete', path: '/a' }])).toMatchObject({
+      error: { code: 'notEmpty' },
+    });
+  });
+
+  it('fails together with the others in its batch if the disk fails', async () => {
+    const volume = freshVolume();
+    const { member } = await startLoneMember(volume);
+    volume.disk.failNext('sync', 'failed', 0, LOG);
+    let answers: Promise<Proposal>[] = [];
+    member.shareBatches(
+      () => (answers = ['/a', '/a', '/b'].map((path) => member.propose([create(path)]))),
+    );
+    const errors = await Promise.all(answers.map(rejection));
+    expect(errors.map((it) => it.kind)).toEqual(['storage', 'storage', 'storage']);
   });
 
   it('is refused only after the earlier proposal that causes the refusal is committed', async () => {

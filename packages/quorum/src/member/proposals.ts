@@ -5,41 +5,29 @@
  * 1. The leader checks whether the change is valid, as if all earlier proposals were committed.
  * 2. It appends the change to the log, and does not wait for the disk.
  * 3. It answers the proposal when the change is committed and applied to the tree.
+ *
+ * A refused proposal is answered after all earlier ones, too, because they may be the reason for the refusal. For
+ * example, the answer "the node exists" would be wrong if that node is never committed.
  */
 import type { Clock, Crc32c } from '@odradek/ports';
-import { buildBatch, ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
+import { ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import { invariant, QuorumError } from '../errors.ts';
 import type { QuorumLimits } from '../limits.ts';
-import { decide, type Decision } from '../tree/decide.ts';
+import { decide } from '../tree/decide.ts';
 import { Draft } from '../tree/draft.ts';
-import type {
-  OpResult,
-  ProposalOptions,
-  SessionOp,
-  TreeError,
-  TreeErrorCode,
-  TreeOp,
-} from '../tree/operation.ts';
-import { encodeRecord } from '../tree/record-codec.ts';
+import type { ProposalOptions, SessionOp, TreeErrorCode, TreeOp } from '../tree/operation.ts';
 import type { CommittedBatch, CommittedTree } from './committed-tree.ts';
+import { OpenBatch, type Outcome } from './open-batch.ts';
 import type { QuorumLog } from './quorum-log.ts';
 
-export type Outcome =
-  /** `offset` is the offset of the last record. A tree that contains this record contains the whole proposal. */
-  | { readonly status: 'committed'; readonly offset: Offset; readonly results: readonly OpResult[] }
-  | { readonly status: 'refused'; readonly error: TreeError };
+export type { Outcome };
 
 interface Pending {
-  /** The proposal is answered when everything below this offset is committed. */
+  /** The proposals are answered when everything below this offset is committed. */
   readonly nextOffset: Offset;
-  readonly outcome: Outcome;
-  readonly sizeBytes: number;
-  /** The appended batch. Undefined for a refusal. */
-  readonly appended:
-    | { readonly batch: CommittedBatch; readonly draft: Draft | undefined }
-    | undefined;
-  readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (error: QuorumError) => void;
+  readonly batch: OpenBatch;
+  /** Undefined if all proposals of the batch were refused. */
+  readonly appended: CommittedBatch | undefined;
 }
 
 export interface ProposalsOptions {
@@ -58,22 +46,27 @@ const REFUSALS: ReadonlyMap<ErrorCode, TreeErrorCode> = new Map([
   [ErrorCode.REQUEST_TIMED_OUT, 'overloaded'],
 ] as const);
 
-const OVERLOADED: Outcome = {
+/** A batch of this size accepts no further proposals. */
+const SHARED_BATCH_BYTES_MAX = 256 * 1024;
+
+const refusal = (code: TreeErrorCode, message: string): Outcome => ({
   status: 'refused',
-  error: {
-    code: 'overloaded',
-    message: 'too many proposals wait for their commit: try again',
-    opIndex: 0,
-  },
-};
+  error: { code, message, opIndex: 0 },
+});
+
+const storageError = (reason: string): QuorumError =>
+  new QuorumError('storage', `the metadata log does not accept a batch: ${reason}`);
 
 export class Proposals {
   readonly #options: ProposalsOptions;
-  /** All decided but uncommitted changes, on top of the committed tree. */
+  /** All appended but uncommitted changes, on top of the committed tree. */
   readonly #decided: Draft;
-  /** The waiting proposals in the order of the log, from index `#first` on. */
+  #open: OpenBatch | undefined;
+  #isSharing = false;
+  /** The waiting batches in the order of the log, from index `#first` on. */
   #pending: Pending[] = [];
   #first = 0;
+  #pendingCount = 0;
   #pendingBytes = 0;
   #highWatermark = offset(0);
   #isAdvancing = false;
@@ -86,49 +79,47 @@ export class Proposals {
   }
 
   get pendingCount(): number {
-    return this.#pending.length - this.#first;
+    return this.#pendingCount;
   }
 
   /** Resolves when all proposals so far are answered. */
   async drained(): Promise<void> {
-    await this.#latest;
+    await this.#latest.catch(() => {});
   }
 
   /** Throws QuorumError 'storage' if the log accepts no more batches. Nothing has changed then. */
-  propose(
-    ops: readonly (TreeOp | SessionOp)[],
-    { sessionId, guard, limits: ownLimits }: ProposalOptions,
-  ): Promise<Outcome> {
+  propose(ops: readonly (TreeOp | SessionOp)[], options: ProposalOptions): Promise<Outcome> {
     const { log, limits, clock } = this.#options;
     if (
-      this.pendingCount >= limits.pendingProposalsMax ||
+      this.#pendingCount >= limits.pendingProposalsMax ||
       this.#pendingBytes >= limits.pendingBytesMax
-    ) {
-      return Promise.resolve(OVERLOADED);
-    }
-    const nextOffset = log.logEndOffset;
-    const timeMs = clock.wallTimeMs();
-    const decision = decide(this.#decided, ops, {
-      nextOffset,
-      timeMs,
-      sessionId,
-      guard,
-      limits: ownLimits ?? limits,
-    });
-    if (decision.status === 'refused') return this.#refuse(decision.error);
-    const batch = this.#append(decision, nextOffset, timeMs);
-    if ('code' in batch) return this.#refuse(batch);
-    this.#decided.merge(decision.draft);
-    return this.#wait({
+    )
+      return Promise.resolve(
+        refusal('overloaded', 'too many proposals wait for their commit: try again'),
+      );
+    const batch = (this.#open ??= new OpenBatch(log.logEndOffset, clock.wallTimeMs()));
+    const decision = decide(batch.draft ?? this.#decided, ops, {
       nextOffset: batch.nextOffset,
-      outcome: {
-        status: 'committed',
-        offset: offset(batch.nextOffset - 1),
-        results: decision.results,
-      },
-      sizeBytes: decision.sizeBytes,
-      appended: { batch, draft: decision.draft },
+      timeMs: batch.timeMs,
+      sessionId: options.sessionId,
+      guard: options.guard,
+      limits: options.limits ?? limits,
     });
+    const answer = batch.add(decision);
+    this.#latest = answer;
+    if (!this.#isSharing || batch.sizeBytes >= SHARED_BATCH_BYTES_MAX) this.#append();
+    return answer;
+  }
+
+  /** The proposals during the call share batches. Throws QuorumError 'storage'. */
+  shareBatches(propose: () => void): void {
+    this.#isSharing = true;
+    try {
+      propose();
+    } finally {
+      this.#isSharing = false;
+      this.#append();
+    }
   }
 
   /**
@@ -137,23 +128,17 @@ export class Proposals {
    */
   appendControl(bytes: Uint8Array): Promise<Outcome> {
     const { log, epoch } = this.#options;
-    const baseOffset = log.logEndOffset;
+    const batch = new OpenBatch(log.logEndOffset, 0);
     const appended = log.appendAsLeader(bytes, { leaderEpoch: epoch, origin: 'coordinator' });
-    if (appended.status === 'refused')
-      throw new QuorumError(
-        'storage',
-        `the metadata log does not accept a batch: ${appended.message}`,
-      );
-    const nextOffset = log.logEndOffset;
-    return this.#wait({
-      nextOffset,
-      outcome: { status: 'committed', offset: offset(nextOffset - 1), results: [] },
-      sizeBytes: 0,
-      appended: {
-        batch: { baseOffset, nextOffset, epoch, timeMs: 0, records: [], sizeBytes: bytes.length },
-        draft: undefined,
-      },
+    if (appended.status === 'refused') throw storageError(appended.message);
+    const answer = batch.waitFor({
+      status: 'committed',
+      offset: offset(log.logEndOffset - 1),
+      results: [],
     });
+    this.#latest = answer;
+    this.#wait(batch, bytes.length);
+    return answer;
   }
 
   /** Applies and answers everything that is committed now. A listener may make a new proposal during the call. */
@@ -162,95 +147,102 @@ export class Proposals {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
     try {
-      while (this.pendingCount > 0 && this.#pending[this.#first]!.nextOffset <= this.#highWatermark)
+      while (
+        this.#pendingCount > 0 &&
+        this.#pending[this.#first]!.nextOffset <= this.#highWatermark
+      )
         this.#answerFirst();
     } finally {
       this.#isAdvancing = false;
     }
-    this.#compact();
-  }
-
-  #answerFirst(): void {
-    const pending = this.#pending[this.#first]!;
-    this.#first += 1;
-    this.#pendingBytes -= pending.sizeBytes;
-    const { appended } = pending;
-    if (appended !== undefined) {
-      this.#options.committed.apply(appended.batch, () => {
-        if (appended.draft !== undefined) this.#decided.release(appended.draft);
-      });
-    }
-    pending.resolve(pending.outcome);
+    // Removes answered batches, so that a queue that is never empty does not grow without limit.
+    if (this.#first * 2 < this.#pending.length) return;
+    this.#pending.splice(0, this.#first);
+    this.#first = 0;
   }
 
   /** Rejects all waiting proposals. They may be in the log, so it is unknown whether they will be committed. */
   abandon(error: QuorumError): void {
-    const abandoned = this.#pending.slice(this.#first);
+    const batches = this.#pending.slice(this.#first).map((it) => it.batch);
+    if (this.#open !== undefined) batches.push(this.#open);
+    this.#open = undefined;
     this.#pending = [];
     this.#first = 0;
-    for (const pending of abandoned) pending.reject(error);
+    this.#pendingCount = 0;
+    this.#latest.catch(() => {});
+    for (const { proposers } of batches) for (const { reject } of proposers) reject(error);
+  }
+
+  #answerFirst(): void {
+    const { batch, appended } = this.#pending[this.#first]!;
+    this.#first += 1;
+    this.#pendingCount -= batch.proposers.length;
+    this.#pendingBytes -= batch.sizeBytes;
+    if (appended !== undefined) {
+      this.#options.committed.apply(appended, () => {
+        if (batch.draft !== undefined) this.#decided.release(batch.draft);
+      });
+    }
+    for (const { resolve, outcome } of batch.proposers) resolve(outcome);
   }
 
   /**
-   * The answer to a refused proposal waits until all earlier proposals are committed, because they may be the reason
-   * for the refusal. For example, the answer "the node exists" would be wrong if that node is never committed. The wait
-   * also keeps the answers in the order of the proposals.
-   */
-  #refuse(error: TreeError): Promise<Outcome> {
-    const outcome: Outcome = { status: 'refused', error };
-    if (this.pendingCount === 0) return Promise.resolve(outcome);
-    const nextOffset = this.#options.log.logEndOffset;
-    return this.#wait({ nextOffset, outcome, sizeBytes: 0, appended: undefined });
-  }
-
-  /**
-   * Appends a decision, and does not wait for the disk. So a few flushes make thousands of proposals durable.
+   * Appends the open batch, and does not wait for the disk. So a few flushes make thousands of proposals durable.
    *
-   * The log may refuse a decision as too large, or because too many bytes wait for the disk. Any other refusal ends the
+   * The log may refuse a batch as too large, or because too many bytes wait for the disk. Any other refusal ends the
    * leadership.
    */
-  #append(
-    { records }: Decision & { status: 'decided' },
-    baseOffset: Offset,
-    timestampMs: number,
-  ): CommittedBatch | TreeError {
+  #append(): void {
     const { epoch, log, crc32c } = this.#options;
-    const bytes = buildBatch({
-      baseOffset,
-      leaderEpoch: epoch,
-      records: records.map((record) => ({ timestampMs, key: null, value: encodeRecord(record) })),
-      crc32c,
-    });
+    const batch = this.#open;
+    this.#open = undefined;
+    if (batch === undefined) return;
+    if (batch.draft === undefined) return this.#wait(batch, undefined);
+    const bytes = batch.encode(epoch, crc32c);
     const appended = log.appendAsLeader(bytes, { leaderEpoch: epoch, origin: 'coordinator' });
-    if (appended.status === 'refused') {
-      const code = REFUSALS.get(appended.errorCode);
-      if (code !== undefined) return { code, message: appended.message, opIndex: 0 };
-      throw new QuorumError(
-        'storage',
-        `the metadata log does not accept a batch: ${appended.message}`,
-      );
-    }
+    if (appended.status === 'refused') return this.#refuseAll(batch, appended);
     invariant(
-      appended.status === 'appended' && appended.baseOffset === baseOffset,
-      `a batch that was decided for offset ${baseOffset} was appended at ${appended.baseOffset} (${appended.status})`,
+      appended.status === 'appended' && appended.baseOffset === batch.baseOffset,
+      `a batch that was decided for offset ${batch.baseOffset} was appended at ${appended.baseOffset} (${appended.status})`,
     );
-    const nextOffset = offset(baseOffset + records.length);
-    return { baseOffset, nextOffset, epoch, timeMs: timestampMs, records, sizeBytes: bytes.length };
+    this.#decided.merge(batch.draft);
+    this.#wait(batch, bytes.length);
   }
 
-  #wait(pending: Omit<Pending, 'resolve' | 'reject'>): Promise<Outcome> {
-    this.#pendingBytes += pending.sizeBytes;
-    const answer = new Promise<Outcome>((resolve, reject) =>
-      this.#pending.push({ ...pending, resolve, reject }),
-    );
-    this.#latest = answer.catch(() => {});
-    return answer;
+  #refuseAll(
+    { proposers }: OpenBatch,
+    { errorCode, message }: { errorCode: ErrorCode; message: string },
+  ): void {
+    const code = REFUSALS.get(errorCode);
+    if (code === undefined) {
+      const error = storageError(message);
+      // The caller of the last proposal gets the exception instead of the promise.
+      this.#latest.catch(() => {});
+      for (const { reject } of proposers) reject(error);
+      throw error;
+    }
+    const refused = new OpenBatch(this.#options.log.logEndOffset, 0);
+    const outcome = refusal(code, message);
+    for (const { resolve, reject } of proposers)
+      refused.proposers.push({ outcome, resolve, reject });
+    this.#wait(refused, undefined);
   }
 
-  /** Removes answered proposals, so that a queue that is never empty does not grow without limit. */
-  #compact(): void {
-    if (this.#first * 2 < this.#pending.length) return;
-    this.#pending.splice(0, this.#first);
-    this.#first = 0;
+  /** `sizeBytes` is the size in the log, or undefined if nothing was appended. */
+  #wait(batch: OpenBatch, sizeBytes: number | undefined): void {
+    const { baseOffset, timeMs, records, proposers } = batch;
+    if (sizeBytes === undefined && this.#pendingCount === 0) {
+      for (const { resolve, outcome } of proposers) resolve(outcome);
+      return;
+    }
+    const { epoch, log } = this.#options;
+    const nextOffset = log.logEndOffset;
+    const appended =
+      sizeBytes === undefined
+        ? undefined
+        : { baseOffset, nextOffset, epoch, timeMs, records, sizeBytes };
+    this.#pending.push({ nextOffset, batch, appended });
+    this.#pendingCount += proposers.length;
+    this.#pendingBytes += batch.sizeBytes;
   }
 }

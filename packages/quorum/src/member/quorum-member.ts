@@ -188,6 +188,14 @@ export class QuorumMember {
     return this.#proposals.submit(ops, options);
   }
 
+  /**
+   * Calls `propose`, which must not throw. Its proposals share batches of the log, which is much cheaper than a batch for
+   * each. Each proposal still takes effect or is refused on its own.
+   */
+  shareBatches(propose: () => void): void {
+    this.#proposals.shareBatches(propose);
+  }
+
   /** Opens a session. The result contains the timeout, which may differ from `timeoutMs` because of the limits. */
   openSession(options: { timeoutMs: number; password?: Uint8Array }): Promise<SessionOpened> {
     return this.#proposals.openSession(options);

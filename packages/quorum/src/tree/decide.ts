@@ -22,7 +22,7 @@ export interface DecisionContext extends ProposalOptions {
 export type Decision =
   | {
       readonly status: 'decided';
-      /** At least one record. They form one batch at `nextOffset`. */
+      /** At least one record. They belong into one batch, from `nextOffset` on. */
       readonly records: readonly TreeRecord[];
       readonly results: readonly OpResult[];
       /** Size of all paths and values. */

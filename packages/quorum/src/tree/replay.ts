@@ -60,14 +60,20 @@ export function replay(store: TreeStore, record: TreeRecord, at: Offset, timeMs 
       const { path, value, isValueNull = false } = record;
       const previous = present(store, path, at);
       const version = previous.version + 1;
-      const node = { ...previous, value, isValueNull, version, modifiedAt: at, modifiedMs: timeMs };
+      const node = changed(previous, {
+        value,
+        isValueNull,
+        version,
+        modifiedAt: at,
+        modifiedMs: timeMs,
+      });
       store.put(path, node);
       return [{ kind: 'nodeChanged', path, node, previous }];
     }
     case 'aclChanged': {
       const { path, attributes } = record;
       const previous = present(store, path, at);
-      const node = { ...previous, attributes };
+      const node = changed(previous, { attributes });
       store.put(path, node);
       return [{ kind: 'aclChanged', path, node, previous }];
     }
@@ -109,12 +115,14 @@ function deleteNode(store: TreeStore, path: string, at: Offset): TreeChange {
 function countChild(store: TreeStore, path: string, difference: 1 | -1, at: Offset): void {
   const parentPath = parentOf(path);
   const parent = present(store, parentPath, at);
-  store.put(parentPath, {
-    ...parent,
-    childrenVersion: parent.childrenVersion + 1,
-    childCount: parent.childCount + difference,
-    childrenChangedAt: at,
-  });
+  store.put(
+    parentPath,
+    changed(parent, {
+      childrenVersion: parent.childrenVersion + 1,
+      childCount: parent.childCount + difference,
+      childrenChangedAt: at,
+    }),
+  );
 }
 
 function present(store: TreeStore, path: string, at: Offset): TreeNode {
@@ -122,3 +130,19 @@ function present(store: TreeStore, path: string, at: Offset): TreeNode {
   invariant(node !== undefined, `${path} does not exist, at offset ${at}`);
   return node;
 }
+
+/** A spread of the node would be many times slower in Node 20. */
+const changed = (node: TreeNode, changes: Partial<TreeNode>): TreeNode => ({
+  value: changes.value ?? node.value,
+  isValueNull: changes.isValueNull ?? node.isValueNull,
+  version: changes.version ?? node.version,
+  childrenVersion: changes.childrenVersion ?? node.childrenVersion,
+  childCount: changes.childCount ?? node.childCount,
+  createdAt: node.createdAt,
+  modifiedAt: changes.modifiedAt ?? node.modifiedAt,
+  childrenChangedAt: changes.childrenChangedAt ?? node.childrenChangedAt,
+  createdMs: node.createdMs,
+  modifiedMs: changes.modifiedMs ?? node.modifiedMs,
+  attributes: changes.attributes ?? node.attributes,
+  ephemeralOwner: node.ephemeralOwner,
+});

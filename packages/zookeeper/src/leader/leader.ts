@@ -46,7 +46,9 @@ export class Leader {
     const { quorum } = this.#options;
     if (!quorum.acceptsProposals) throw notLeading();
     const { epoch } = quorum.snapshot;
-    const executed = await Promise.all(calls.map((call) => this.#execute(call)));
+    let executing: readonly Promise<Executed>[] = [];
+    quorum.shareBatches(() => (executing = calls.map((call) => this.#execute(call))));
+    const executed = await Promise.all(executing);
     // An answer such as "the node exists" or "the session is alive" could be outdated if another node leads by now.
     if (executed.some((it) => !it.isCommitted)) {
       await quorum.sync();

@@ -1,0 +1,26 @@
+/**
+ * The benchmark loads this module into a broker, with Node's flag --import. Each SIGUSR2 starts or ends a CPU profile of
+ * the main thread. The profile is written to the folder in the URL of this module, into a file named after the process.
+ */
+import { renameSync, writeFileSync } from 'node:fs';
+import { Session } from 'node:inspector';
+import { join } from 'node:path';
+
+const query = new URL(import.meta.url).searchParams;
+const file = join(query.get('folder')!, `${process.pid}.cpuprofile`);
+const session = new Session();
+let isRunning = false;
+
+function toggle(): void {
+  isRunning = !isRunning;
+  if (isRunning) return session.post('Profiler.start');
+  session.post('Profiler.stop', (_, { profile }) => {
+    writeFileSync(`${file}.part`, JSON.stringify(profile));
+    renameSync(`${file}.part`, file);
+  });
+}
+
+session.connect();
+session.post('Profiler.enable');
+process.on('SIGUSR2', toggle);
+if (query.has('fromStart')) toggle();
