@@ -12,6 +12,7 @@ import { machineOf } from './generate/lifecycle.mjs';
 import { withFigures } from './generate/readme-figures.mjs';
 import { loadSources } from './generate/load.mjs';
 import { statechart } from './generate/statechart.mjs';
+import { zookeeperTests } from './generate/zookeeper-tests.mjs';
 import { filesBelow, packageFolders, root } from './tree.mjs';
 
 const machineFiles = packageFolders()
@@ -40,6 +41,7 @@ async function makePages() {
     ['docs/configuration.md', configuration(config)],
     ['docs/api-coverage.md', apiCoverage(broker.handlers, gateway.servedApis)],
     ['docs/command.md', command(cli)],
+    ['docs/zookeeper-tests.md', zookeeperTests(recordOf('kazoo'), recordOf('curator'))],
     ...(await apiReference()),
   ]);
   const figures = join(root, 'docs/benchmarks.jsonl');
@@ -56,6 +58,10 @@ async function makePages() {
       made.set(`docs/machines/${machine.root.key}.md`, statechart(machine, source));
   }
   return made;
+}
+
+function recordOf(suite) {
+  return JSON.parse(readFileSync(join(root, `docs/zookeeper-${suite}.json`), 'utf8'));
 }
 
 /**

@@ -3,8 +3,8 @@
  * with the same behaviour give the same text, because it leaves out zxids, times and session ids.
  */
 import { seededRandom } from '@odradek/ports/testing';
-import { check, create, Mode, OpCode, remove, setAcl, setData } from '@odradek/zookeeper/testing';
-import type { Result, TestClient, TestWrite } from '@odradek/zookeeper/testing';
+import { check, create, Mode, remove, setAcl, setData } from '@odradek/zookeeper/testing';
+import type { OpCode, Result, TestClient, TestWrite } from '@odradek/zookeeper/testing';
 import { aclOf, clientAt, forAnyone } from './setup.ts';
 
 const LOGINS = ['alice:a', 'bob:b'] as const;

@@ -1,11 +1,14 @@
 /** Tests the sessions and connections of ZooKeeper's clients with one broker, and the four-letter words. */
 import { seededRandom } from '@odradek/ports/testing';
-import { create, Mode, OpCode } from '@odradek/zookeeper/testing';
+import { openNodeVolume } from '@odradek/storage/node';
+import { create, Mode, OpCode, setData } from '@odradek/zookeeper/testing';
 import { describe, expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';
+import { freePort } from '../support/free-port.ts';
+import { startInProcess } from '../support/in-process-broker.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { ask, startServer } from './setup.ts';
+import { ask, clientAt, startServer, ZOOKEEPER_CONFIG } from './setup.ts';
 
 const ephemeral = (path: string) => create(path, '', { mode: Mode.ephemeral });
 
@@ -55,6 +58,40 @@ describe('a session', () => {
     const second = await after.client({ session: first.raw.session, seenZxid: first.zxid });
     expect((await second.exists('/e')).stat).toEqual(stat);
     await after.stop();
+  });
+
+  it('is served while the broker still opens its partitions', async () => {
+    await using folder = await temporaryFolder();
+    const before = await startServer({}, folder.path);
+    const first = await before.client();
+    await first.write(ephemeral('/e'));
+    await before.stop();
+    const port = await freePort();
+    let release!: () => void;
+    const released = new Promise<void>((resolve) => (release = resolve));
+    const starting = startInProcess({
+      dataDirectory: folder.path,
+      config: { ...ZOOKEEPER_CONFIG, 'zookeeper.port': String(port) },
+      // The broker lists the whole folder before it opens the partitions.
+      openVolume: async (directory) => {
+        const volume = await openNodeVolume({ directory });
+        const list = volume.list.bind(volume);
+        let hasListedMetadata = false;
+        volume.list = async (prefix) => {
+          if (prefix === '' && hasListedMetadata) await released;
+          hasListedMetadata ||= prefix.startsWith('__cluster_metadata');
+          return list(prefix);
+        };
+        return volume;
+      },
+    });
+    let isStarted = false;
+    void starting.then(() => (isStarted = true));
+    await until(async () => (await ask(port, 'srvr')).includes('Mode: standalone'));
+    const second = await clientAt(port, { session: first.raw.session });
+    expect([(await second.write(setData('/e', 'alive'))).code, isStarted]).toEqual(['ok', false]);
+    release();
+    await (await starting).stop();
   });
 
   it('gets a timeout within the limits, and is refused to a client that has seen another cluster', async () => {

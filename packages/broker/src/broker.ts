@@ -98,11 +98,9 @@ export class Broker {
     else parts.connections.accept(connection, listenerName, principal);
   }
 
-  /** How a listener identifies this client, for servers of other protocols. Undefined if the broker is not ready. */
+  /** How a listener identifies this client, for servers of other protocols. Undefined without metadata. */
   authenticationOf(connection: Connection, listenerName: string): Authentication | undefined {
-    return this.isReady
-      ? this.#parts.connections.authenticationOf(connection, listenerName)
-      : undefined;
+    return this.#state.parts?.connections.authenticationOf(connection, listenerName);
   }
 
   /**
@@ -126,6 +124,17 @@ export class Broker {
     const plugin = create(parts.services);
     plugins.push(plugin);
     return plugin;
+  }
+
+  /**
+   * Adds a plugin that needs only the metadata. The plugin starts before the logs are opened, which can take long.
+   * Rejects if the broker stops first.
+   */
+  async attachEarly(create: (services: BrokerServices) => BrokerPlugin): Promise<void> {
+    await waitFor(this.#actor, (it) => !it.matches('starting'));
+    if (this.#actor.getSnapshot().hasTag('isEnding'))
+      throw new BrokerFailure('the broker was stopped while it started');
+    this.#state.plugins.push(create(this.#parts.services));
   }
 
   /**

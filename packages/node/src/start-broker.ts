@@ -90,7 +90,8 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       zookeeper = new (await import('./zookeeper/broker-zookeeper.ts')).BrokerZooKeeper(parts);
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
     // early wait.
-    const recovered = broker.isMember ? undefined : await broker.recover();
+    let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
+    if (!broker.isMember) await broker.recover();
     for (const listener of parsed.listeners)
       listeners.push(
         await openListener({
@@ -104,13 +105,15 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
           amqp,
         }),
       );
-    if (recovered === undefined && broker.isMember)
+    if (broker.isMember) {
+      tree = await zookeeper?.open(listeners);
       await broker.recover(listeners.map((it) => it.advertised));
+    }
     await broker.open(listeners.map((it) => it.advertised));
     certificates?.watch(broker.settings);
     if (!broker.isMember) startLinks(broker);
     await amqp?.open(listeners);
-    await zookeeper?.open(listeners);
+    await tree?.serving;
   } catch (error) {
     await amqp?.close();
     await zookeeper?.close();

@@ -39,7 +39,7 @@ export class ZooKeeperLink {
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
     if (this.server === undefined)
       throw new PeerError(
-        "the leader does not serve ZooKeeper's clients: set zookeeper.port on all voters",
+        "the leader does not serve ZooKeeper's clients. If this lasts, set zookeeper.port on all voters",
       );
     try {
       return await this.server.answerMember(bytes);

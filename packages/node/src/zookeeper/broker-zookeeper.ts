@@ -39,8 +39,11 @@ export class BrokerZooKeeper {
     return this.#listener?.address;
   }
 
-  /** Call this when the broker runs. */
-  async open(listeners: readonly OpenListener[]): Promise<void> {
+  /**
+   * Opens the port, and serves clients as soon as the broker has the metadata. This broker may already lead the metadata
+   * quorum then. Sessions would expire if their clients had to wait until all partitions are open.
+   */
+  async open(listeners: readonly OpenListener[]): Promise<{ readonly serving: Promise<void> }> {
     const { parsed, certificates, peerListener } = this.#options;
     const logger = this.#logger;
     const { name, host } = this.#model;
@@ -57,12 +60,15 @@ export class BrokerZooKeeper {
     });
     const advertised = (wanted: string): Endpoint =>
       listeners.find((it) => it.config.name === wanted)!.advertised;
-    this.#attach(
+    const serving = this.#attach(
       peerListener && {
         peer: format(advertised(peerListener.name)),
         client: format({ host: advertised(name).host, port: this.#listener.address.port }),
       },
     );
+    // If the broker fails to start, the caller reports the broker's own error.
+    serving.catch(() => {});
+    return { serving };
   }
 
   async close(): Promise<void> {
@@ -70,31 +76,33 @@ export class BrokerZooKeeper {
     await this.#listener?.close();
   }
 
-  #attach(addresses: MemberAddresses | undefined): void {
-    this.#options.broker.attach(({ nodeId, quorum, access, image, zookeeper, clock, random }) => {
-      const server = new ZooKeeperServer({
-        nodeId,
-        quorum,
-        clock,
-        random,
-        addresses,
-        logger: this.#logger,
-        settings: this.#settings,
-        askLeader: (request) => zookeeper.askLeader(request),
-        mayAccess: ({ user, host }, kind, path) =>
-          access.mayDo(
-            { principal: { type: 'User', name: user }, clientHost: host },
-            kind === 'read' ? Operation.READ : Operation.WRITE,
-            { type: ResourceType.TOPIC, name: path },
-          ),
-        isMember: (id) =>
-          image.brokers.has(id as typeof nodeId) || quorum.voterSet.some((it) => it.id === id),
-        digest: (bytes) => createHash('sha1').update(bytes).digest('base64'),
-      });
-      this.#server = server;
-      zookeeper.server = server;
-      return { stop: () => server.close() };
-    });
+  #attach(addresses: MemberAddresses | undefined): Promise<void> {
+    return this.#options.broker.attachEarly(
+      ({ nodeId, quorum, access, image, zookeeper, clock, random }) => {
+        const server = new ZooKeeperServer({
+          nodeId,
+          quorum,
+          clock,
+          random,
+          addresses,
+          logger: this.#logger,
+          settings: this.#settings,
+          askLeader: (request) => zookeeper.askLeader(request),
+          mayAccess: ({ user, host }, kind, path) =>
+            access.mayDo(
+              { principal: { type: 'User', name: user }, clientHost: host },
+              kind === 'read' ? Operation.READ : Operation.WRITE,
+              { type: ResourceType.TOPIC, name: path },
+            ),
+          isMember: (id) =>
+            image.brokers.has(id as typeof nodeId) || quorum.voterSet.some((it) => it.id === id),
+          digest: (bytes) => createHash('sha1').update(bytes).digest('base64'),
+        });
+        this.#server = server;
+        zookeeper.server = server;
+        return { stop: () => server.close() };
+      },
+    );
   }
 
   #accept(connection: Connection): void {
@@ -105,7 +113,7 @@ export class BrokerZooKeeper {
       const host = canonicalHost(remoteAddress.replace(/:\d+$/, ''));
       return this.#server.accept(connection, { user: principal.name, host });
     }
-    if (broker.isReady && principal === undefined)
+    if (this.#server !== undefined)
       this.#logger.warn(
         'connection refused: ssl.principal.mapping.rules gives no user for the certificate',
         { remoteAddress },

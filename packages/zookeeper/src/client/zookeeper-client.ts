@@ -1,8 +1,8 @@
 /** A small ZooKeeper client, for the import of a tree. It uses one connection, and does not reconnect. */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
-import { FrameReader, Reader, utf8Encode } from '@odradek/protocol';
+import { FrameReader, type Reader, utf8Encode } from '@odradek/protocol';
 import { Code, OpCode, PASSWORD_BYTES, Xid } from '../wire/codes.ts';
-import { JuteWriter, readString } from '../wire/jute.ts';
+import { juteReader, JuteWriter, readString } from '../wire/jute.ts';
 
 export interface Reply {
   readonly zxid: number;
@@ -74,7 +74,7 @@ export class ZooKeeperClient {
     this.#heardAtMs = options.clock.monotonicMs();
     const frames = new FrameReader({
       frameBytesMax: RESPONSE_BYTES_MAX,
-      onFrame: (frame) => this.#receive(new Reader(frame.slice())),
+      onFrame: (frame) => this.#receive(juteReader(frame.slice())),
     });
     connection.start({
       onBytes: (chunk) => {

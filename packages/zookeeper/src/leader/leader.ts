@@ -3,11 +3,12 @@
  * owns each session. So a delayed write from a client's old connection cannot overtake the writes of its new one. A new
  * leader knows no owners: all clients have to connect again, as with ZooKeeper.
  */
-import { MalformedFrame, Reader, utf8Decode } from '@odradek/protocol';
+import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';
 import type { ZooKeeperOptions } from '../options.ts';
 import type { Quotas } from '../quotas.ts';
 import { Code, OpCode } from '../wire/codes.ts';
+import { juteReader } from '../wire/jute.ts';
 import { answerOf, CallKind, REJECTED, type Call, type LeaderResponse } from './calls.ts';
 import { createSystemNodes, registerServer } from './system-nodes.ts';
 import { Writes, type Executed } from './writes.ts';
@@ -79,7 +80,7 @@ export class Leader {
   }
 
   #request({ bytes, caller, sessionId }: Call): Executed | Promise<Executed> {
-    const reader = new Reader(bytes);
+    const reader = juteReader(bytes);
     const opCode = reader.int32();
     // The response to a sync repeats the path of the request. `execute` confirms the leadership.
     if (opCode === OpCode.sync) return uncommitted(Code.ok, reader.raw(reader.bytesLeft));

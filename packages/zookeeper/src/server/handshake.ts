@@ -1,9 +1,8 @@
 /** Handles the first message of a client, which opens a session or continues an existing one. */
-import { Reader } from '@odradek/protocol';
 import type { Session, SessionId } from '@odradek/quorum';
 import { callOf, CallKind, NO_BYTES, type Answer } from '../leader/calls.ts';
 import { Code, PASSWORD_BYTES } from '../wire/codes.ts';
-import type { JuteWriter } from '../wire/jute.ts';
+import { juteReader, type JuteWriter } from '../wire/jute.ts';
 import type { ServerParts } from './server-parts.ts';
 
 export type Handshake =
@@ -20,7 +19,7 @@ export function connectSession(
   onResult: (result: Handshake) => void,
 ): void {
   const { settings, random, writeLink } = parts;
-  const reader = new Reader(frame);
+  const reader = juteReader(frame);
   // The protocol version is always 0.
   reader.int32();
   const seenZxid = reader.int64();

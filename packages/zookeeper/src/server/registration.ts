@@ -8,7 +8,7 @@ import type { ServerParts } from './server-parts.ts';
 export function registerIfNeeded(parts: ServerParts): Promise<void> {
   const { quorum, nodeId, isMember, writeLink } = parts;
   const addresses = parts.addresses;
-  if (addresses === undefined) return Promise.resolve();
+  if (addresses === undefined || !isMember(nodeId)) return Promise.resolve();
   const role = quorum.snapshot.voters.some((id) => id === nodeId) ? 'participant' : 'observer';
   // ZooKeeper's format has a second port, for elections. It must differ from the first, and Odradek has none.
   const line = `server.${nodeId}=${addresses.peer}:0:${role};${addresses.client}`;

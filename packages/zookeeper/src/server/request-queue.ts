@@ -2,9 +2,10 @@
  * Executes the requests of one client in their order. Consecutive writes go to the leader without waiting for each
  * other. A read waits for the writes before it. A write waits for the reads before it, because they must not see it.
  */
-import { Reader } from '@odradek/protocol';
+import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';
 import { LEADER_OP_CODES } from '../wire/write-requests.ts';
+import { juteReader } from '../wire/jute.ts';
 
 export interface RequestHandlers {
   /** False while the server must not respond. Call `advance` when that may have changed. */
@@ -55,7 +56,7 @@ export class RequestQueue {
 
   /** `frame` is valid only during the call. Throws MalformedFrame if it has no header. */
   add(frame: Uint8Array, receivedAtMs: number): void {
-    const reader = new Reader(frame);
+    const reader = juteReader(frame);
     const xid = reader.int32();
     const opCode = reader.int32();
     const isForLeader = LEADER_OP_CODES.has(opCode);
@@ -85,7 +86,7 @@ export class RequestQueue {
       if ((request.isForLeader && answer === undefined) || !handlers.mayRespond()) break;
       this.#removeFirst();
       if (answer !== undefined) handlers.respond(xid, opCode, answer);
-      else handlers.answerLocally(xid, opCode, new Reader(frame.subarray(HEADER_BYTES)));
+      else handlers.answerLocally(xid, opCode, juteReader(frame.subarray(HEADER_BYTES)));
       handlers.answered(request.receivedAtMs);
       this.#forwardWrites();
     }

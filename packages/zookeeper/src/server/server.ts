@@ -3,7 +3,7 @@
  * tree. Writes and sessions go to the server on the leader of the metadata quorum.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
-import { decode, encode, Reader } from '@odradek/protocol';
+import { decode, encode } from '@odradek/protocol';
 import { joined, type TreeChange } from '@odradek/quorum';
 import { newCaller } from '../access/caller.ts';
 import { leaderRequest, leaderResponse, type Call, type LeaderResponse } from '../leader/calls.ts';
@@ -13,6 +13,7 @@ import { answerWord } from '../monitoring/four-letter-words.ts';
 import { Traffic } from '../monitoring/traffic.ts';
 import type { ClusterUser, ZooKeeperOptions } from '../options.ts';
 import { Quotas } from '../quotas.ts';
+import { juteReader } from '../wire/jute.ts';
 import { ClientConnection } from './client-connection.ts';
 import { LeaderLink } from './leader-link.ts';
 import { registerIfNeeded } from './registration.ts';
@@ -30,7 +31,6 @@ export class ZooKeeperServer {
   readonly #connections = new Set<ClientConnection>();
   readonly #connectionsByHost = new Map<string, number>();
   readonly #timers = new Set<TimerHandle>();
-  readonly #unsubscribe: readonly (() => void)[];
   #warnedAtMs = -Infinity;
   #isClosed = false;
 
@@ -59,10 +59,8 @@ export class ZooKeeperServer {
     };
     this.#leader = new Leader(options, quotas);
     this.#expiry = new NodeExpiry(options);
-    this.#unsubscribe = [
-      quorum.onChange((changes, zxid) => this.#apply(changes, zxid)),
-      this.#followLeader(),
-    ];
+    quorum.onChange((changes, zxid) => this.#apply(changes, zxid));
+    this.#followLeader();
     this.#repeat(settings.containerCheckIntervalMs, async () => this.#expiry.check());
     if (options.addresses !== undefined)
       this.#repeat(REGISTRATION_CHECK_MS, () => registerIfNeeded(this.#parts));
@@ -92,15 +90,17 @@ export class ZooKeeperServer {
 
   /** Executes the calls that the server on another broker has passed to `askLeader`. */
   async answerMember(request: Uint8Array): Promise<Uint8Array> {
-    const { calls } = decode(leaderRequest, 0, new Reader(request));
+    const { calls } = decode(leaderRequest, 0, juteReader(request));
     return joined(encode(leaderResponse, 0, await this.#leader.execute(calls)));
   }
 
-  /** Closes all connections. Their sessions stay open, so the clients can continue at another server. */
+  /**
+   * Closes all connections. Their sessions stay open, so the clients can continue at another server. The server still
+   * answers other servers while this node leads.
+   */
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#timers) this.#parts.clock.clearTimeout(timer);
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
     for (const connection of this.#connections) connection.close('the broker stops');
   }
 
@@ -108,7 +108,7 @@ export class ZooKeeperServer {
     const { quorum, askLeader } = this.#parts;
     if (quorum.acceptsProposals) return this.#leader.execute(calls);
     const response = await askLeader(joined(encode(leaderRequest, 0, { calls })));
-    return decode(leaderResponse, 0, new Reader(response));
+    return decode(leaderResponse, 0, juteReader(response));
   }
 
   #apply(changes: readonly TreeChange[], zxid: number): void {
@@ -122,10 +122,10 @@ export class ZooKeeperServer {
   }
 
   /** Only the leader that has connected a session accepts its requests (leader.ts). */
-  #followLeader(): () => void {
+  #followLeader(): void {
     const { quorum } = this.#parts;
     let known = quorum.snapshot;
-    return quorum.subscribe((now) => {
+    quorum.subscribe((now) => {
       if (now.epoch === known.epoch && now.leaderId === known.leaderId) return;
       known = now;
       this.#leader.leaderChanged();

@@ -2,13 +2,21 @@
  * Reads and writes Jute, the encoding of ZooKeeper's messages. Numbers are big-endian. Strings, byte arrays and lists
  * begin with their length as an int32, which is -1 for null.
  */
-import { utf8Decode, utf8Write, type Reader } from '@odradek/protocol';
+import { Reader, utf8Decode, utf8Write } from '@odradek/protocol';
 
 const TWO_POW_32 = 2 ** 32;
 const BUFFER_BYTES_MIN = 512;
 /** `take` drops a larger buffer, so that one large response does not keep its memory. */
 const BUFFER_BYTES_KEPT = 32 * 1024;
 const UTF8_BYTES_PER_UNIT_MAX = 3;
+const SLOTS_PER_BYTE = 64;
+
+/**
+ * Reader's usual budget for decoded objects is made for Kafka's requests, and would refuse a large multi-operation. Here
+ * the size of a message is the only limit.
+ */
+export const juteReader = (bytes: Uint8Array): Reader =>
+  new Reader(bytes, SLOTS_PER_BYTE, Infinity);
 
 /** Some clients send null for an empty string. */
 export function readString(reader: Reader): string {

@@ -1,0 +1,80 @@
+// Creates docs/zookeeper-tests.md from the records that the test suites of kazoo and Curator write.
+import { table } from './markdown.mjs';
+
+/** Why tests of kazoo fail with Odradek, by the name of their class. */
+const KAZOO_REASONS = {
+  TestReconfig: 'Odradek does not change its voters with `reconfig`.',
+  TestReadOnlyMode: 'Odradek has no read-only mode.',
+  TestSASLDigestAuthentication: 'Odradek has no SASL for these clients.',
+  TestLegacySASLDigestAuthentication: 'Odradek has no SASL for these clients.',
+  TestSSLClient:
+    'The test needs a port with TLS beside a port without TLS. A broker has one of them.',
+};
+
+const percent = (passed, of) => `${passed} of ${of}, ${((100 * passed) / of).toFixed(1)} %`;
+const failuresOf = ({ notPassed }) =>
+  notPassed.filter((it) => (it.outcome ?? it.status) === 'failed');
+const counts = ({ passed, failed, skipped }) => `${passed}; ${failed}; ${skipped}`;
+
+export const zookeeperTests = (kazoo, curator) => {
+  const { all, withServer } = kazoo.comparison;
+  const kazooRow = (side) => (it) => {
+    const [, group, name] = it.name.split('::');
+    return [
+      side,
+      `kazoo: ${group}.${name}`,
+      (side === 'Odradek' && KAZOO_REASONS[group]) || it.reason,
+    ];
+  };
+  const curatorRow = (side) => (it) => [side, `Curator: ${it.test}`, it.explanation ?? it.reason];
+  return `# The test suites of ZooKeeper's clients
+
+\`npm run generate\` creates this page from docs/zookeeper-kazoo.json and docs/zookeeper-curator.json. These commands
+write the two files. They need Java, Maven and Python, and each takes about half an hour on two cores:
+
+\`\`\`sh
+node test/zookeeper/kazoo/main.mjs
+node test/zookeeper/curator/run.mjs
+\`\`\`
+
+Both suites run completely and unchanged, once with Apache ZooKeeper ${kazoo.versions.zookeeper} and once with Odradek. Only the code that
+starts the servers is replaced. kazoo's tests get three servers. As in Curator's own build, a failed test of Curator is
+repeated up to two times.
+
+${table(
+  [
+    'suite',
+    'ZooKeeper: passed; failed; skipped',
+    'Odradek: passed; failed; skipped',
+    'passes with Odradek, of those that pass with ZooKeeper',
+  ],
+  [
+    [
+      `kazoo ${kazoo.versions.kazoo}`,
+      counts(kazoo.zookeeper),
+      counts(kazoo.odradek),
+      percent(all.passed, all.of),
+    ],
+    ['kazoo, only tests that use a server', '', '', percent(withServer.passed, withServer.of)],
+    [
+      `Curator's recipes ${curator.versions.curator}`,
+      counts(curator.zookeeper),
+      counts(curator.odradek),
+      percent(curator.passedWithBoth, curator.zookeeper.passed),
+    ],
+  ],
+)}
+
+## Tests that fail
+
+${table(
+  ['server', 'test', 'reason'],
+  [
+    ...failuresOf(kazoo.odradek).map(kazooRow('Odradek')),
+    ...failuresOf(curator.odradek).map(curatorRow('Odradek')),
+    ...failuresOf(kazoo.zookeeper).map(kazooRow('ZooKeeper')),
+    ...failuresOf(curator.zookeeper).map(curatorRow('ZooKeeper')),
+  ],
+)}
+`;
+};
