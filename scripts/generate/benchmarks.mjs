@@ -92,8 +92,8 @@ export const benchmarks = (jsonl) => {
 - **ZooKeeper.** Three servers and the client share all cores and one disk. The client has 12 connections, four to each
   server. Each connection reads or writes its own node, with 32 requests in flight. The p99 is measured under this load.
   Apache ZooKeeper 3.9 runs with its default settings, and both products flush a write before they acknowledge it. In
-  each round, each product starts anew and is warmed up for 40 s, while the other one does not run. The raw rows are a
-  single server without replication.
+  each round, each product starts anew and is warmed up until its rates stop growing, while the other one does not run.
+  The raw rows are a single server without replication.
 - **Clients that follow a topic** connect over WebSocket, and each record has 1,000 bytes. The times are measured from
   the write of a record until its arrival at each client. 10,000 ms stands for ten seconds or more.
 
