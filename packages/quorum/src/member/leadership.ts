@@ -120,6 +120,10 @@ export class Leadership {
     return this.#proposals !== undefined;
   }
 
+  get overloadCount(): number {
+    return this.#proposals?.overloadCount ?? 0;
+  }
+
   /** Starts to accept proposals. The whole log must be applied to the tree. */
   activate(): void {
     const { epoch, log, committed, clock, crc32c, limits } = this.#options;

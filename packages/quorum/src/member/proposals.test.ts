@@ -1,5 +1,5 @@
 import { batchesIn, utf8Encode } from '@odradek/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { QUORUM_LIMITS } from '../limits.ts';
 import { create, recordingLogger, startLoneMember } from '../testing/lone-member.ts';
 import { freshVolume, LOG, pathsOf, rejection, runPromises } from '../testing/member-tests.ts';
@@ -135,6 +135,7 @@ describe('a proposal', () => {
     const volume = freshVolume();
     const { member } = await startLoneMember(volume, { limits: { ...QUORUM_LIMITS, ...limits } });
     const release = volume.disk.hold('sync', LOG);
+    onTestFinished(() => expect(member.overloadCount).toBe(1));
     const waiting = Array.from({ length: 3 }, (_unused, i) =>
       member.propose([create(`/${i}`, 'x'.repeat(100))]),
     );

@@ -58,6 +58,8 @@ const storageError = (reason: string): QuorumError =>
   new QuorumError('storage', `the metadata log does not accept a batch: ${reason}`);
 
 export class Proposals {
+  /** Grows at the moment when proposals are refused because of the load, and not because of their content. */
+  overloadCount = 0;
   readonly #options: ProposalsOptions;
   /** All appended but uncommitted changes, on top of the committed tree. */
   readonly #decided: Draft;
@@ -93,10 +95,12 @@ export class Proposals {
     if (
       this.#pendingCount >= limits.pendingProposalsMax ||
       this.#pendingBytes >= limits.pendingBytesMax
-    )
+    ) {
+      this.overloadCount += 1;
       return Promise.resolve(
         refusal('overloaded', 'too many proposals wait for their commit: try again'),
       );
+    }
     const batch = (this.#open ??= new OpenBatch(log.logEndOffset, clock.wallTimeMs()));
     const decision = decide(batch.draft ?? this.#decided, ops, {
       nextOffset: batch.nextOffset,
@@ -221,6 +225,7 @@ export class Proposals {
       for (const { reject } of proposers) reject(error);
       throw error;
     }
+    if (code === 'overloaded') this.overloadCount += 1;
     const refused = new OpenBatch(this.#options.log.logEndOffset, 0);
     const outcome = refusal(code, message);
     for (const { resolve, reject } of proposers)

@@ -137,6 +137,14 @@ export class QuorumMember {
     return this.#parts.leaderRole.leadership?.isActive === true;
   }
 
+  /**
+   * Grows as soon as this leader refuses proposals as `overloaded`. Their answers may come later. A caller whose
+   * proposals depend on each other can use the count to stop in time.
+   */
+  get overloadCount(): number {
+    return this.#parts.leaderRole.leadership?.overloadCount ?? 0;
+  }
+
   /** Returns undefined if this member does not lead. */
   describe(): QuorumDescription | undefined {
     return this.#parts.leaderRole.describe();

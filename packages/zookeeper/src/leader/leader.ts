@@ -47,15 +47,32 @@ export class Leader {
     const { quorum } = this.#options;
     if (!quorum.acceptsProposals) throw notLeading();
     const { epoch } = quorum.snapshot;
-    let executing: readonly Promise<Executed>[] = [];
-    quorum.shareBatches(() => (executing = calls.map((call) => this.#execute(call))));
-    const executed = await Promise.all(executing);
+    const executed = await Promise.all(this.#begin(calls));
     // An answer such as "the node exists" or "the session is alive" could be outdated if another node leads by now.
     if (executed.some((it) => !it.isCommitted)) {
       await quorum.sync();
       if (!quorum.acceptsProposals || quorum.snapshot.epoch !== epoch) throw notLeading();
     }
     return { nextOffset: quorum.appliedOffset, answers: executed.map((it) => it.answer) };
+  }
+
+  /** If the quorum drops a write because of its load, no later write of the same connection may take effect. */
+  #begin(calls: readonly Call[]): readonly Promise<Executed>[] {
+    const { quorum } = this.#options;
+    const { overloadCount } = quorum;
+    const executing: Promise<Executed>[] = [];
+    const isOverloaded = (): boolean => quorum.overloadCount !== overloadCount;
+    quorum.shareBatches(() => {
+      for (const call of calls)
+        executing.push(
+          isOverloaded() ? Promise.resolve(uncommitted(REJECTED)) : this.#execute(call),
+        );
+    });
+    if (isOverloaded())
+      for (const { sessionId, connectionId } of calls)
+        if (this.#owners.get(sessionId)?.connectionId === connectionId)
+          this.#owners.delete(sessionId);
+    return executing;
   }
 
   async #execute(call: Call): Promise<Executed> {

@@ -58,7 +58,8 @@ export class ClientSession implements Client, RequestHandlers {
       link: parts.renewalLink,
       clock: parts.clock,
       onRenewed: () => this.queue.advance(),
-      onLost: (reason) => this.ended(reason),
+      onLost: () => this.ended('the session has ended, or another connection has it'),
+      onTimeout: () => connection.close(`the session was not renewed for ${timeoutMs} ms`),
     });
   }
 

@@ -18,7 +18,10 @@ export interface SessionLeaseOptions {
   readonly link: Pick<LeaderLink, 'call'>;
   readonly clock: Clock;
   readonly onRenewed: () => void;
-  readonly onLost: (reason: string) => void;
+  /** The session has ended, or another connection has it. */
+  readonly onLost: () => void;
+  /** The session was not renewed for its whole timeout. */
+  readonly onTimeout: () => void;
 }
 
 /** A request is reported to the leader after at most this fraction of the timeout. */
@@ -48,7 +51,7 @@ export class SessionLease {
     this.#reportAfter(this.#options.timeoutMs * REPORT_DELAY);
   }
 
-  /** If the result is false, a renewal is on its way, and `onRenewed` or `onLost` follows. */
+  /** If the result is false, a renewal is on its way, and one of the three listeners is called later. */
   mayRespond(nowMs: number): boolean {
     if (nowMs - this.#renewedAtMs < this.#options.timeoutMs / 3) return true;
     this.#renew();
@@ -84,8 +87,7 @@ export class SessionLease {
         this.#hasNews = true;
         return this.#reportAfter(RETRY_MS);
       }
-      if (answer.code === REJECTED)
-        return onLost('the session has ended, or another connection has it');
+      if (answer.code === REJECTED) return onLost();
       this.#renewedAtMs = sentAtMs;
       if (this.#hasNews) this.#reportAfter(timeoutMs * REPORT_DELAY);
       onRenewed();
@@ -93,12 +95,12 @@ export class SessionLease {
   }
 
   #watchEnd(): void {
-    const { clock, timeoutMs, onLost } = this.#options;
+    const { clock, timeoutMs, onTimeout } = this.#options;
     const leftMs = (): number => this.#renewedAtMs + timeoutMs - clock.monotonicMs();
     this.#endTimer = clock.setTimeout(
       () => {
         if (leftMs() > 0) this.#watchEnd();
-        else onLost(`the session was not renewed for ${timeoutMs} ms`);
+        else onTimeout();
       },
       Math.max(0, leftMs()),
     );
