@@ -85,6 +85,7 @@ export interface LogState extends LogContents {
   savedEpochsRevision: number;
   pendingSeals: number;
   readonly onSealed: () => void;
+  readonly onLogStartMoved: () => void;
   /** Only 'open' accepts appends. */
   phase: LogPhase;
   /** The last reported recovery point. It does not change while a checkpoint file is outdated. */

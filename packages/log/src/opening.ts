@@ -17,6 +17,7 @@ import { Writer } from './writer.ts';
 export interface LogListener {
   onFlushed(flushedOffset: Offset): void;
   onSealed(): void;
+  onLogStartMoved(): void;
   onVolumeFull(): void;
   onFailed(error: Error): void;
 }
@@ -99,6 +100,7 @@ export function startParts(
     savedEpochsRevision: 0,
     pendingSeals: 0,
     onSealed: () => listener().onSealed(),
+    onLogStartMoved: () => listener().onLogStartMoved(),
     recoveryPoint: logEndOffset,
     firstDirtyOffset: options.firstDirtyOffset ?? logStartOffset,
     cleanEndOffset: options.cleanShutdown === true ? logEndOffset : offset(-1),

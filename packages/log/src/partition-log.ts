@@ -47,6 +47,8 @@ export class PartitionLog {
   onFlushed: (flushedOffset: Offset) => void = () => {};
   /** Called when a full segment and its indexes are on disk. The recovery point can then move past the segment. */
   onSealed: () => void = () => {};
+  /** Called when retention or `deleteRecordsBefore` has advanced the log start offset. */
+  onLogStartMoved: () => void = () => {};
   /** Called when the log starts to wait for disk space or for a free file handle. */
   onVolumeFull: () => void = () => {};
   /** Called once. The log accepts no more appends, so the replica must go offline. */

@@ -45,6 +45,7 @@ function moveLogStart(log: LogState, start: Offset): void {
   if (log.highWatermark < start) log.highWatermark = start;
   log.epochs.truncateFromStart(start);
   saveLeaderEpochsInBackground(log);
+  log.onLogStartMoved();
 }
 
 function isBelowStart(log: LogState): Condition {

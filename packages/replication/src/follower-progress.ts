@@ -14,6 +14,13 @@ export interface FollowerFetch {
   readonly logStartOffset: Offset;
 }
 
+/** A fetch session of a follower that skips the partition because it is idle (idle-follower.ts). */
+export interface Skipping {
+  lastFetchMs(): number;
+  /** Another session of the follower has fetched the partition, so this session must read it again. */
+  onReplaced(): void;
+}
+
 export class FollowerProgress {
   readonly nodeId: NodeId;
   /** Undefined before the first fetch of this epoch. */
@@ -27,6 +34,7 @@ export class FollowerProgress {
   #lastCaughtUpMs: number;
   #lastFetchMs: number;
   #leaderEndAtLastFetch: Offset;
+  #skipping: Skipping | undefined;
 
   constructor(nodeId: NodeId, isInSync: boolean, leaderEnd: Offset, nowMs: number) {
     this.nodeId = nodeId;
@@ -36,10 +44,11 @@ export class FollowerProgress {
   }
 
   get lastCaughtUpMs(): number {
-    return this.#lastCaughtUpMs;
+    return Math.max(this.#lastCaughtUpMs, this.#skipping?.lastFetchMs() ?? -Infinity);
   }
 
   fetched(fetch: FollowerFetch, leaderEnd: Offset, nowMs: number): void {
+    this.#replaceSkipping(undefined);
     if (this.brokerEpoch !== undefined && this.brokerEpoch !== fetch.brokerEpoch) {
       // The follower has restarted since its last fetch. Its earlier progress does not count any more.
       this.#lastCaughtUpMs = -Infinity;
@@ -58,7 +67,36 @@ export class FollowerProgress {
     this.#leaderEndAtLastFetch = leaderEnd;
   }
 
+  /** Whether the last fetch had the same values. */
+  hasRecorded(fetch: FollowerFetch): boolean {
+    return (
+      this.endOffset === fetch.fetchOffset &&
+      this.logStartOffset === fetch.logStartOffset &&
+      this.brokerEpoch === fetch.brokerEpoch
+    );
+  }
+
+  /** Until `endSkipping`, each fetch of the session counts as a fetch at the end of the leader's log. */
+  beginSkipping(skipping: Skipping): void {
+    this.#replaceSkipping(skipping);
+  }
+
+  /** Must be called as soon as the leader's log grows. */
+  endSkipping(skipping: Skipping): void {
+    if (skipping !== this.#skipping) return;
+    this.#lastCaughtUpMs = this.lastCaughtUpMs;
+    this.#lastFetchMs = Math.max(this.#lastFetchMs, skipping.lastFetchMs());
+    this.#skipping = undefined;
+  }
+
+  #replaceSkipping(next: Skipping | undefined): void {
+    const previous = this.#skipping;
+    if (previous !== undefined) this.endSkipping(previous);
+    this.#skipping = next;
+    previous?.onReplaced();
+  }
+
   isCaughtUp(leaderEnd: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
-    return this.endOffset === leaderEnd || nowMs - this.#lastCaughtUpMs <= lagTimeMaxMs;
+    return this.endOffset === leaderEnd || nowMs - this.lastCaughtUpMs <= lagTimeMaxMs;
   }
 }

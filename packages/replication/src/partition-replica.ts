@@ -25,6 +25,7 @@ import {
   type FollowerPosition,
   type Truncation,
 } from './following.ts';
+import { isFollowerIdle, type RepeatedFetch } from './idle-follower.ts';
 import { Leadership } from './leadership.ts';
 import { commitFlushed, holdReads, truncated } from './mirroring.ts';
 import { preferredReadReplica } from './read-replica.ts';
@@ -170,6 +171,7 @@ export class PartitionReplica {
       if (state.role.kind === 'leader') advanceHighWatermark(state);
       else if (state.mirror !== undefined) commitFlushed(state);
     };
+    log.onLogStartMoved = () => state.watchers.notify();
   }
 
   /** The log is closed, and another log will take its place. */
@@ -300,6 +302,11 @@ export class PartitionReplica {
   shrinkIsr(): void {
     this.leadership?.shrinkIsr();
     advanceHighWatermark(this.#state);
+  }
+
+  /** Whether the leader may skip this partition in the fetches of a follower. */
+  isFollowerIdle(fetch: RepeatedFetch): boolean {
+    return isFollowerIdle(this.#state, fetch);
   }
 
   /** For metrics, throttles and descriptions. */

@@ -4,19 +4,16 @@
  * partitions with new records, offsets or errors.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
-import type { FetchTarget } from './fetch-target.ts';
+import type { FetchTarget, SessionPartition } from './fetch-target.ts';
+import {
+  IdlePartitions,
+  type ActivePartitions,
+  type ReplicaFinder,
+  type SessionFollower,
+} from './idle-partitions.ts';
 import type { GatheredRead } from './read-partitions.ts';
 
-export type { FetchTarget };
-
-/** A partition in the session, with the offsets that the client received last. */
-export interface SessionPartition {
-  readonly key: string;
-  target: FetchTarget;
-  /** The high watermark that the client received last. With -1 the next response contains the partition. */
-  sentHighWatermark: number;
-  sentLogStartOffset: number;
-}
+export type { FetchTarget, SessionPartition };
 
 export const targetKey = (topicId: Uuid | null, topic: string, partition: number): string =>
   `${topicId ?? topic}:${partition}`;
@@ -40,6 +37,8 @@ export class FetchSession {
   nextEpoch = 1;
   lastUsedMs: number;
   readonly #partitions = new Map<string, SessionPartition>();
+  /** Present in the session of a follower. */
+  #idle: IdlePartitions | undefined;
 
   constructor(id: number, usesTopicIds: boolean, nowMs: number) {
     this.id = id;
@@ -56,13 +55,35 @@ export class FetchSession {
   update(targets: readonly FetchTarget[], forgotten: readonly string[]): void {
     for (const target of targets) {
       const key = targetKey(target.topicId, target.topic, target.partition);
-      const known = this.#partitions.get(key);
-      if (known !== undefined) known.target = target;
-      else {
-        this.#partitions.set(key, { key, target, sentHighWatermark: -1, sentLogStartOffset: -1 });
+      let partition = this.#partitions.get(key);
+      if (partition === undefined) {
+        partition = { key, target, sentHighWatermark: -1, sentLogStartOffset: -1, isQuiet: false };
+        this.#partitions.set(key, partition);
       }
+      partition.target = target;
+      partition.isQuiet = false;
+      this.#idle?.activate(partition);
     }
-    for (const key of forgotten) this.#partitions.delete(key);
+    for (const key of forgotten) {
+      const partition = this.#partitions.get(key);
+      if (partition !== undefined) this.#idle?.remove(partition);
+      this.#partitions.delete(key);
+    }
+  }
+
+  /** The partitions that a request of this follower must read. Call this once for each request. */
+  activePartitions(follower: SessionFollower, replicaOf: ReplicaFinder): ActivePartitions {
+    const known = this.#idle?.follower;
+    if (known?.nodeId !== follower.nodeId || known.brokerEpoch !== follower.brokerEpoch)
+      this.close();
+    this.#idle ??= new IdlePartitions(follower, this.#partitions.values());
+    return this.#idle.beginFetch(this.lastUsedMs, replicaOf);
+  }
+
+  /** Stops watching the replicas of idle partitions. */
+  close(): void {
+    this.#idle?.close();
+    this.#idle = undefined;
   }
 
   /** The partitions in the order in which they must be read. */
@@ -77,6 +98,10 @@ export class FetchSession {
       partition.sentLogStartOffset !== read.logStartOffset;
     partition.sentHighWatermark = read.highWatermark;
     partition.sentLogStartOffset = read.logStartOffset;
+    partition.isQuiet =
+      read.errorCode === ErrorCode.NONE &&
+      read.sizeBytes === 0 &&
+      read.divergingEpoch === undefined;
     if (read.errorCode !== ErrorCode.NONE) {
       // The response after an error must contain the partition, even if its offsets have not changed.
       partition.sentHighWatermark = -1;
@@ -86,6 +111,7 @@ export class FetchSession {
       // The next request reads this partition last. So every partition gets its turn, even if all responses are full.
       this.#partitions.delete(partition.key);
       this.#partitions.set(partition.key, partition);
+      this.#idle?.readLast(partition);
       return true;
     }
     const hasPreferredReplica = read.preferredReadReplica !== undefined;

@@ -138,6 +138,7 @@ export class FetchSessions {
   }
 
   #remove(session: FetchSession): void {
+    session.close();
     if (this.#sessions.delete(session.id)) this.#partitionCount -= session.size;
   }
 }

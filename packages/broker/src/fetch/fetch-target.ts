@@ -14,3 +14,14 @@ export interface FetchTarget {
   /** The log start offset of a follower; -1 for a client. */
   readonly logStartOffset: number;
 }
+
+/** A partition in a fetch session, with the offsets that the client received last. */
+export interface SessionPartition {
+  readonly key: string;
+  target: FetchTarget;
+  /** The high watermark that the client received last. With -1 the next response contains the partition. */
+  sentHighWatermark: number;
+  sentLogStartOffset: number;
+  /** The last read of this target returned no records, no error and no diverging epoch. */
+  isQuiet: boolean;
+}

@@ -31,13 +31,19 @@ export interface GatherHost extends ReadHost {
   onClosed(listener: () => void): () => void;
   /** Whether a higher high watermark is a reason to return, even without new records. */
   isNewHighWatermark?(index: number, highWatermark: number): boolean;
+  /**
+   * Present if the request skips idle partitions, which are appended to the targets when they change. Sets or removes
+   * the callback that runs after a target was appended.
+   */
+  readonly onTargetAdded?: ((listener: (() => void) | undefined) => void) | undefined;
 }
 
 type Reads = readonly GatheredRead[];
 
 /**
  * Returns one result per target, in the same order. The first partition with records returns a complete batch, even if
- * the batch is larger than the limits (KIP-74). Rejects only after an internal error.
+ * the batch is larger than the limits (KIP-74). Targets that were appended after the last read have no result. Rejects only after an
+ * internal error.
  */
 export const gather = (request: GatherRequest, host: GatherHost): Promise<Reads> | Reads => {
   const first = readPartitions(request, host, false);
@@ -53,13 +59,14 @@ const answerOrWait = (
   mayBeOutdated: boolean,
 ): Promise<Reads> | Reads => {
   const { targets, minBytes, maxWaitMs } = request;
-  if (maxWaitMs <= 0 || targets.length === 0 || first.countedBytes >= minBytes) return first.reads;
+  if (maxWaitMs <= 0 || first.countedBytes >= minBytes) return first.reads;
   if (hasNews(first.reads, host)) return first.reads;
   // A client that also requests unknown topics waits for its other partitions. Otherwise it would send requests
   // without a pause.
   const absent = new Set<number>();
   first.reads.forEach((it, i) => isAbsent(it.errorCode) && absent.add(i));
-  if (absent.size === targets.length || hasError(first.reads, absent)) return first.reads;
+  const hasNoPartition = absent.size === targets.length && host.onTargetAdded === undefined;
+  if (hasNoPartition || hasError(first.reads, absent)) return first.reads;
   return waitForMore(first.reads, absent, request, host, mayBeOutdated);
 };
 
@@ -97,6 +104,7 @@ const waitForMore = (
       isDone = true;
       host.clock.clearTimeout(timer);
       removeCloseListener();
+      host.onTargetAdded?.(undefined);
       for (const replica of watched) replica.unwatch(recheck);
     };
     const finish = (reads: Reads): void => {
@@ -141,12 +149,20 @@ const waitForMore = (
       request.maxWaitMs,
     );
     const removeCloseListener = host.onClosed(() => finish(nothing));
-    for (const target of request.targets) {
-      const replica = host.replicaOf(target);
-      if (typeof replica === 'number') continue;
-      watched.add(replica);
-      replica.watch(recheck, { ofAppends: request.replica !== undefined });
-    }
+    let watchedTargets = 0;
+    const watchTargets = (): void => {
+      while (watchedTargets < request.targets.length) {
+        const replica = host.replicaOf(request.targets[watchedTargets++]!);
+        if (typeof replica === 'number') continue;
+        watched.add(replica);
+        replica.watch(recheck, { ofAppends: request.replica !== undefined });
+      }
+    };
+    watchTargets();
+    host.onTargetAdded?.(() => {
+      watchTargets();
+      recheck();
+    });
     // If the first read was asynchronous, records may have been appended before the watch began.
     if (mayBeOutdated) recheck();
   });

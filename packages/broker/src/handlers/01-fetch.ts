@@ -10,7 +10,12 @@ import { gather, type GatheredRead, type GatherHost, type GatherRequest } from '
 import { REQUEST_TIMEOUT_MS_MAX } from '../limits.ts';
 import type { FetchServices } from '../services.ts';
 import { leaderEndpoints } from './current-leader.ts';
-import { chargeFollower, clientOptions, followerOptions } from './fetch-policies.ts';
+import {
+  activePartitions,
+  chargeFollower,
+  clientOptions,
+  followerOptions,
+} from './fetch-policies.ts';
 import { fetchInParts } from './fetch-in-parts.ts';
 import {
   NO_SESSION,
@@ -58,8 +63,13 @@ export const answerFetch = (
   if (session.kind === 'refused') {
     return { errorCode: session.errorCode, sessionId: NO_SESSION, responses: [] };
   }
-  const partitions = session.kind === 'incremental' ? session.session.partitions() : undefined;
-  const targets = partitions?.map((it) => it.target) ?? requested;
+  const follower = isReplica
+    ? { nodeId: nodeId(replicaId), brokerEpoch: request.replicaState.replicaEpoch }
+    : undefined;
+  const known = session.kind === 'incremental' ? session.session : undefined;
+  const active = known && follower && activePartitions(broker, known, follower);
+  const partitions = active?.partitions ?? known?.partitions();
+  const targets = active?.targets ?? partitions?.map((it) => it.target) ?? requested;
   const isReadable = broker.access.readableTopics(context, 'Fetch');
   const { quota } = context;
   const maxBytes = Math.min(
@@ -72,19 +82,15 @@ export const answerFetch = (
     maxBytes,
     minBytes: Math.min(request.minBytes, maxBytes),
     maxWaitMs: broker.budget.mayWait ? Math.min(request.maxWaitMs, REQUEST_TIMEOUT_MS_MAX) : 0,
-    ...(isReplica
-      ? {
-          replica: {
-            nodeId: nodeId(replicaId),
-            brokerEpoch: request.replicaState.replicaEpoch,
-          },
-        }
+    ...(follower !== undefined
+      ? { replica: follower }
       : { mayReadFollower: apiVersion >= RACK_VERSION_MIN }),
     isolation,
   };
   const host: GatherHost = {
     clock: broker.clock,
     onClosed: context.onClosed,
+    onTargetAdded: active?.onTargetAdded,
     reserveResponse: (bytes) => broker.budget.reserveResponse(bytes),
     releaseResponse: (bytes) => broker.budget.releaseResponse(bytes),
     replicaOf: (target) => {

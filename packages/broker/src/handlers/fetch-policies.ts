@@ -1,8 +1,9 @@
-/** Decides which replica serves a consumer, and how fast followers may fetch. */
+/** Decides which replica serves a consumer, which partitions a follower's fetch reads, and how fast followers may fetch. */
 import { offset, type NodeId } from '@odradek/protocol';
 import { replicaSelectorOf } from '../config/index.ts';
-import type { FetchTarget, SessionPartition } from '../fetch/fetch-session.ts';
+import type { FetchSession, FetchTarget, SessionPartition } from '../fetch/fetch-session.ts';
 import type { GatherHost, GatheredRead, ReadablePartition } from '../fetch/gather.ts';
+import type { ActivePartitions, SessionFollower } from '../fetch/idle-partitions.ts';
 import type { FetchServices } from '../services.ts';
 import { findPartition } from './partitions.ts';
 
@@ -20,6 +21,17 @@ export const clientOptions = (
         nearerReplica: (target, replica) =>
           replica.preferredReadReplica(rackId, offset(target.fetchOffset)),
       };
+
+/** The fetch of a follower skips the idle partitions of its session. */
+export const activePartitions = (
+  broker: FetchServices,
+  session: FetchSession,
+  follower: SessionFollower,
+): ActivePartitions =>
+  session.activePartitions(follower, ({ topicId, topic, partition }) => {
+    const found = findPartition(broker, topicId, topic, partition);
+    return found.ok ? found.replica : undefined;
+  });
 
 export const followerOptions = (
   broker: FetchServices,

@@ -49,8 +49,8 @@ export const buildFetchResponse = (
   const known = partitions ?? session?.partitions();
   const responses: { topic: string; topicId: Uuid | null; partitions: PartitionResponse[] }[] = [];
   const byTopic = new Map<string, (typeof responses)[number]>();
-  targets.forEach((target, i) => {
-    const read = reads[i]!;
+  reads.forEach((read, i) => {
+    const target = targets[i]!;
     const mustInclude = known === undefined || session!.noteRead(known[i]!, read);
     if (!mustInclude && context.kind === 'incremental') return;
     const key = target.topicId ?? target.topic;

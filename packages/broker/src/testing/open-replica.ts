@@ -5,7 +5,7 @@
 import { PartitionLog, defaultLogConfig } from '@odradek/log';
 import { silentLogger, type Clock } from '@odradek/ports';
 import { crc32cJs, leaderEpoch, nodeId, type Uuid } from '@odradek/protocol';
-import { PartitionReplica } from '@odradek/replication';
+import { PartitionReplica, type ReplicaCluster } from '@odradek/replication';
 import { MemoryDisk } from '@odradek/storage/memory';
 import { batchOf } from './records.ts';
 import { seededRandom } from './test-broker.ts';
@@ -21,6 +21,7 @@ export interface OpenReplicaOptions {
   /** Whether the log was closed cleanly. Then nothing is scanned. */
   readonly cleanShutdown?: boolean;
   readonly onReadFailed?: (error: unknown) => void;
+  readonly cluster?: ReplicaCluster;
 }
 
 const ID = '0123456789abcdef0123456789abcdef' as Uuid;
@@ -29,7 +30,7 @@ export const openReplica = async (
   topic: string,
   clock: Clock,
   disk: MemoryDisk = new MemoryDisk({ random: seededRandom(1) }),
-  { cleanShutdown = false, onReadFailed = () => {} }: OpenReplicaOptions = {},
+  { cleanShutdown = false, onReadFailed = () => {}, cluster }: OpenReplicaOptions = {},
 ): Promise<OpenReplica> => {
   const log = await PartitionLog.open({
     topic,
@@ -51,6 +52,7 @@ export const openReplica = async (
     nodeId: self,
     settings: { minInsyncReplicas: 1 },
     onReadFailed,
+    ...(cluster && { cluster }),
   });
   replica.attach(log);
   replica.lead({

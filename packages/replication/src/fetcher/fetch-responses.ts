@@ -14,15 +14,19 @@ export class FetchResponses {
   readonly #options: LeaderFetcherOptions;
   readonly #partitions: ReadonlyMap<string, FetchedPartition>;
   readonly #session: FollowerSession;
+  readonly #onNamed: (key: string) => void;
 
+  /** `onNamed` is called for each partition in a response. */
   constructor(
     options: LeaderFetcherOptions,
     partitions: ReadonlyMap<string, FetchedPartition>,
     session: FollowerSession,
+    onNamed: (key: string) => void,
   ) {
     this.#options = options;
     this.#partitions = partitions;
     this.#session = session;
+    this.#onNamed = onNamed;
   }
 
   /** Returns undefined if there is nothing to wait for. */
@@ -31,6 +35,7 @@ export class FetchResponses {
     for (const topic of response.responses) {
       for (const answer of topic.partitions) {
         const key = partitionKey(topic.topicId, answer.partitionIndex);
+        this.#onNamed(key);
         const partition = this.#partitions.get(key);
         const requested = this.#session.requested(key);
         // Since the request, the partition was removed, or its leader epoch has changed.

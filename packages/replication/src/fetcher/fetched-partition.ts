@@ -21,6 +21,8 @@ export interface FetchedPartition {
   notBeforeMs: number;
   currentBackoffMs: number;
   isFlushAwaited: boolean;
+  /** Watches the replica, because its position can also change without a response, for example by retention. */
+  readonly watcher: () => void;
 }
 
 export const backOff = (
@@ -34,11 +36,12 @@ export const backOff = (
   partition.notBeforeMs = clock.monotonicMs() + partition.currentBackoffMs;
 };
 
-export const isThrottled = (
-  { key, replica }: FetchedPartition,
+/** In-sync replicas are never throttled: acknowledgements wait for them, and they fetch no more than producers send. */
+export const mayBeThrottled = (
+  { replica }: FetchedPartition,
   { throttle, nodeId }: LeaderFetcherOptions,
-): boolean => {
-  if (throttle === undefined || !throttle.isThrottled(key.topic, key.partition)) return false;
-  // In-sync replicas are never throttled: acknowledgements wait for them, and they fetch no more than producers send.
-  return !replica.assignment?.isr.includes(nodeId);
-};
+): boolean => throttle !== undefined && !replica.assignment?.isr.includes(nodeId);
+
+export const isThrottled = (partition: FetchedPartition, options: LeaderFetcherOptions): boolean =>
+  mayBeThrottled(partition, options) &&
+  options.throttle!.isThrottled(partition.key.topic, partition.key.partition);

@@ -27,6 +27,11 @@ const wanted = (
   highWatermark: offset(0),
 });
 
+const ALL_KEYS = TOPICS.flatMap((topicId) => [0, 1, 2, 3].map((it) => partitionKey(topicId, it)));
+
+const next = (session: FollowerSession, partitions: readonly WantedPartition[]): SessionPart =>
+  session.next(new Map(partitions.map((it) => [it.key, it])), ALL_KEYS, 100);
+
 const answered = (
   session: FollowerSession,
   sessionId: number,
@@ -49,10 +54,10 @@ const named = (part: SessionPart) =>
 describe('a follower’s fetch session', () => {
   it('names all partitions at first, then only changed ones, and forgets partitions that are not fetched', () => {
     const session = new FollowerSession();
-    const first = session.next([wanted(0, 0, 5), wanted(0, 1, 0), wanted(1, 0, 3)], 100);
+    const first = next(session, [wanted(0, 0, 5), wanted(0, 1, 0), wanted(1, 0, 3)]);
     expect([first.sessionId, first.sessionEpoch, named(first).length]).toEqual([0, 0, 3]);
     answered(session, 77);
-    const second = session.next([wanted(0, 0, 6), wanted(1, 0, 3)], 100);
+    const second = next(session, [wanted(0, 0, 6), wanted(1, 0, 3)]);
     expect([second.sessionId, second.sessionEpoch]).toEqual([77, 1]);
     expect(named(second)).toEqual([['t0', 0, 6]]);
     expect(second.forgottenTopicsData).toEqual([
@@ -64,22 +69,22 @@ describe('a follower’s fetch session', () => {
 
   it('begins again if the leader has lost it, or if an answer was lost', () => {
     const session = new FollowerSession();
-    session.next([wanted(0, 0, 5)], 100);
+    next(session, [wanted(0, 0, 5)]);
     answered(session, 77);
-    session.next([], 100);
+    next(session, []);
     expect(answered(session, 0, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)).toBe(false);
-    const again = session.next([wanted(0, 0, 5)], 100);
+    const again = next(session, [wanted(0, 0, 5)]);
     expect([again.sessionId, again.sessionEpoch, named(again).length]).toEqual([0, 0, 1]);
     answered(session, 78);
     session.failed();
-    const replaced = session.next([wanted(0, 0, 5)], 100);
+    const replaced = next(session, [wanted(0, 0, 5)]);
     expect([replaced.sessionId, replaced.sessionEpoch, named(replaced).length]).toEqual([78, 0, 1]);
   });
 
   it('does not exist if the leader creates none: every request then names all partitions', () => {
     const session = new FollowerSession();
     for (let n = 0; n < 3; n++) {
-      const part = session.next([wanted(0, 0, 5)], 100);
+      const part = next(session, [wanted(0, 0, 5)]);
       expect([part.sessionEpoch, named(part).length]).toEqual([0, 1]);
       answered(session, 0);
     }
@@ -97,9 +102,9 @@ describe('a follower’s fetch session', () => {
         let known = new Map<string, number>();
         let [id, epoch] = [0, 0];
         for (const [partitions, what] of rounds) {
-          const part = session.next(
+          const part = next(
+            session,
             partitions.map(([topic, partition, at]) => wanted(topic, partition, at)),
-            100,
           );
           if (what === 'requestLost') {
             session.failed();

@@ -5,6 +5,7 @@
  */
 import { ErrorCode, type FetchResponse, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { Input, Uuid, fetchRequest } from '@odradek/protocol';
+import type { FollowerPosition } from '../following.ts';
 
 export interface WantedPartition {
   readonly key: string;
@@ -35,7 +36,7 @@ export const partitionKey = (topicId: string, partition: number): string =>
 export class FollowerSession {
   #id = NO_SESSION;
   #epoch = EPOCH_INITIAL;
-  #known = new Map<string, WantedPartition>();
+  readonly #known = new Map<string, WantedPartition>();
   #isBeginning = true;
 
   /** The leader has not yet answered the first request of the session. */
@@ -48,18 +49,32 @@ export class FollowerSession {
     return this.#known.get(key);
   }
 
-  /** The session's part of the next request. It makes the leader's session contain exactly `wanted`. */
-  next(wanted: readonly WantedPartition[], partitionMaxBytes: number): SessionPart {
+  /**
+   * The session's part of the next request. It makes the leader's session contain exactly `wanted`. `changed` must
+   * contain the key of every entry that was added, changed or removed since the last call.
+   */
+  next(
+    wanted: ReadonlyMap<string, WantedPartition>,
+    changed: Iterable<string>,
+    partitionMaxBytes: number,
+  ): SessionPart {
     const isFull = this.#epoch === EPOCH_INITIAL;
+    if (isFull) this.#known.clear();
     const topics = new Map<
       Uuid,
       RequestedTopic & { partitions: RequestedTopic['partitions'][number][] }
     >();
-    const next = new Map<string, WantedPartition>();
-    for (const it of wanted) {
-      const known = this.#known.get(it.key);
-      next.set(it.key, it);
-      if (!isFull && known !== undefined && isSame(known, it)) continue;
+    const removed: WantedPartition[] = [];
+    for (const key of isFull ? wanted.keys() : changed) {
+      const known = this.#known.get(key);
+      const it = wanted.get(key);
+      if (it === undefined) {
+        if (known !== undefined) removed.push(known);
+        continue;
+      }
+      this.#known.set(key, it);
+      if (known?.currentLeaderEpoch === it.currentLeaderEpoch && isSamePosition(known, it))
+        continue;
       let topic = topics.get(it.topicId);
       if (topic === undefined) {
         topic = { topic: it.topic, topicId: it.topicId, partitions: [] };
@@ -76,16 +91,12 @@ export class FollowerSession {
       });
     }
     const forgotten = new Map<Uuid, ForgottenTopic & { partitions: number[] }>();
-    if (!isFull) {
-      for (const { key, topic, topicId, partition } of this.#known.values()) {
-        if (next.has(key)) continue;
-        const known = forgotten.get(topicId);
-        if (known === undefined)
-          forgotten.set(topicId, { topic, topicId, partitions: [partition] });
-        else known.partitions.push(partition);
-      }
+    for (const { key, topic, topicId, partition } of removed) {
+      this.#known.delete(key);
+      const known = forgotten.get(topicId);
+      if (known === undefined) forgotten.set(topicId, { topic, topicId, partitions: [partition] });
+      else known.partitions.push(partition);
     }
-    this.#known = next;
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
@@ -122,14 +133,13 @@ export class FollowerSession {
   #begin(id: number): void {
     this.#id = id;
     this.#epoch = EPOCH_INITIAL;
-    this.#known = new Map();
+    this.#known.clear();
     this.#isBeginning = true;
   }
 }
 
-const isSame = (a: WantedPartition, b: WantedPartition): boolean =>
+export const isSamePosition = (a: FollowerPosition, b: FollowerPosition): boolean =>
   a.fetchOffset === b.fetchOffset &&
-  a.currentLeaderEpoch === b.currentLeaderEpoch &&
   a.lastFetchedEpoch === b.lastFetchedEpoch &&
   a.logStartOffset === b.logStartOffset &&
   a.highWatermark === b.highWatermark;

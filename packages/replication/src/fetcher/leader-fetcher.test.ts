@@ -7,7 +7,7 @@ import {
   type OffsetForLeaderEpochResponse,
 } from '@odradek/protocol';
 import { silentLogger } from '@odradek/ports';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { getShortestPaths } from 'xstate/graph';
 import { fromPromise } from 'xstate';
 import type { ReplicaKey } from '../partition-replica.machine.ts';
@@ -175,6 +175,47 @@ describe('a leader fetcher', () => {
     expect(requests).toHaveLength(2);
     expect(requests[1]!.request).toMatchObject({ sessionId: 7, sessionEpoch: 1 });
     expect(offsets()).toEqual([[0, 3]]);
+  });
+
+  it('does not examine idle partitions for each request', async () => {
+    const { follow, answer, offsets } = fetcher();
+    const { log } = follow(0);
+    const idle = [1, 2, 3].map((it) => follow(it).replica);
+    await runMicrotasks();
+    const examined = idle.map((it) => vi.spyOn(it, 'followerPosition'));
+    for (let end = 1; end <= 10; end++) {
+      await answer([[0, { records: recordsOf(1) }]]);
+      log.flushTo(end);
+      await runMicrotasks();
+      expect(offsets()).toEqual([[0, end]]);
+    }
+    expect(examined.flatMap((it) => it.mock.calls)).toEqual([]);
+  });
+
+  it('reports that retention has advanced the start of an idle log', async () => {
+    const { follow, answer, requests } = fetcher();
+    const { log } = follow(0, 5);
+    await runMicrotasks();
+    await answer([[0, { highWatermark: 5 }]]);
+    log.deleteRecordsBefore(offset(3));
+    await answer([]);
+    expect(requests.at(-1)!.request.topics).toMatchObject([
+      { partitions: [{ logStartOffset: 3 }] },
+    ]);
+  });
+
+  it('stops fetching all throttled partitions when one of them has used up the quota', async () => {
+    const clock = new ManualClock();
+    const throttle = { quota: new ReplicationQuota(clock, 10), isThrottled: () => true };
+    const { follow, answer, requests } = fetcher({ clock, throttle });
+    const { log } = follow(0, 0, [1]);
+    follow(1, 0, [1]);
+    follow(2);
+    await runMicrotasks();
+    await answer([[0, { records: recordsOf(40) }]]);
+    log.flushTo(40);
+    await runMicrotasks();
+    expect(requests.at(-1)!.request.forgottenTopicsData).toMatchObject([{ partitions: [0, 1] }]);
   });
 
   it('reports where the log diverges, and does not fetch a partition that was removed', async () => {

@@ -4,14 +4,15 @@
  * waits before it is fetched again.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
-import type { FetchResponse, LeaderEpoch, NodeId, Uuid } from '@odradek/protocol';
+import type { FetchResponse, LeaderEpoch, NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, type ActorRefFrom } from 'xstate';
 import type { ReplicaKey } from '../partition-replica.machine.ts';
 import type { PartitionReplica } from '../partition-replica.ts';
 import { FetchResponses } from './fetch-responses.ts';
-import { isThrottled, type FetchedPartition } from './fetched-partition.ts';
+import { FetchablePartitions } from './fetchable-partitions.ts';
+import type { FetchedPartition } from './fetched-partition.ts';
 import type { LeaderFetcherOptions } from './fetcher-options.ts';
-import { FollowerSession, partitionKey, type WantedPartition } from './follower-session.ts';
+import { FollowerSession, partitionKey } from './follower-session.ts';
 import { leaderFetcherMachine } from './leader-fetcher.machine.ts';
 
 /**
@@ -20,8 +21,6 @@ import { leaderFetcherMachine } from './leader-fetcher.machine.ts';
  * second by default. The delay lets one request take several added partitions.
  */
 const POLL_ABANDONED_AFTER_MS = 10;
-/** A throttled partition checks at this interval whether the rate has changed. */
-const RATE_CHECK_MS = 1_000;
 
 /**
  * If a log diverges from the leader's, the fetcher calls `onDiverged`. The state machine of the replica then removes
@@ -32,6 +31,7 @@ export class LeaderFetcher {
   readonly #options: LeaderFetcherOptions;
   readonly #partitions = new Map<string, FetchedPartition>();
   readonly #session = new FollowerSession();
+  readonly #fetchable: FetchablePartitions;
   readonly #responses: FetchResponses;
   #actor: ActorRefFrom<typeof leaderFetcherMachine> | undefined;
   #isSendingEvent = false;
@@ -44,7 +44,12 @@ export class LeaderFetcher {
   constructor(options: LeaderFetcherOptions) {
     this.leader = options.leader;
     this.#options = options;
-    this.#responses = new FetchResponses(options, this.#partitions, this.#session);
+    this.#fetchable = new FetchablePartitions(options, this.#partitions, (it) =>
+      this.#awaitFlush(it),
+    );
+    this.#responses = new FetchResponses(options, this.#partitions, this.#session, (key) =>
+      this.#fetchable.touch(key),
+    );
   }
 
   get size(): number {
@@ -53,25 +58,36 @@ export class LeaderFetcher {
 
   /** The replica follows this leader in this leader epoch. */
   add(key: ReplicaKey, replica: PartitionReplica, leaderEpoch: LeaderEpoch): void {
-    this.#partitions.set(partitionKey(key.topicId, key.partition), {
+    const id = partitionKey(key.topicId, key.partition);
+    const watcher = (): void => this.#fetchable.touch(id);
+    this.remove(key);
+    this.#fetchable.touch(id);
+    replica.watch(watcher);
+    this.#partitions.set(id, {
       key,
       replica,
       leaderEpoch,
       notBeforeMs: -Infinity,
       currentBackoffMs: 0,
       isFlushAwaited: false,
+      watcher,
     });
     this.#sendEvent();
     this.#abandonPollSoon();
   }
 
   remove(key: ReplicaKey): void {
-    this.#partitions.delete(partitionKey(key.topicId, key.partition));
+    const id = partitionKey(key.topicId, key.partition);
+    const partition = this.#partitions.get(id);
+    if (partition === undefined) return;
+    partition.replica.unwatch(partition.watcher);
+    this.#partitions.delete(id);
+    this.#fetchable.touch(id);
   }
 
   /** Does not wait for the request in flight: its answer is ignored. */
   stop(): void {
-    this.#partitions.clear();
+    for (const { key } of this.#partitions.values()) this.remove(key);
     if (this.#wake !== undefined) this.#options.clock.clearTimeout(this.#wake.timer);
     this.#wake = undefined;
     this.#clearAbandonTimer();
@@ -98,7 +114,7 @@ export class LeaderFetcher {
   #begin(): ActorRefFrom<typeof leaderFetcherMachine> {
     const { leader, clock, config } = this.#options;
     const machine = sharingStates(leaderFetcherMachine).provide({
-      guards: { hasWork: () => this.#fetchable().length > 0 },
+      guards: { hasWork: () => this.#refresh() },
       delays: { fetchBackoff: () => config().backoffMs },
       actions: { tellFailure: (_, { error }) => this.#failed(error) },
       actors: { fetchRounds: fromPromise(() => this.#fetchRounds()) },
@@ -106,38 +122,11 @@ export class LeaderFetcher {
     return createActor(machine, { input: { leader }, clock }).start();
   }
 
-  #fetchable(): WantedPartition[] {
-    const { clock, throttle } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const throttledMs = throttle?.quota.waitMs() ?? 0;
-    const partitions: WantedPartition[] = [];
-    let nextMs = Infinity;
-    for (const [key, each] of this.#partitions) {
-      if (each.notBeforeMs > nowMs) {
-        nextMs = Math.min(nextMs, each.notBeforeMs);
-        continue;
-      }
-      if (throttledMs > 0 && isThrottled(each, this.#options)) {
-        nextMs = Math.min(nextMs, nowMs + Math.min(throttledMs, RATE_CHECK_MS));
-        continue;
-      }
-      const position = each.replica.followerPosition(each.leaderEpoch);
-      if (position === undefined) {
-        this.#awaitFlush(each);
-        continue;
-      }
-      const { topic, topicId, partition } = each.key;
-      partitions.push({
-        key,
-        topic,
-        topicId: topicId as Uuid,
-        partition,
-        currentLeaderEpoch: each.leaderEpoch,
-        ...position,
-      });
-    }
+  /** Returns whether a partition can be fetched now. */
+  #refresh(): boolean {
+    const nextMs = this.#fetchable.refresh();
     if (nextMs < Infinity) this.#wakeAt(nextMs);
-    return partitions;
+    return this.#fetchable.wanted.size > 0;
   }
 
   /**
@@ -145,10 +134,8 @@ export class LeaderFetcher {
    * request, because a fetch offset confirms to the leader that the follower has all records before it.
    */
   async #fetchRounds(): Promise<void> {
-    for (;;) {
-      const partitions = this.#fetchable();
-      if (partitions.length === 0) return;
-      const answer = await this.#fetch(partitions);
+    while (this.#refresh()) {
+      const answer = await this.#fetch();
       // The fetcher was stopped during the request.
       if (this.#isStopped) return;
       if (answer === undefined) continue;
@@ -159,8 +146,8 @@ export class LeaderFetcher {
   }
 
   /** Undefined if the poll was abandoned. */
-  async #fetch(partitions: WantedPartition[]): Promise<FetchResponse | undefined> {
-    const answer = await this.#sendFetch(partitions);
+  async #fetch(): Promise<FetchResponse | undefined> {
+    const answer = await this.#sendFetch();
     if (answer === undefined) {
       this.#session.failed();
       return undefined;
@@ -168,16 +155,18 @@ export class LeaderFetcher {
     if (this.#session.answered(answer)) return answer;
     // A restarted leader does not know the session, so a new session begins at once. If that fails too, the fetcher
     // backs off.
-    const second = await this.#sendFetch(this.#fetchable());
+    this.#refresh();
+    const second = await this.#sendFetch();
     if (second === undefined || this.#session.answered(second)) return second;
     throw new Error(`broker ${this.leader} refuses the fetch with error code ${second.errorCode}`);
   }
 
-  async #sendFetch(partitions: WantedPartition[]): Promise<FetchResponse | undefined> {
+  async #sendFetch(): Promise<FetchResponse | undefined> {
     const { link, nodeId, brokerEpoch, config } = this.#options;
     const { maxWaitMs, minBytes, maxBytes, partitionMaxBytes } = config();
     const { isBeginning } = this.#session;
-    const session = this.#session.next(partitions, partitionMaxBytes);
+    const changed = this.#fetchable.takeChanged();
+    const session = this.#session.next(this.#fetchable.wanted, changed, partitionMaxBytes);
     const answer = link.fetch({
       replicaId: nodeId,
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },

@@ -10,6 +10,7 @@ type Aborted = readonly AbortedTransaction[] | Promise<readonly AbortedTransacti
 
 export class FakeLog {
   onFlushed: (flushedOffset: Offset) => void = () => {};
+  onLogStartMoved: () => void = () => {};
   onFailed: (error: Error) => void = () => {};
   logStartOffset = offset(0);
   logEndOffset = offset(0);
@@ -89,6 +90,7 @@ export class FakeLog {
 
   deleteRecordsBefore(before: Offset): Offset {
     this.logStartOffset = before;
+    this.onLogStartMoved();
     return before;
   }
 

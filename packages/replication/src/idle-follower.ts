@@ -1,0 +1,34 @@
+/**
+ * Decides whether a leader may skip a partition in the fetches of a follower. The leader may do so while reading the
+ * partition would return nothing, and would only record the time of the fetch.
+ */
+import type { FollowerFetch } from './follower-progress.ts';
+import { leadershipOf, type ReplicaState } from './replica-state.ts';
+
+/** What a follower's fetch session contains for one partition. */
+export interface RepeatedFetch extends FollowerFetch {
+  readonly currentLeaderEpoch: number;
+  /** The offsets that the follower has received from the leader. */
+  readonly sentHighWatermark: number;
+  readonly sentLogStartOffset: number;
+}
+
+/**
+ * True if the follower is in sync, the leader has recorded this fetch before, all records are committed, and the
+ * follower knows the leader's offsets. A follower outside the ISR is never idle, because only a fetch lets it join.
+ */
+export const isFollowerIdle = (replica: ReplicaState, fetch: RepeatedFetch): boolean => {
+  const { log } = replica;
+  const leadership = leadershipOf(replica);
+  if (log === undefined || leadership === undefined) return false;
+  return (
+    fetch.currentLeaderEpoch === leadership.assignment.leaderEpoch &&
+    fetch.fetchOffset === log.logEndOffset &&
+    fetch.fetchOffset === log.highWatermark &&
+    fetch.sentHighWatermark === log.highWatermark &&
+    fetch.sentLogStartOffset === log.logStartOffset &&
+    leadership.follower(fetch.nodeId)?.hasRecorded(fetch) === true &&
+    leadership.isr.committed.includes(fetch.nodeId) &&
+    !leadership.isOfOldBrokerEpoch(fetch.nodeId, fetch.brokerEpoch)
+  );
+};
