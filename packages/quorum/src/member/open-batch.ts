@@ -5,7 +5,7 @@ import type { QuorumError } from '../errors.ts';
 import type { Decision } from '../tree/decide.ts';
 import type { Draft } from '../tree/draft.ts';
 import type { OpResult, TreeError } from '../tree/operation.ts';
-import { encodeRecord } from '../tree/record-codec.ts';
+import { encodeRecords } from '../tree/record-codec.ts';
 import type { TreeRecord } from '../tree/record.ts';
 
 export type Outcome =
@@ -59,7 +59,7 @@ export class OpenBatch {
 
   encode(leaderEpoch: LeaderEpoch, crc32c: Crc32c): Uint8Array {
     const { baseOffset, timeMs: timestampMs } = this;
-    const records = this.records.map((it) => ({ timestampMs, key: null, value: encodeRecord(it) }));
+    const records = encodeRecords(this.records).map((value) => ({ timestampMs, key: null, value }));
     return buildBatch({ baseOffset, leaderEpoch, records, crc32c });
   }
 }

@@ -37,10 +37,21 @@ const TypeId = {
 /** The version of all record types. `readRecord` rejects every other one. */
 const VERSION = 0;
 
+const USUAL_RECORD_BYTES = 256;
+
 const ENDS: readonly SessionEnd[] = ['closed', 'expired'];
 
-export function encodeRecord(record: TreeRecord): Uint8Array {
-  const writer = new Writer();
+export const encodeRecord = (record: TreeRecord): Uint8Array => encodeRecords([record])[0]!;
+
+/** The results share one buffer, because allocating a buffer takes longer than encoding a record. */
+export function encodeRecords(records: readonly TreeRecord[]): Uint8Array[] {
+  const writer = new Writer(records.length * USUAL_RECORD_BYTES);
+  const ends = records.map((record) => (writeRecord(record, writer), writer.length));
+  const bytes = joined(writer.finish());
+  return ends.map((end, at) => bytes.subarray(ends[at - 1] ?? 0, end));
+}
+
+function writeRecord(record: TreeRecord, writer: Writer): void {
   writer.unsignedVarint(FRAME_VERSION);
   writer.unsignedVarint(TypeId[record.type]);
   writer.unsignedVarint(VERSION);
@@ -85,7 +96,6 @@ export function encodeRecord(record: TreeRecord): Uint8Array {
     case 'noOp':
       write(noOp, VERSION, {}, writer);
   }
-  return joined(writer.finish());
 }
 
 /**

@@ -17,6 +17,7 @@ import type { Quota, Quotas } from '../quotas.ts';
 import { Code, OpCode } from '../wire/codes.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { readMulti, writeMultiEnd, writeMultiHeader, writeStat } from '../wire/records.ts';
+import { ShortLivedCopies } from '../wire/short-lived.ts';
 import { readWrite, type Write } from '../wire/write-requests.ts';
 import { answerOf, REJECTED, type Answer } from './calls.ts';
 import { toTreeOp } from './tree-ops.ts';
@@ -48,7 +49,7 @@ export class Writes {
   readonly #options: ZooKeeperOptions;
   readonly #guardParts: GuardParts;
   readonly #limits: TreeLimits;
-  readonly #writer = new JuteWriter();
+  readonly #writer = new JuteWriter(new ShortLivedCopies());
   readonly #warnedAtMs = new WeakMap<object, number>();
 
   constructor(options: ZooKeeperOptions, quotas: Quotas) {

@@ -49,7 +49,7 @@ export class ClientSession implements Client, RequestHandlers {
     this.#parts = parts;
     parts.sessions.get(sessionId)?.ended('the session has a new connection');
     parts.sessions.set(sessionId, this);
-    this.queue = new RequestQueue(this, parts.outstanding);
+    this.queue = new RequestQueue(this, parts.outstanding, parts.copies);
     this.lease = new SessionLease({
       sessionId,
       connectionId: connection.connectionId,

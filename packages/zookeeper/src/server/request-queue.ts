@@ -4,6 +4,7 @@
  */
 import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';
+import type { ShortLivedCopies } from '../wire/short-lived.ts';
 import { LEADER_OP_CODES } from '../wire/write-requests.ts';
 import { juteReader } from '../wire/jute.ts';
 
@@ -39,13 +40,15 @@ const HEADER_BYTES = 8;
 export class RequestQueue {
   readonly #handlers: RequestHandlers;
   readonly #outstanding: Outstanding;
+  readonly #copies: ShortLivedCopies;
   #queued: Queued[] = [];
   /** The index of the first request without a response. */
   #first = 0;
   /** The requests from `#first` up to this index are at the leader. */
   #forwardedEnd = 0;
 
-  constructor(handlers: RequestHandlers, outstanding: Outstanding) {
+  constructor(handlers: RequestHandlers, outstanding: Outstanding, copies: ShortLivedCopies) {
+    this.#copies = copies;
     this.#handlers = handlers;
     this.#outstanding = outstanding;
   }
@@ -67,7 +70,7 @@ export class RequestQueue {
     this.#queued.push({
       xid,
       opCode,
-      frame: frame.slice(),
+      frame: this.#copies.of(frame),
       receivedAtMs,
       isForLeader,
       answer: undefined,

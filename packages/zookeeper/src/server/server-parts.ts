@@ -1,6 +1,7 @@
 /** What the connections of one server share. */
 import type { Traffic } from '../monitoring/traffic.ts';
 import type { ZooKeeperOptions } from '../options.ts';
+import type { ShortLivedCopies } from '../wire/short-lived.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { LocalParts } from './local-request.ts';
 import type { Outstanding } from './request-queue.ts';
@@ -12,6 +13,7 @@ export interface ServerParts extends ZooKeeperOptions, LocalParts {
   readonly outstanding: Outstanding;
   /** The sessions that are connected to this server, by id. */
   readonly sessions: Map<number, { ended(reason: string): void }>;
+  readonly copies: ShortLivedCopies;
   readonly traffic: Traffic;
   /** Returns the response to a four-letter word. */
   readonly answerWord: (word: string) => string;

@@ -14,6 +14,7 @@ import { Traffic } from '../monitoring/traffic.ts';
 import type { ClusterUser, ZooKeeperOptions } from '../options.ts';
 import { Quotas } from '../quotas.ts';
 import { juteReader } from '../wire/jute.ts';
+import { ShortLivedCopies } from '../wire/short-lived.ts';
 import { ClientConnection } from './client-connection.ts';
 import { LeaderLink } from './leader-link.ts';
 import { registerIfNeeded } from './registration.ts';
@@ -53,6 +54,7 @@ export class ZooKeeperServer {
       renewalLink: link(1),
       outstanding: { requests: 0, bytes: 0 },
       sessions: new Map(),
+      copies: new ShortLivedCopies(),
       traffic: new Traffic(),
       answerWord: (word) =>
         answerWord(word, { parts: this.#parts, connections: this.#connections, startedAtMs }),

@@ -3,6 +3,7 @@
  * begin with their length as an int32, which is -1 for null.
  */
 import { Reader, utf8Decode, utf8Write } from '@odradek/protocol';
+import type { ShortLivedCopies } from './short-lived.ts';
 
 const TWO_POW_32 = 2 ** 32;
 const BUFFER_BYTES_MIN = 512;
@@ -36,6 +37,12 @@ export class JuteWriter {
   #bytes = new Uint8Array(BUFFER_BYTES_MIN);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
+  readonly #copies: ShortLivedCopies | undefined;
+
+  /** With `copies`, the results of `take` may share their buffer. */
+  constructor(copies?: ShortLivedCopies) {
+    this.#copies = copies;
+  }
 
   get length(): number {
     return this.#length;
@@ -100,8 +107,8 @@ export class JuteWriter {
   take(): Uint8Array {
     const length = this.#length;
     this.#length = 0;
-    if (this.#bytes.length <= BUFFER_BYTES_KEPT) return this.#bytes.slice(0, length);
     const taken = this.#bytes.subarray(0, length);
+    if (this.#bytes.length <= BUFFER_BYTES_KEPT) return this.#copies?.of(taken) ?? taken.slice();
     this.#use(new Uint8Array(BUFFER_BYTES_MIN));
     return taken;
   }
