@@ -27,8 +27,8 @@ const profiles = (measurements) => {
   return `
 ## Profiles
 
-\`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler. The machine has
-${machineOf(first)}.
+\`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler, whose own thread counts as
+part of the broker. The machine has ${machineOf(first)}.
 
 This table shows who uses the cores. A core that waits for the disk counts as idle.
 
@@ -38,6 +38,20 @@ This table shows what the main thread of the broker does. Native code consists m
 all cores are busy, each share includes time in which the thread waits for a core.
 
 ${profileTable(measurements, 'thread')}
+
+What the profiles show:
+
+- **Kafka's producer without flush** is limited by the tool itself, which uses more CPU time than the broker. The cores
+  are almost never idle, and most of the broker's busy time is in native code.
+- **Kafka's producer with flush** waits for the disk after every five requests. With 1 KiB records, the cores are idle
+  for much of the time.
+- **Kafka's consumer** sends one request at a time, and then checks and parses the response. The broker's thread waits
+  for most of the time.
+- **Three replicas** are three processes on the same cores. Each of them receives, checks and writes every byte, and the
+  leader also sends it twice. So a byte costs more than three times the CPU time that it costs with one replica.
+- **10,000 partitions** keep the broker's main thread busy, and no single part dominates. On this disk, the file calls
+  are a large part of the creation, but a small part of the start. The start is limited by the broker's own code: it
+  opens every log before it accepts clients.
 `;
 };
 
@@ -85,8 +99,8 @@ export const benchmarks = (jsonl) => {
 - **Kafka's tools** share both cores with the broker, and the producer tool alone uses most of them. This producer has
   at most five batches of 16 KiB in flight. So with flush on, it waits for a flush after every 80 KiB. The row \`raw
   append+flush\` sends the same requests to a minimal server, from a client that needs almost no CPU time.
-- **10,000 partitions.** Every partition has its own XState actor, folder and files. A CPU profile of the start shows no
-  single cause: garbage collection, the actors and the calls of the file system each take about a fifth of the time.
+- **10,000 partitions.** Every partition has its own XState actor, folder and files. The row \`raw file calls\` creates,
+  reads and flushes the same files without a broker.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.
 - **ZooKeeper.** Three servers and the client share all cores and one disk. The client has 12 connections, four to each

@@ -6,6 +6,7 @@ import { median, round } from './statistics.ts';
 import { createTopic, type Target } from './wire.ts';
 
 const RATES_PER_SECOND = [100, 1_000, 5_000];
+const COMPILE_MS = 6_000;
 const PERCENTILES: readonly (readonly [string, (latency: Latency) => number])[] = [
   ['p50', (it) => it.p50Ms],
   ['p99', (it) => it.p99Ms],
@@ -39,6 +40,8 @@ export const latency = async (context: Context): Promise<Measurement[]> => {
         ? []
         : [{ side: 'apache kafka', target: kafka.target, topic: 'latency' }]),
     ];
+    // Until Node has compiled the broker's code, the compiler's threads take the core from the threads that flush.
+    await latencyAt({ ...context, rounds: 1, windowMs: COMPILE_MS }, RATES_PER_SECOND[1]!, sides);
     const results: Measurement[] = [];
     for (const rate of RATES_PER_SECOND) results.push(...(await latencyAt(context, rate, sides)));
     return results;
