@@ -1,4 +1,6 @@
-/** Finds out what the cores of the machine and the main thread of a broker do. It needs Linux, because it reads /proc. */
+/**
+ * Measures how the machine's cores and a broker's main thread spend their time. It needs Linux, because it reads /proc.
+ */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import { SourceMap, type SourceMapPayload } from 'node:module';

@@ -1,6 +1,6 @@
 /**
- * Repeats some measurements with a CPU profile, to show what limits them. Each result says what the cores of the machine
- * do, and what the main thread of the broker does.
+ * Repeats some measurements with a CPU profile, to find their bottlenecks. Each result shows how the machine's cores
+ * and the broker's main thread spend their time.
  */
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * The benchmark loads this module into a broker, with Node's flag --import. Each SIGUSR2 starts or ends a CPU profile of
- * the main thread. The profile is written to the folder in the URL of this module, into a file named after the process.
+ * Records CPU profiles of a broker's main thread. The benchmark loads this module into the broker with Node's flag
+ * --import. Each SIGUSR2 starts or ends a profile. The profile is written to the file PID.cpuprofile. The query
+ * parameter `folder` in the URL of this module names the folder for that file.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';

@@ -1,6 +1,6 @@
 /**
- * Opens browser contexts in which Playwright waits as long as `until` does. Playwright's own limit of 30 seconds is too
- * short for a busy machine.
+ * Opens browser contexts in which Playwright has the same timeout as the test helper `until` (until.ts). Playwright's
+ * default of 30 seconds is too short for a busy machine.
  */
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { WAIT_MS_MAX } from './until.ts';

@@ -1,4 +1,7 @@
-/** Starts brokers with a ZooKeeper port, and connects test clients to them. Both end with the test. */
+/**
+ * Starts brokers with a ZooKeeper port, and connects test clients to them. The brokers and the clients are stopped when
+ * the test ends.
+ */
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';

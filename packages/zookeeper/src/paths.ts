@@ -1,6 +1,6 @@
 /**
- * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. The clients see the node /app
- * as their root, like all applications. So they cannot reach the cluster's own state.
+ * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. Like all other applications,
+ * these clients see the node /app as their root. So they cannot reach the cluster's own state.
  */
 const APP_ROOT = '/app';
 const APP_PREFIX = `${APP_ROOT}/`;

@@ -1,4 +1,4 @@
-/** The command that compares Odradek with ZooKeeper by Apache Curator's tests. run.mjs starts it. */
+/** Runs Apache Curator's tests against ZooKeeper and Odradek, and compares the results. run.mjs starts this command. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,8 @@
  * Downloads Curator's jars, compiles the Java classes of this folder, and lists Curator's tests.
  *
  * The tests run unchanged. Our classes come first on the class path, so they replace Curator's classes of the same
- * name: `java/both` on both sides, and `java/odradek` only on Odradek's side.
+ * name. The classes in `java/both` are used with ZooKeeper and with Odradek. Those in `java/odradek` are used only with
+ * Odradek.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,4 +1,7 @@
-/** Compares the results of the two sides, for the terminal and for the record in docs/. */
+/**
+ * Compares the results of Curator's tests with ZooKeeper and with Odradek. The comparison is printed in the terminal
+ * and saved in docs/.
+ */
 import { SIDES, type Side } from './prepare.ts';
 import { classOf, shortName, type Results } from './side.ts';
 

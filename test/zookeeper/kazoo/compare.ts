@@ -1,4 +1,6 @@
-/** Runs kazoo's tests against both sides, and prints and records the results. main.mjs describes the options. */
+/**
+ * Runs kazoo's tests against ZooKeeper and Odradek, and prints and records the results. main.mjs describes the options.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,7 @@
-/** Runs kazoo's tests with pytest against one side. The tests are unchanged: suite_plugin.py only replaces the servers. */
+/**
+ * Runs kazoo's tests with pytest against one side: ZooKeeper or Odradek. The tests are unchanged. suite_plugin.py only
+ * replaces the servers.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Connects the ZooKeeper server that a host has added to this broker with the servers on other brokers. */
+/**
+ * Carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the metadata quorum.
+ * The program that starts the broker creates the server and attaches it to this link.
+ */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';
 import { PeerError } from '../peers/peer-channel.ts';

@@ -1,11 +1,13 @@
 /**
- * Lets the fetches of a follower skip the partitions of its session in which nothing happens. So the cost of a fetch
- * depends on the number of active partitions, and not on the size of the session.
+ * Skips the idle partitions in a follower's fetch session. So the cost of a fetch depends on the number of active
+ * partitions, and not on the size of the session.
  *
- * A partition is idle while the follower is in sync and has everything (replication/src/idle-follower.ts). It becomes
- * active when a request names it, or when the replica notifies its watchers: after an append, or a change of its
- * assignment or its log start offset. The skipped fetches still count as progress of the follower. Otherwise the first
- * record after a long pause could remove the follower from the ISR.
+ * A partition is idle while the follower is in sync and has all records and the leader's current offsets
+ * (replication/src/idle-follower.ts). It becomes active when a request names it, or when the replica notifies its
+ * watchers. The replica does so after an append, and when its assignment or its log start offset changes.
+ *
+ * A fetch that skips a partition still counts as a fetch of that partition. Otherwise the follower would seem to lag,
+ * and the first record after a long pause could remove it from the ISR.
  */
 import { offset, type NodeId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

@@ -1,4 +1,4 @@
-/** Interrupts long work with regular pauses, so that the page can draw and react. */
+/** Makes a long task yield to the event loop regularly, so that the page can render and handle input. */
 
 /** The longest time without a pause. */
 const WORK_MS_MAX = 12;

@@ -1,4 +1,4 @@
-/** The client that sends a request, and what it may do. */
+/** Keeps the identities of the client that sends a request, and decides what this client may do. */
 import { utf8Decode } from '@odradek/protocol';
 import { NodePermission, type TreeNode } from '@odradek/quorum';
 import type { ClusterUser, ZooKeeperOptions } from '../options.ts';

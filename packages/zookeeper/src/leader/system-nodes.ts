@@ -1,4 +1,7 @@
-/** Keeps the nodes below /zookeeper, which ZooKeeper's clients expect. /zookeeper/config lists the servers. */
+/**
+ * Creates and updates the nodes below /zookeeper that ZooKeeper's clients expect. One of them, /zookeeper/config, lists
+ * the servers.
+ */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import {
   DEFAULT_ATTRIBUTES,

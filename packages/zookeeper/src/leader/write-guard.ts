@@ -1,6 +1,6 @@
 /**
- * Checks the ACLs and quotas for the operations of one write. The leader calls it while it decides about the write. So
- * the checks see all earlier writes, including those that are not committed yet.
+ * Checks the ACLs and quotas for the operations of one write. The leader runs these checks when it decides whether to
+ * accept the write. So the checks see all earlier writes, including those that are not committed yet.
  */
 import {
   NodePermission,

@@ -1,4 +1,4 @@
-/** Enters this server into /zookeeper/config. Clients such as Curator read the addresses of all servers there. */
+/** Registers this server in /zookeeper/config. Clients such as Curator read the addresses of all servers there. */
 import { utf8Encode } from '@odradek/protocol';
 import { callOf, CallKind } from '../leader/calls.ts';
 import { serverIdOf, serverLines } from '../leader/system-nodes.ts';

@@ -1,9 +1,10 @@
 /**
- * Keeps a client's session alive at the leader, and knows how long the session is certain to exist.
+ * Renews a client's session with the leader, and tracks how long the session is certain to exist.
  *
- * A client regards its session as alive for two thirds of the timeout after each response. So the server responds only
- * within one third of the timeout after a renewal that the leader has confirmed. Then the client learns that it is
- * disconnected before the leader can give its locks to others.
+ * After each response, a client assumes that its session is alive for two thirds of the session timeout. So the server
+ * responds only during the first third of the timeout. This time counts from when the server sent the last renewal that
+ * the leader has confirmed. As a result, a client notices a lost connection before the leader can give its locks to
+ * other clients.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';

@@ -1,4 +1,4 @@
-/** The numbers of ZooKeeper's wire protocol. */
+/** Defines the numeric constants of ZooKeeper's wire protocol, such as operation codes and error codes. */
 
 export const OpCode = {
   error: -1,

@@ -1,6 +1,6 @@
 /**
- * Copies small byte arrays into shared buffers, because a buffer of its own costs more than the rest of a request. A copy
- * keeps its whole buffer in memory, so it must not be stored for long.
+ * Copies small byte arrays into shared buffers. Allocating a separate buffer for a copy would cost more than all other
+ * work for a request. A copy keeps the whole shared buffer in memory, so do not keep a copy for long.
  */
 const BUFFER_BYTES = 8 * 1024;
 const COPY_BYTES_MAX = 1024;

@@ -1,4 +1,7 @@
-/** Settings for ZooKeeper's clients. They differ from the keys with which Kafka 3 connected to a ZooKeeper. */
+/**
+ * Defines the settings with which a broker serves ZooKeeper's clients. These are not the `zookeeper.*` settings that
+ * Kafka 3 used to connect to ZooKeeper.
+ */
 import { atLeast, between, int, list, password, string } from '../key.ts';
 
 const MIB = 1024 * 1024;
