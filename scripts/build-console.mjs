@@ -1,5 +1,5 @@
 // Writes the broker's web console to packages/console/dist. Each file is also stored in compressed form, so that the
-// broker does not compress anything.
+// broker does not have to compress it when a browser requests it.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {

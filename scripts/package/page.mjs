@@ -1,6 +1,5 @@
-// Builds the files of the package `odradek` for web pages and workers. An application's bundler often misses separate
-// files that contain a worker's program or WebAssembly. So the workers' programs and the WebAssembly are embedded in
-// JavaScript modules.
+// Builds the files of the package `odradek` that run in browsers. Bundlers often fail to copy WebAssembly files and
+// worker scripts into an application. So both are embedded in JavaScript modules.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

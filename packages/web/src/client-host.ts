@@ -1,6 +1,5 @@
 /**
- * The functions of the browser that a client needs: WebSocket connections, the clock, random numbers, compression and
- * checksums.
+ * Gives a client in a browser its WebSocket connections, clock, random numbers, compression and checksums.
  */
 import type { ClientHost } from '@odradek/client';
 import type { Crc32c } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Decodes a message of AMQP 1.0. Delivery annotations are meant only for this server, so it does not store them. */
+/** Decodes a message of AMQP 1.0. Delivery annotations are dropped, because they must not be passed on to consumers. */
 import { utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';
 import {
