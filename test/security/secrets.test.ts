@@ -21,6 +21,8 @@ const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', impor
 const passwordKeys = Object.entries(brokerKeys as Readonly<Record<string, ConfigKey>>)
   .filter(([, { type }]) => type === 'password')
   .map(([key]) => key);
+/** Has the form of a SHA-1 hash in Base64. */
+const SUPER_HASH = 'hashOfTheSuperUsersPassword=';
 
 let authority: TestAuthority;
 beforeAll(async () => {
@@ -66,6 +68,7 @@ it('a running broker does not reveal the passwords and keys of its configuration
     'ssl.keystore.key': keyText!,
     'ssl.keystore.certificate.chain': chain!,
     'ssl.truststore.certificates': ca!,
+    'zookeeper.super.digest': `super:${SUPER_HASH}`,
   };
   // If you add a configuration key of the type `password`, add a value for it here.
   expect(Object.keys(values).sort()).toEqual([...passwordKeys].sort());
@@ -77,10 +80,11 @@ it('a running broker does not reveal the passwords and keys of its configuration
     'listener.name.store.ssl.keystore.location': at('server.p12'),
     'listener.name.store.ssl.truststore.location': at('ca.p12'),
     'log.dirs': at('data'),
+    'zookeeper.port': '0',
   };
   for (const [name, value] of Object.entries(values))
     config[
-      name.startsWith('sasl') ? name : `listener.name.${isText(name) ? 'text' : 'store'}.${name}`
+      !name.startsWith('ssl') ? name : `listener.name.${isText(name) ? 'text' : 'store'}.${name}`
     ] = value;
   await writeFile(at('server.properties'), properties(config));
   const args = ['up', '--json', '--config', at('server.properties'), '--log-level', 'debug'];
@@ -126,7 +130,7 @@ it('a running broker does not reveal the passwords and keys of its configuration
   expect(places.printed).toContain('sasl.jaas.config');
   expect(metrics).toContain('kafka_requests_total');
   const secrets = [
-    ...['own-secret', 'alice-secret', 'bob-secret', 'store-secret', 'trust-secret'],
+    ...['own-secret', 'alice-secret', 'bob-secret', 'store-secret', 'trust-secret', SUPER_HASH],
     ...[keyText!, chain!, ca!].map(lineOf),
   ];
   const leaks = Object.entries(places).flatMap(([place, text]) =>
