@@ -23,7 +23,7 @@ export interface Member {
   start(): void;
   /** Sends the signal, and waits until the process has exited. */
   kill(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
-  /** What the latest process has logged. */
+  /** Returns the log of the latest process. */
   log(): string;
 }
 

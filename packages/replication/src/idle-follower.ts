@@ -5,7 +5,7 @@
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';
 
-/** What a follower's fetch session contains for one partition. */
+/** The state of one partition in a follower's fetch session. */
 export interface RepeatedFetch extends FollowerFetch {
   readonly currentLeaderEpoch: number;
   /** The offsets that the follower has received from the leader. */

@@ -1,4 +1,4 @@
-/** What the server for ZooKeeper's clients needs from the broker in which it runs. */
+/** The settings and services that a broker gives to its server for ZooKeeper's clients. */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 

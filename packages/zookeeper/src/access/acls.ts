@@ -2,7 +2,7 @@
 import type { AclEntry } from '@odradek/quorum';
 import { isIpId, matchesIp } from './ip-ranges.ts';
 
-/** What a connection has proved about itself, for example the scheme "digest" with the id "alice:HASH". */
+/** An identity of a client, for example the scheme "digest" with the id "alice:HASH". */
 export interface Identity {
   readonly scheme: string;
   readonly id: string;

@@ -67,7 +67,7 @@ export async function readNode(
   if (failed !== undefined) throw failure('source', path, failed.code);
   const [data, acls, children] = replies;
   const acl = readAcl(acls.body);
-  // ZooKeeper hides the password hashes from users who may not change the ACL. Nobody could use such a copy.
+  // ZooKeeper hides the password hashes from users who may not change the ACL. A copy would lock its users out.
   if (acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x')))
     throw failure('source', path, Code.noAuth);
   const value = data.body.nullableBytes();
