@@ -6,8 +6,10 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { commitSeed } from './scripts/commit-seed.mjs';
+import { leftOutOfPart } from './scripts/long-tests.mjs';
 import failedSeeds from './test/failed-seeds.json' with { type: 'json' };
 import { brokerCommands } from './test/support/page-commands.ts';
+import { COMPILED_FILES, compiledSources } from './test/support/compiled-sources.ts';
 import { isThroughGateway } from './test/support/through-gateway.ts';
 import { providers } from './test/support/engines.ts';
 import { FailureReport } from './test/support/failure-report.ts';
@@ -52,6 +54,15 @@ const storages = (['opfs', 'indexeddb'] as const).filter(
   (_, at) =>
     process.env['TEST_STORAGES'] === 'all' || at === Number(process.env['COMMIT_SEED']) % 2,
 );
+/** `npm test` runs only one part of the long tests, and sets TEST_PART to its number. */
+const otherParts = leftOutOfPart(process.env['TEST_PART']);
+const isNpmTest = process.env['TEST_PART'] !== undefined;
+/** `npm test` runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
+const IN_ALL_BROWSERS = [
+  'packages/storage/src/indexeddb/contract.test.ts',
+  'test/browser/reopened-bus.test.ts',
+];
+const server = { deps: { external: [COMPILED_FILES] } };
 /** `expect.poll` waits up to a minute, because the machine may be busy. */
 const patient = { poll: { timeout: 60_000 } };
 /**
@@ -65,32 +76,32 @@ export default defineConfig({
     reporters: ['default', new FailureReport()],
     projects: [
       {
-        resolve: {
-          alias: [
-            { find: /^fast-check$/, replacement: fileAt('test/support/seeded-fast-check.ts') },
-          ],
-        },
+        plugins: [compiledSources()],
         test: {
           name: 'unit',
+          server,
           include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
           exclude: ['packages/web/**', ...browserTests],
           environment: 'node',
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.
           isolate: false,
-          maxWorkers: availableParallelism(),
+          // `npm test` runs the system tests and the browsers at the same time, and they need cores too.
+          maxWorkers: Math.ceil(availableParallelism() / (isNpmTest ? 2 : 1)),
           testTimeout: 120_000,
           expect: patient,
           sequence: { groupOrder: 0 },
         },
       },
       {
+        plugins: [compiledSources()],
         test: {
           // Tests of the whole system: processes, other Kafka clients and browsers.
           name: 'system',
+          server,
           provide: { storages },
           include: ['test/**/*.test.ts'],
-          exclude: ['test/browser/**', ...campaignTests],
+          exclude: ['test/browser/**', ...campaignTests, ...otherParts],
           setupFiles: ['test/support/explain-failures.ts'],
           environment: 'node',
           isolate: false,
@@ -119,9 +130,9 @@ function browser(engine: keyof typeof providers, groupOrder: number) {
     plugins: [packedWorkers(fileAt('.'))],
     test: {
       name: engine === 'chromium' ? 'browser' : engine,
-      include: ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
+      include: isNpmTest && engine !== 'chromium' ? IN_ALL_BROWSERS : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
       // OPFS does not work in WebKitGTK.
-      exclude: engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [],
+      exclude: [...otherParts, ...(engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [])],
       sequence: { groupOrder },
       ...inBrowser(engine),
     },

@@ -13,8 +13,8 @@ import { KNOWN_BUGS } from './known-bugs.mjs';
 // to try.
 const { values: given } = parseArgs({
   options: {
-    seeds: { type: 'string', default: '3' },
-    mutants: { type: 'string', default: '3' },
+    seeds: { type: 'string', default: '2' },
+    mutants: { type: 'string', default: '1' },
   },
 });
 /** The highest number of seeds in the search for a known bug. Most searches find their bug with far fewer seeds. */
@@ -26,10 +26,12 @@ const startedMs = performance.now();
 const seed = Number(process.env.TEST_SEED ?? process.env.COMMIT_SEED ?? commitSeed());
 
 /** Simulations that must find no bug. They use new seeds for each commit, and all seeds that have failed before. */
-const runs = CAMPAIGNS.filter(({ simulate }) => simulate !== undefined).flatMap((campaign) => [
-  ...failedSeeds(campaign.name).map((failed) => ({ ...campaign, rounds: 1, seed: failed })),
-  { ...campaign, rounds: Number(given.seeds), seed },
-]);
+const runs = CAMPAIGNS.filter(({ simulate }) => simulate !== undefined).map((campaign) => ({
+  ...campaign,
+  rounds: Number(given.seeds),
+  seed,
+  otherSeeds: failedSeeds(campaign.name),
+}));
 /** Simulations with a known bug, which is added to the sources on purpose. */
 const searches = chosenByCommit(
   KNOWN_BUGS.filter(({ isRare, isForQuorumAlone }) => !isRare && !isForQuorumAlone),

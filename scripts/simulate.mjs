@@ -13,8 +13,8 @@ import { KNOWN_BUGS, loadWithKnownBugs } from './known-bugs.mjs';
 // run breaks a rule.
 //
 // Some options are for other scripts, such as campaign/turn.mjs. --first is the first seed. With --step 2, only every
-// second seed is used. With --json, the last line of the output contains the figures. --minutes is a time limit, after
-// which no new run begins.
+// second seed is used. --also adds a list of single seeds. With --json, the last line of the output contains the
+// figures. --minutes is a time limit, after which no new run begins.
 const { values: given } = parseArgs({
   options: {
     seeds: { type: 'string', default: '20' },
@@ -22,6 +22,7 @@ const { values: given } = parseArgs({
     seed: { type: 'string' },
     first: { type: 'string', default: '1' },
     step: { type: 'string', default: '1' },
+    also: { type: 'string' },
     brokers: { type: 'string', default: '3' },
     tabs: { type: 'string', default: '0' },
     shape: { type: 'string' },
@@ -41,6 +42,10 @@ const count = given.seed === undefined ? positive('seeds') : 1;
 const first = given.seed === undefined ? positive('first') : positive('seed');
 const seconds = positive('seconds');
 const step = positive('step');
+const seeds = [
+  ...(given.also?.split(',').map(Number) ?? []),
+  ...Array.from({ length: count }, (_, at) => first + at * step),
+];
 const brokers = given.brokers === 'mixed' ? given.brokers : positive('brokers');
 const tabs = given.tabs === 'mixed' ? given.tabs : Number(given.tabs);
 const knownBugs = given.mutant ?? [];
@@ -94,7 +99,7 @@ const startedMs = performance.now();
 const startedCpu = process.cpuUsage();
 const endMs = startedMs + (given.minutes === undefined ? Infinity : positive('minutes') * 60_000);
 let seedsRun = 0;
-for (let seed = first; seed < first + count * step; seed += step) {
+for (const seed of seeds) {
   if (performance.now() > endMs) break;
   const result = await run(seed);
   seedsRun += 1;
@@ -149,8 +154,8 @@ function add({ simulatedMs, events, counts, faults: injected }) {
 
 function progress() {
   if (!process.stderr.isTTY) return;
-  process.stderr.write(`\r${seedsRun}/${count} seeds, ${speed()} times real time `);
-  if (seedsRun === count) process.stderr.write('\n');
+  process.stderr.write(`\r${seedsRun}/${seeds.length} seeds, ${speed()} times real time `);
+  if (seedsRun === seeds.length) process.stderr.write('\n');
 }
 
 /** Simulated time divided by CPU time. Unlike elapsed time, CPU time does not depend on other processes. */

@@ -1,20 +1,31 @@
-// Runs `npm test`: static checks, the build, a short simulation and all tests. The first stage that fails ends the run.
+// Runs `npm test`: static checks, the build, a short simulation and the tests. The first stage that fails ends the run.
 // The failures (test/support/failure-report.ts) and the totals are printed last, because some tools show only the end
-// of the output.
+// of the output. The commit chooses one part of the long tests (long-tests.mjs). `--part N` chooses another one, and
+// `--part all` runs all of them.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { commitSeed } from './commit-seed.mjs';
+import { LONG_TESTS } from './long-tests.mjs';
 import { root } from './tree.mjs';
+
+const seed = Number(process.env.COMMIT_SEED ?? commitSeed());
+const { part } = parseArgs({
+  options: { part: { type: 'string', default: String((seed % LONG_TESTS.length) + 1) } },
+}).values;
+if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
+  process.stderr.write(`--part ${part}: use a number from 1 to ${LONG_TESTS.length}, or "all"\n`);
+  process.exit(2);
+}
 
 const script = (name, ...args) => [join(root, 'scripts', name), ...args];
 const tool = (path, ...args) => [join(root, 'node_modules', path), ...args];
 const tests = (projects, ...rest) =>
   tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]), ...rest);
-/**
- * The tests that also run in Firefox and WebKit. `npm run campaign -- --only storages` runs all tests of pages in these
- * browsers.
- */
-const IN_ALL_BROWSERS = ['packages/storage/src/indexeddb/contract', 'test/browser/reopened-bus'];
+/** One of the two browsers runs with each commit. The lowest bit of the seed already chooses the storage. */
+const otherBrowsers = ['firefox', 'webkit'].filter(
+  (_, at) => part === 'all' || at === Math.floor(seed / 2) % 2,
+);
 /** The commands of a stage run in parallel. */
 const stages = [
   ['lint', [tool('oxlint/bin/oxlint', '--deny-warnings')]],
@@ -24,26 +35,33 @@ const stages = [
     [script('typecheck.mjs'), script('unread-keys.mjs'), script('bundle-size.mjs', '--check')],
   ],
   // The API reference is made from the declarations that the type check writes.
-  ['generated pages', [script('generate.mjs', '--check')]],
-  ['build', [script('build.mjs')]],
-  ['build for pages', [script('build-web.mjs')]],
-  ['build of the console', [script('build-console.mjs')]],
-  ['build of the package', [script('package.mjs', '--trial')]],
-  ['simulation', [script('simulate-stage.mjs')]],
+  [
+    'generated pages, builds',
+    [
+      script('generate.mjs', '--check'),
+      ...['build.mjs', 'build-web.mjs', 'build-console.mjs'].map((name) => script(name)),
+    ],
+  ],
+  // The package contains the console.
+  ['simulation, package', [script('simulate-stage.mjs'), script('package.mjs', '--trial')]],
   // The system tests mostly wait. The other tests use the processor in the meantime.
   [
     'tests',
     [
       tests(['system']),
-      tests(['unit', 'browser']),
-      tests(['firefox', 'webkit'], '--passWithNoTests', ...IN_ALL_BROWSERS),
+      tests(['unit']),
+      tests(['browser', ...otherBrowsers], '--passWithNoTests'),
     ],
   ],
 ];
 const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;
 
-const env = { ...process.env, COMMIT_SEED: process.env.COMMIT_SEED ?? String(commitSeed()) };
-print(`seed ${env.TEST_SEED ?? env.COMMIT_SEED}`);
+/** The reports about the failed tests, up to the totals. */
+const FAILURES = /^FAILED {2}[^]*(?=^\d+ passed, \d+ failed)/m;
+
+const env = { ...process.env, COMMIT_SEED: String(seed), TEST_PART: part };
+print(`seed ${env.TEST_SEED ?? seed}`);
+print(`long tests: ${part === 'all' ? part : `part ${part} of ${LONG_TESTS.length}`}`);
 const startedMs = performance.now();
 const secondsSince = (ms) => ((performance.now() - ms) / 1000).toFixed(1);
 const results = [];
@@ -57,6 +75,7 @@ for (const [name, commands] of stages) {
   results.push(`${passed ? 'ok   ' : 'FAIL '} ${name} (${secondsSince(beganMs)} s)`);
   if (!passed) break;
 }
+for (const { output } of lastStage) print(FAILURES.exec(output)?.[0] ?? '');
 const notRun = stages.slice(results.length).map(([name]) => name);
 print(`\n${results.join('\n')}`);
 if (notRun.length > 0) print(`not run: ${notRun.join(', ')}`);

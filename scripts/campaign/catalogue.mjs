@@ -1,5 +1,7 @@
 // The campaigns of `npm run campaign`: tests and simulations that search for bugs for hours. Each campaign runs in
 // turns of up to a few minutes. Each turn has its own seed. `npm test` runs a part of most campaigns.
+import { LONG_TESTS } from '../long-tests.mjs';
+
 const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
 
 /**
@@ -9,7 +11,8 @@ const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
  * - `project`: one or several projects of vitest; the default is `system`
  * - `variables`: additional environment variables
  * - `simulate`: arguments of scripts/simulate.mjs
- * - `rounds`: the work of one turn. For a simulation, this is the number of seeds.
+ * - `rounds`: the work of one turn. For a simulation, this is the number of seeds. Without it, a test does as much
+ *   work as in `npm test`.
  * - `script`: a separate script. With `takesTurnNumber`, its last argument is the number of the turn, from 1.
  * - `isAlone`: the campaign measures time, so nothing else may run at the same time.
  */
@@ -226,6 +229,12 @@ export const CAMPAIGNS = [
     variables: { TEST_CLIENTS: 'all' },
     rounds: 8,
   },
+  ...LONG_TESTS.map((files, at) => ({
+    name: `long-tests-${at + 1}`,
+    what: `part ${at + 1} of the tests that are too long for every commit`,
+    test: files,
+    project: ['system', 'browser'],
+  })),
   {
     name: 'moves',
     what: 'a topic of a million records moves to Apache Kafka and back, while a producer and three groups go on',

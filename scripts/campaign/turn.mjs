@@ -31,8 +31,10 @@ export function endTurns() {
   for (const child of running) process.kill(-child.pid, 'SIGTERM');
 }
 
-async function simulate({ simulate: args, rounds }, seed) {
+/** `otherSeeds` run in the same process, because a new process is slow until V8 has optimized the code. */
+async function simulate({ simulate: args, rounds, otherSeeds = [] }, seed) {
   const seeds = ['--first', String(seed), '--seeds', String(rounds)];
+  if (otherSeeds.length > 0) seeds.push('--also', otherSeeds.join());
   const command = [...SIMULATION_FLAGS, 'scripts/simulate.mjs', ...args, ...seeds, '--json'];
   const { code, output } = await run(command);
   const at = output.trimEnd().lastIndexOf('\n') + 1;
@@ -55,7 +57,8 @@ async function simulate({ simulate: args, rounds }, seed) {
 async function runTest({ test, project = 'system', rounds, variables, isAlone }, seed) {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-campaign-'));
   const file = join(folder, 'figures.jsonl');
-  const given = { TEST_SEED: String(seed), TEST_ROUNDS: String(rounds), ...variables };
+  const work = rounds === undefined ? {} : { TEST_ROUNDS: String(rounds) };
+  const given = { TEST_SEED: String(seed), ...work, ...variables };
   const projects = [project].flat().flatMap((name) => ['--project', name]);
   const args = ['run', ...projects, ...[test].flat()];
   if (isAlone) args.push('--no-file-parallelism');

@@ -176,9 +176,10 @@ describe('the built command', () => {
     it('prints hints, colours and progress, and asks for confirmation at a terminal', async () => {
       await using folder = await temporaryFolder();
       await using broker = await BrokerProcess.start({ dataDirectory: join(folder.path, 'data') });
+      const env = { ...process.env, NO_COLOR: undefined };
       const atTerminal = async (args: string, input = ''): Promise<string> => {
         const line = `"${process.execPath}" "${COMMAND}" ${args} -b ${broker.bootstrap}`;
-        const { stdout } = await run('script', ['-qec', line, '/dev/null'], { input });
+        const { stdout } = await run('script', ['-qec', line, '/dev/null'], { input, env });
         return stdout.toString().replaceAll('\r', '');
       };
       expect(await atTerminal('topic create t')).toContain('next: odradek produce t');

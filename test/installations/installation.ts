@@ -3,7 +3,15 @@
  * package.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -74,15 +82,28 @@ const GENERATED = new Set(['.git', '.cache', 'dist', 'node_modules', 'test-resul
 /** Copies the source to a temporary folder, so that a build there does not affect this checkout. */
 export function copyOfSource(): { readonly folder: string } & Disposable {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-source-'));
+  copySource(folder);
+  return {
+    folder,
+    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }),
+  };
+}
+
+export function copySource(folder: string): void {
   for (const name of readdirSync(ROOT).filter((entry) => !GENERATED.has(entry)))
     cpSync(join(ROOT, name), join(folder, name), {
       recursive: true,
       filter: (path) => !GENERATED.has(path.slice(path.lastIndexOf('/') + 1)),
     });
-  return {
-    folder,
-    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }),
-  };
+}
+
+/** Copies the package that `npm run build` has written. Its scripts are removed, because they would build it again. */
+export function copyBuild(folder: string): void {
+  cpSync(join(ROOT, '.cache/reader/node_modules/odradek'), folder, { recursive: true });
+  cpSync(join(ROOT, 'README.md'), join(folder, 'README.md'));
+  const path = join(folder, 'package.json');
+  const manifest = JSON.parse(readFileSync(path, 'utf8')) as object;
+  writeFileSync(path, JSON.stringify({ ...manifest, scripts: {} }));
 }
 
 /** Runs `npm pack` and returns the path of the package. */

@@ -11,23 +11,30 @@ import { withAddresses } from '../readme/run-block.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { Installation, ROOT, copyOfSource, npm, packPackage } from './installation.ts';
+import { Installation, ROOT, copyBuild, copySource, npm, packPackage } from './installation.ts';
 import { serveFolder } from './serve-folder.ts';
 
 const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></script>';
 const UNPACKED_BYTES_MAX = 8_000_000;
 
 /**
- * What `npm install` can install. For each of them, npm builds the package again. For a git address, npm builds it in a
- * clone.
+ * What `npm install` can install. Each function gets a temporary folder. `npm test` runs only the first, which packs the
+ * result of `npm run build`. The others install all development tools and build the package again.
  */
 const SOURCES = {
+  'the last build'(source: string): string {
+    copyBuild(source);
+    return packPackage(source);
+  },
   'the file of `npm pack`'(source: string): string {
+    copySource(source);
     npm(source, 'ci');
     return packPackage(source);
   },
   'a git address'(source: string): string {
+    copySource(source);
     const git = (...args: readonly string[]): void =>
       void execFileSync('git', ['-c', 'user.name=x', '-c', 'user.email=x@x', ...args], {
         cwd: source,
@@ -40,16 +47,16 @@ const SOURCES = {
 };
 const tested = Object.entries(SOURCES).slice(
   0,
-  process.env['TEST_INSTALLATIONS'] === 'all' ? 2 : 1,
+  process.env['TEST_INSTALLATIONS'] === 'all' ? undefined : 1,
 );
 
 describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
   let installation: Installation;
-  beforeAll(() => {
-    using source = copyOfSource();
+  beforeAll(async () => {
+    await using source = await temporaryFolder();
     installation = new Installation();
     const startedMs = performance.now();
-    installation.install(addressOf(source.folder));
+    installation.install(addressOf(source.path));
     process.stdout.write(
       `built and installed in ${Math.round(performance.now() - startedMs)} ms\n`,
     );

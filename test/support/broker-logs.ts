@@ -22,6 +22,10 @@ export const keepLog = (source: string, lines: Lines): void => {
   if (logs.length > SOURCES_MAX) logs.shift();
 };
 
+export const forgetLogs = (): void => {
+  logs.length = 0;
+};
+
 export const lastLogLines = async (): Promise<string> => {
   const parts = logs.map(async ({ source, lines }) =>
     [`${source}:`, ...(await lines()).slice(-LINES_MAX)].join('\n  '),

@@ -20,12 +20,13 @@ export function packedWorkers(root: string): Plugin {
   return {
     name: 'packed-workers',
     enforce: 'pre',
-    load(id) {
+    async load(id) {
       if (!id.endsWith(WORKER_QUERY)) return undefined;
       const path = id.slice(0, -WORKER_QUERY.length);
       let program = programs.get(path);
       if (program === undefined) programs.set(path, (program = pack(path, root)));
-      return program;
+      // Without a source map, Vite would compute one for each request.
+      return { code: await program, map: { mappings: '' } };
     },
   };
 }

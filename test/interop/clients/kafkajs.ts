@@ -2,7 +2,7 @@
  * Writes and reads test records with KafkaJS 2.2.4. KafkaJS represents the headers of a record as an object. If a
  * header occurs several times, its value is a list.
  */
-import { CompressionCodecs, CompressionTypes, Kafka, logLevel, type IHeaders } from 'kafkajs';
+import library, { CompressionTypes, Kafka, logLevel, type IHeaders } from 'kafkajs';
 // @ts-expect-error the package has no types
 import { compress, uncompress } from 'snappyjs';
 import { until } from '../../support/until.ts';
@@ -19,7 +19,8 @@ const TYPES = {
  * KafkaJS needs a plugin for snappy. This plugin follows the KafkaJS documentation. `snappyjs` reads only raw snappy
  * blocks, and Odradek and librdkafka write such blocks.
  */
-CompressionCodecs[CompressionTypes.Snappy] = () => ({
+// Node does not find this export by its name, because KafkaJS is a CommonJS module.
+library.CompressionCodecs[CompressionTypes.Snappy] = () => ({
   compress: async ({ buffer }: { buffer: Buffer }) => Buffer.from(compress(buffer)),
   decompress: async (buffer: Buffer) => uncompress(buffer) as Buffer,
 });
