@@ -1,4 +1,4 @@
-// Derives the seed for the random numbers of a test run from the commit. So the seed of a commit is the same on every
+// Derives the random seed of a test run from the hash of the current git commit. So a commit has the same seed on every
 // machine. TEST_SEED overrides this seed.
 import { spawnSync } from 'node:child_process';
 import { root } from './tree.mjs';

@@ -1,5 +1,5 @@
 /**
- * Opens plain connections for benchmarks with thousands of clients, over TCP or WebSocket. The WebSocket client does
+ * Opens lightweight TCP or WebSocket connections for benchmarks with thousands of clients. The WebSocket client does
  * only what the benchmark needs, so that the measured time is that of the server and not that of a library.
  */
 import { connect, type Socket } from 'node:net';

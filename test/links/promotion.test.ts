@@ -1,6 +1,6 @@
 /**
- * Tests the promotion of a link. A link copies topics from another cluster. When it is promoted, the copying ends, and
- * the clients of the other cluster continue with the copies.
+ * Tests the promotion of a link. A link copies topics from another cluster. When the link is promoted, it stops
+ * copying. The clients of the other cluster then use the copied topics instead of the originals.
  */
 import { topic } from '@odradek/client';
 import type { Bus } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Functions for the tests of links, which copy topics from one cluster to another. They start brokers and clients that
- * end with the test. They can also move a connected client to another broker.
+ * Helpers for the tests of links. A link copies topics from one cluster to another. The helpers start brokers and
+ * clients, and stop them when the test ends. A TCP proxy can move a connected client to another broker.
  */
 import { connect as connectSocket, createServer, type Server, type Socket } from 'node:net';
 import { connect } from '@odradek/client';

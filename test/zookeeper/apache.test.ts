@@ -1,6 +1,6 @@
 /**
- * Compares Odradek with Apache ZooKeeper, imports a tree from it, and runs its command-line client zkCli. These tests
- * need Java and Maven, and belong to the campaign `zookeeper-apache`.
+ * Compares Odradek with Apache ZooKeeper, and imports a tree from ZooKeeper into Odradek. Also runs zkCli, ZooKeeper's
+ * command-line client, against Odradek. These tests need Java and Maven, and belong to the campaign `zookeeper-apache`.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

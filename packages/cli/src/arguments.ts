@@ -1,6 +1,6 @@
 /**
  * Parsers for the values of command-line options, such as numbers and ports. A parser throws an error if the value is
- * invalid. The library commander prints the name of the option and then the message of the error.
+ * invalid. The `commander` library then prints the option's name, followed by the error message.
  */
 import { InvalidArgumentError } from 'commander';
 

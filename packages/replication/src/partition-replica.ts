@@ -6,7 +6,8 @@
  * Invariants:
  * - A record is acknowledged only when it is committed (acks=all) or flushed (acks=1).
  * - The high watermark never moves back. Only followers read records above it.
- * - A follower flushes all its records before it fetches more. Mirrors are an exception (mirroring.ts).
+ * - A follower flushes all its records before it fetches more. This rule does not apply to mirrors, which are read-only
+ *   copies of another cluster's topics (mirroring.ts).
  */
 import type { AppendOutcome, PartitionLog } from '@odradek/log';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Stores the source's high watermark for one partition of a mirror. A mirror is a read-only copy of a topic in another
- * cluster, the source. With the source's high watermark, the broker recognises offsets that exist in the source but not
- * yet in the mirror. Consumers can then wait for these offsets.
+ * A mirror is a read-only copy of a topic. The original topic is in another cluster, the source. This class stores the
+ * source's high watermark for one partition of a mirror. With the source's high watermark, the broker recognises
+ * offsets that exist in the source but not yet in the mirror. Consumers can then wait for these offsets.
  */
 import type { Offset } from '@odradek/protocol';
 

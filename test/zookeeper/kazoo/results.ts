@@ -1,4 +1,7 @@
-/** Counts the results of kazoo's tests, and compares Odradek with Apache ZooKeeper. */
+/**
+ * Counts the results of the test suite of kazoo, a ZooKeeper client for Python. Also compares Odradek's results with
+ * Apache ZooKeeper's.
+ */
 
 export interface TestResult {
   /** For example "test_lock.py::KazooLockTests::test_lock_one". */

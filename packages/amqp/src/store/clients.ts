@@ -1,6 +1,6 @@
 /**
  * Keeps one Kafka client for each user. Everything that an AMQP client does goes through the Kafka client of its user.
- * So the brokers apply the same ACLs and quotas as to every other client.
+ * So the brokers apply ACLs and quotas to AMQP clients in the same way as to all other clients.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,4 +1,7 @@
-/** A link of AMQP 1.0 on which the client sends. It joins the frames of each message, and gives the client credit. */
+/**
+ * An AMQP 1.0 link on which the client sends messages. This class assembles each message from its frames. The class
+ * also grants link credit, which allows the client to send more messages.
+ */
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { MESSAGE_BYTES_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';

@@ -1,7 +1,7 @@
 /**
- * Lists the configuration keys of Kafka that this version does not support. The broker refuses them, as it refuses
- * unknown keys, but the error message names the missing feature. When you add a feature, move its keys to the table of
- * supported keys.
+ * Lists Kafka's configuration keys that this version of Odradek does not support. The broker refuses them, as it
+ * refuses unknown keys, but the error message names the missing feature. When you add a feature, move its keys to the
+ * table of supported keys.
  */
 import { brokerKeys } from './broker-keys.ts';
 import { topicKeys } from './topic-keys.ts';

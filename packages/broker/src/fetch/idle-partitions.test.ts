@@ -1,4 +1,4 @@
-/** Tests that the fetches of a follower skip idle partitions, and that the follower misses nothing because of it. */
+/** Tests that the fetches of a follower skip idle partitions, and that the follower still misses nothing. */
 import { ErrorCode, leaderEpoch, nodeId, offset } from '@odradek/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { ASSIGNMENT, LAG_MS, WAIT_MS, fetchedLeader } from '../testing/fetched-leader.ts';

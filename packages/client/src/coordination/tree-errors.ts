@@ -1,4 +1,4 @@
-/** Errors that only requests to the coordination tree can have. The tree works like ZooKeeper's. */
+/** Defines the errors that are specific to the coordination tree. This tree works like ZooKeeper's. */
 import { TreeResult } from '@odradek/protocol';
 import { ClientError } from '../errors.ts';
 import type { ClientErrorOptions } from '../errors.ts';

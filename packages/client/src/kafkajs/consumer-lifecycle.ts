@@ -2,8 +2,8 @@
  * Starts and stops a consumer of the KafkaJS API, and starts it again after a crash. Each start creates a `ConsumerRun`
  * (consumer-run.ts), which works until the next stop.
  *
- * A consumer has at most one run at a time. If the application stops or disconnects the consumer during a start, the
- * run does not begin.
+ * A consumer has at most one run at a time. If the application calls `stop` or `disconnect` while the consumer is
+ * starting, the run does not begin.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { toAssignors } from './assigners.ts';

@@ -1,4 +1,7 @@
-/** Shows one group of any type: its members with their partitions, and the lag of each partition with a chart. */
+/**
+ * Shows one group of any type. The page lists the members with their partitions, and the lag of each partition. A chart
+ * shows the lag of each topic over time.
+ */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { StoredDeliveries } from '@odradek/client/share-state';

@@ -1,6 +1,6 @@
 /**
- * Loads data from the cluster for an element, once or at regular intervals. The regular requests stop while the page is
- * hidden.
+ * Loads the cluster data that a Lit element shows, once or at regular intervals. The regular requests stop while the
+ * page is hidden.
  */
 import type { ReactiveController, ReactiveControllerHost } from 'lit';
 

@@ -1,4 +1,7 @@
-/** Encodes and decodes the records of share groups in Kafka's format, so that Kafka's tools can read them. */
+/**
+ * Encodes and decodes the records that describe share groups in __consumer_offsets. The records have Kafka's format, so
+ * that Kafka's tools can read them.
+ */
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message } from '@odradek/protocol';
 import { ascending, partitionsOf, topicPartitions } from '../consumer-groups/partitions.ts';

@@ -1,6 +1,7 @@
 /**
- * Finds the topics that each pattern of a consumer group selects. Groups with the same pattern share one list of
- * topics. When a topic is created, its name is compared with each pattern. Existing topics are not compared again.
+ * Finds the topics that match the subscription patterns (regular expressions) of consumer groups. Groups with the same
+ * pattern share one list of topics. When a topic is created, its name is compared with each pattern. Existing topics
+ * are not compared again.
  */
 import { PatternError } from './pattern-error.ts';
 import { TopicPattern } from './topic-pattern.ts';

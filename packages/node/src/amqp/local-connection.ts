@@ -1,4 +1,7 @@
-/** Connects a client with the broker in the same process. The bytes are not copied, and need no system calls. */
+/**
+ * Connects a client to a broker that runs in the same process. The connection passes bytes on without copying them, and
+ * makes no system calls.
+ */
 import { setImmediate } from 'node:timers';
 import type { Connection, ConnectionHandler } from '@odradek/ports';
 

@@ -1,7 +1,7 @@
 /**
- * The version of the module `odradek/bus` that Node loads, for example when a server renders a web page. This module's
- * bus is a client plus a broker that browser tabs share, and it runs only in a browser. So in Node, `openBus` always
- * rejects, and the error explains the reason.
+ * The version of the module `odradek/bus` that Node loads, for example when a server renders a web page. In a browser,
+ * `openBus` connects a client to a broker that all tabs share. This broker can run only in a browser. So in Node,
+ * `openBus` always rejects, and the error explains the reason.
  */
 export { topic } from '@odradek/client';
 

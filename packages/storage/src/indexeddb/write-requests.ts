@@ -1,6 +1,6 @@
 /**
- * Declares the requests that wait until they are written to IndexedDB (group-writer.ts), for example appends and
- * truncates.
+ * Declares the types of write requests, such as appends and truncates. These requests wait in a queue until
+ * group-writer.ts writes them to IndexedDB.
  */
 import type { VolumeError } from '@odradek/ports';
 import type { WriteTransaction } from './schema.ts';

@@ -1,6 +1,6 @@
 /**
  * Creates the workers of pages that use the package `odradek`. The worker's program is a string in a module of the
- * package. So bundlers only have to handle an ordinary import, and no separate file for the worker.
+ * package. So a bundler sees only an ordinary import, and does not have to create a separate file for the worker.
  */
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
 import { loadProgram } from 'odradek:worker-program';

@@ -1,6 +1,6 @@
 /**
- * Decides whether a worker leads, which means that it runs the broker for all tabs. Every tab has such a worker. The
- * leading worker holds a Web Lock. The other workers wait for the lock, and listen for the heartbeats of the leader.
+ * Decides whether this tab's worker is the leader. Every tab has a worker, but only the leader runs the broker for all
+ * tabs. The leader holds a Web Lock. The other workers wait for the lock, and listen for the heartbeats of the leader.
  *
  * - `waiting`: the worker is in the queue of the lock.
  * - `suspecting`: the leader has sent no heartbeats for some time. One of the waiting workers asks the leader for a

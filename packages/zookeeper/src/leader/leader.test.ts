@@ -1,4 +1,7 @@
-/** Tests that the leader keeps the order of a session's writes when calls are lost, late or refused. */
+/**
+ * Tests that the leader keeps the order of a session's writes when a server's calls to the leader (calls.ts) are lost,
+ * late or refused.
+ */
 import type { TreeOp } from '@odradek/quorum';
 import { expect, it } from 'vitest';
 import type { ZooKeeperOptions } from '../options.ts';

@@ -1,7 +1,9 @@
 /**
- * Executes the calls of all servers while this node leads the metadata quorum. The leader remembers which connection
- * owns each session. So a delayed write from a client's old connection cannot overtake the writes of its new one. A new
- * leader knows no owners: all clients have to connect again, as with ZooKeeper.
+ * Runs while this server leads the metadata quorum, and executes the calls that all ZooKeeper servers send to the
+ * leader. A call is one operation, such as a client's write or the renewal of a session (calls.ts). The leader
+ * remembers which connection owns each session. So a delayed write from a client's old connection cannot overtake the
+ * writes of its new one. A new leader does not know which connections own the sessions, so all clients have to connect
+ * again, as with Apache ZooKeeper.
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';

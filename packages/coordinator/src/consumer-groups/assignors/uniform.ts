@@ -1,6 +1,6 @@
 /**
- * Distributes the partitions evenly over the members, and moves as few partitions as possible. Members with the same
- * subscription get equally many partitions, or differ by one. There are three steps:
+ * Distributes the partitions evenly over the members, and moves as few partitions as possible. If members have the same
+ * subscription, their numbers of partitions differ by at most one. There are three steps:
  *
  * 1. Members keep their partitions of all topics to which they still subscribe.
  * 2. Free partitions go to the subscriber that has the fewest partitions.
