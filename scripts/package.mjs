@@ -1,6 +1,6 @@
-// Builds the package `odradek` into dist/. `npm pack`, `npm publish` and installations from a git address run this
-// script. With `--trial` the package goes to .cache/reader/node_modules, where the tests use it like an installed
-// package.
+// Builds the package `odradek` into dist/. npm runs this script for `npm pack` and `npm publish`, and when it installs
+// the package from a git address. With `--trial` the package goes to .cache/reader/node_modules, where the tests use it
+// like an installed package.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

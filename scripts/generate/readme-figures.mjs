@@ -1,5 +1,5 @@
-// Creates the table in README.md that compares Odradek with Apache Kafka on the same machine. The figures are the most
-// important ones of docs/benchmarks.jsonl. The rest of README.md is written by hand and stays as it is.
+// Creates the table in README.md that compares Odradek with Apache Kafka on the same machine. The table shows the most
+// important figures from docs/benchmarks.jsonl. The rest of README.md is written by hand and stays as it is.
 import { table } from './markdown.mjs';
 
 const BEGIN = '<!-- figures: written by `npm run generate` -->';

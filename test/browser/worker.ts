@@ -1,4 +1,7 @@
-/** A client in a dedicated worker. It sends one record, reads it back and posts its value. */
+/**
+ * A client in a dedicated worker. The client sends one record and reads it back. Then the worker posts the record's
+ * value to the page.
+ */
 import { Bus, Cluster } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';
 import { createBrowserClientHost } from '@odradek/web';

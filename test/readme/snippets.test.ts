@@ -1,6 +1,6 @@
 /**
  * Tests the documentation: runs the code blocks of README.md and of pages in docs/, and checks the links of these
- * pages. A comment above a code block can change how it runs (blocks.ts).
+ * pages. A comment above a code block can change how the block runs (blocks.ts).
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Tests that a program for KafkaJS can use TLS and a login. The same program runs with KafkaJS and with
- * `odradek/kafkajs`, which is Odradek's replacement for KafkaJS.
+ * Tests that a program written for KafkaJS can use TLS and log in with SASL. The same program runs with KafkaJS and
+ * with `odradek/kafkajs`, which is Odradek's replacement for KafkaJS.
  */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';

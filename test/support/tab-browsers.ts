@@ -1,6 +1,6 @@
 /**
- * Starts Chromium or Firefox for tests that need several tabs with the same storage, or a frozen tab. Tests that need
- * other features of a browser run only in Chromium, and use persistent-browser.ts.
+ * Starts Chromium or Firefox for tests that need several tabs with the same storage, or a frozen tab. If a test needs
+ * other browser features, it uses persistent-browser.ts and runs only in Chromium.
  */
 import type { Page } from 'playwright-core';
 import { findWholeChromium } from './chromium.ts';

@@ -1,4 +1,7 @@
-/** Prints the records that match a filter, up to a maximum number. Many records are written to stdout with one call. */
+/**
+ * Prints the records that match a filter, up to a maximum number. The writer combines many records into one write to
+ * stdout.
+ */
 import type { ReadRecord } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';
 import type { RecordFormat } from './record-format.ts';

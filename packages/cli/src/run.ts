@@ -1,4 +1,7 @@
-/** Runs a command, and returns its exit code: 0 success, 1 failure, 2 invalid arguments, or the code of a signal. */
+/**
+ * Runs a command, and returns its exit code: 0 for success, 1 for failure, and 2 for invalid arguments. If a signal
+ * interrupts the command, the exit code is 130 or 143.
+ */
 import { CommanderError } from 'commander';
 import { createProgram, isCommand } from './program.ts';
 import {

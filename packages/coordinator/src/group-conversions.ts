@@ -1,6 +1,6 @@
 /**
- * Converts a classic group with members into a consumer group, and back. So the members can change their protocol one
- * after the other, while the group continues. The functions only return the contents of the new records. The
+ * Converts a classic group with members into a consumer group, and back. This lets the members switch protocols one
+ * after the other, without stopping the group. The functions only return the contents of the new records. The
  * coordinator writes these records to the log and applies them.
  */
 import type { Uuid } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Tests how a partition replica appends, acknowledges and reads records. A simple object replaces its log. */
+/** Tests how a partition replica appends, acknowledges and reads records. The tests give the replica a fake log. */
 import { ErrorCode, leaderEpoch, nodeId, offset } from '@odradek/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

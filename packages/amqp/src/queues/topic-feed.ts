@@ -1,6 +1,6 @@
 /**
- * Gets all records of a topic, in the order of each partition. A durable subscription stores its offsets in a consumer
- * group. Other readers begin at a position of their choice, and store nothing.
+ * Reads all records of a topic. The records of each partition arrive in order. A durable subscription stores its
+ * offsets in a consumer group. Other readers begin at a position of their choice, and store nothing.
  */
 import { Consumer, type PartitionOffset, type StartingAt } from '@odradek/client';
 import type { TimerHandle } from '@odradek/ports';

@@ -1,4 +1,7 @@
-/** Converts between messages and the content of AMQP 0-9-1: a header frame with the properties, and body frames. */
+/**
+ * Converts a message to the frames that AMQP 0-9-1 calls "content", and back. The content consists of a header frame
+ * with the message's properties, followed by body frames.
+ */
 import { utf8Encode } from '@odradek/protocol';
 import { AmqpError, malformed } from '../errors.ts';
 import type { Field, Message } from '../message/message.ts';

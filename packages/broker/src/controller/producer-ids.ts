@@ -1,6 +1,6 @@
 /**
- * Supplies this broker with producer ids. They come from a block that the controller has allocated. Concurrent calls
- * share the request for the next block.
+ * Supplies this broker with producer ids. They come from a block that the controller has allocated. When the block is
+ * used up, the broker requests the next block. Concurrent callers wait for the same request.
  */
 import type { Random } from '@odradek/ports';
 import { producerId, type ProducerId } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Tests how a broker handles write requests for the coordination tree, which applications use like ZooKeeper. In some
- * tests, the broker does not know yet that another broker leads the metadata quorum. In other tests, the broker cannot
- * reach the leader.
+ * Tests how a broker handles write requests for the coordination tree, which works like ZooKeeper. In some tests, the
+ * broker does not know yet that another broker leads the metadata quorum. In other tests, the broker cannot reach the
+ * leader.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * Determines which API versions and features a gateway offers to its clients. Each of them must be supported by the
- * gateway itself and by all brokers of the Kafka cluster behind it.
+ * Determines which API versions and features a gateway offers to its clients. The gateway offers a version or a feature
+ * only if the gateway itself and all brokers of the Kafka cluster behind it support that version or feature.
  */
 import {
   ApiKey,

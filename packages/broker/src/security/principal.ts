@@ -1,4 +1,4 @@
-/** The user that sends the requests of a connection. Kafka writes it as "User:alice". */
+/** A principal is the user who sends the requests on a connection. Kafka writes a principal as "User:alice". */
 export interface Principal {
   readonly type: string;
   readonly name: string;

@@ -1,6 +1,6 @@
 /**
- * Writes the result of a transaction (commit or abort) to its partitions. Each partition leader appends a marker and
- * answers when the marker is committed.
+ * Writes the result of a transaction (commit or abort) to the partitions of the transaction. Each partition leader
+ * appends a marker, and answers when the in-sync replicas have the marker.
  */
 import type {
   GroupCoordinator,

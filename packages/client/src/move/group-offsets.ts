@@ -1,8 +1,8 @@
 /**
- * Copies the committed offsets of consumer groups to the target cluster of a move (docs/move.md). The same record has
- * different offsets in the two clusters, so each offset is translated. A group then continues at the target with the
- * first record that it has not read at the source. If a group already has members at the target, its offsets there do
- * not change.
+ * Copies the committed offsets of consumer groups when topics move from a source cluster to a target cluster
+ * (docs/move.md). The same record has different offsets in the two clusters, so each offset is translated. A group then
+ * continues at the target with the first record that it has not read at the source. If a group already has members at
+ * the target, its offsets there do not change.
  */
 import { listGroups, setGroupOffsets } from '../admin/groups.ts';
 import type { Cluster } from '../cluster.ts';

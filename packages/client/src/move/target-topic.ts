@@ -1,6 +1,6 @@
 /**
- * Creates a topic at the target cluster of a move (docs/move.md), with the partitions and the configuration that it has
- * at the source.
+ * Creates a topic in the target cluster when the topic moves between clusters (docs/move.md). The new topic has the
+ * same partitions and the same configuration as the topic in the source cluster.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';

@@ -1,7 +1,8 @@
 /**
  * Returns the reaction of a state machine to each event in each state, as a table. An entry is the next state, or
- * 'stays' if the event has an effect but does not change the state. An event without an entry is ignored. Tests compare
- * the whole table, so a new state must also be added to the expected table.
+ * 'stays' if the event has an effect but does not change the state. There is no entry if the state ignores the event,
+ * or if the event cannot occur in that state. Tests compare the whole table, so a new state must also be added to the
+ * expected table.
  */
 import { transition } from 'xstate';
 import type {

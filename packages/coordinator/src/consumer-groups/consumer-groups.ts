@@ -1,7 +1,7 @@
 /**
  * Manages the consumer groups of one partition of __consumer_offsets. A group with members has a state machine,
- * deadlines and uncommitted changes (consumer-group.ts). For an empty group, only the state from its records is in
- * memory (group-state.ts).
+ * deadlines and uncommitted changes (consumer-group.ts). For an empty group, the coordinator keeps only the state that
+ * results from the group's records (group-state.ts).
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';

@@ -1,6 +1,7 @@
 /**
- * The records of __transaction_state in Kafka's schema. So kafka-dump-log --transaction-log-decoder can read the
- * records. There is one additional field, `lastProducerEpoch`, which Kafka ignores.
+ * Defines the records of the topic __transaction_state. These records use Kafka's schema, so Kafka's tool
+ * `kafka-dump-log --transaction-log-decoder` can read them. There is one additional field, `lastProducerEpoch`, which
+ * Kafka ignores.
  */
 import { decode, Reader } from '@odradek/protocol';
 import { array, int8, int16, int32, int64, message, string } from '@odradek/protocol/schema';

@@ -4,7 +4,7 @@
  * Changes by version:
  *
  * - 1: safe and unsafe downgrades, and requests that are only validated
- * - 2: if one update fails, no feature changes
+ * - 2: if one update fails, all features stay unchanged
  */
 import { array, boolean, errorCode, int8, int16, int32, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

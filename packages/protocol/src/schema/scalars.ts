@@ -1,4 +1,6 @@
-/** The codecs of all field types except arrays and structs, for example int32, string and records. */
+/**
+ * The codecs of field types such as int32, string and records. This file covers all types except arrays and structs.
+ */
 import type { Reader } from '../bytes/reader.ts';
 import { UnencodableValue, type Writer } from '../bytes/writer.ts';
 import type { Uuid } from '../ids.ts';

@@ -1,6 +1,6 @@
 /**
- * Guards, actions and transitions that several roles of a quorum member use in their states, for example leader and
- * follower.
+ * A quorum member has a role, such as leader or follower. This file contains the guards, actions and transitions that
+ * the states of several roles share.
  */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 import { asError } from '../errors.ts';

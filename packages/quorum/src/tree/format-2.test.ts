@@ -1,4 +1,7 @@
-/** Reads metadata records and a snapshot that commit cc168460 has written, the first commit with format 2. */
+/**
+ * Tests that metadata records and a snapshot in format 2 can be read. The test data was written by the first version of
+ * the code with this format (git commit cc168460).
+ */
 import { offset } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { crc32c } from '../testing/lone-member.ts';

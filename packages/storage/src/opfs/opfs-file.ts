@@ -1,7 +1,7 @@
 /**
  * A broker's open file in the browser's origin private file system (OPFS). Appends, truncates and reads are
- * synchronous, so they take effect in the order of the calls. Sync requests wait for the next turn of the event loop,
- * and then run together (group-flush.ts).
+ * synchronous, so they take effect in the order of the calls. Requests to flush the file (`sync`) wait for the next
+ * turn of the event loop, and then run together (group-flush.ts).
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import {

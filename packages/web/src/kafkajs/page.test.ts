@@ -1,4 +1,4 @@
-/** Tests the replacements for `Buffer` and Node's modules that KafkaJS uses in a web page. */
+/** KafkaJS needs `Buffer` and some of Node's modules. This file tests the code that replaces them in a web page. */
 import { describe, expect, it } from 'vitest';
 import { PageBuffer } from './buffer.ts';
 import { EventEmitter, format, gzip, promisify, randomBytes, unzip } from './node-modules.ts';

@@ -1,6 +1,6 @@
 /**
- * Starts a broker in a worker of this page. Clients connect to the broker over MessagePorts. If the broker is a member
- * of a cluster of servers, clients can also connect to these servers.
+ * Starts a broker in a worker of this page. Clients connect to the broker over MessagePorts. If the broker belongs to a
+ * cluster whose other brokers run on servers, clients can also connect to those brokers.
  */
 import type { ClientHost } from '@odradek/client';
 import { createBrowserClientHost } from '../client-host.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests when a broker in a browser gives up its storage: after several failed reads in a row, or when the storage is
- * closed.
+ * Tests when a broker in a browser considers its storage unusable: after several failed reads in a row, or when the
+ * storage is closed.
  */
 import { VolumeError, type Clock, type Volume, type VolumeErrorKind } from '@odradek/ports';
 import { expect, it } from 'vitest';

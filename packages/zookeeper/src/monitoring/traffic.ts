@@ -1,4 +1,7 @@
-/** Counts the messages of a server and measures its latency, for the four-letter words. */
+/**
+ * Counts the messages of a server and measures the server's latency. ZooKeeper's monitoring commands (the "four-letter
+ * words", such as `mntr`) report these figures.
+ */
 export class Traffic {
   received = 0;
   sent = 0;

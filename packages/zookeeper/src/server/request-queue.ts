@@ -1,6 +1,7 @@
 /**
  * Executes the requests of one client in their order. Consecutive writes go to the leader without waiting for each
- * other. A read waits for the writes before it. A write waits for the reads before it, because they must not see it.
+ * other. A read waits for the writes before it. A write waits for earlier reads, because these reads must not see the
+ * result of the write.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';

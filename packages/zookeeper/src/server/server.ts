@@ -1,6 +1,7 @@
 /**
- * The server for ZooKeeper's clients in one broker. It answers reads and watches from the broker's copy of the metadata
- * tree. Writes and sessions go to the server on the leader of the metadata quorum.
+ * Each broker can run this server for ZooKeeper clients. The server answers reads and watches from the broker's copy of
+ * the metadata tree. It forwards writes and session requests to the server on the broker that leads the metadata
+ * quorum.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';
