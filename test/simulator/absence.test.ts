@@ -1,6 +1,6 @@
 /**
- * Tests a broker that returns after an hour. It must soon have all records that the other brokers have committed in the
- * meantime. The test uses the simulator, which runs a whole cluster in virtual time.
+ * Tests a broker that returns to its cluster after an hour. The broker must soon have all records that the other
+ * brokers have committed in the meantime. The test uses the simulator, which runs a whole cluster in virtual time.
  */
 import { formatFailure, simulate } from '@odradek/simulator';
 import { hostJobs } from '@odradek/simulator/testing';

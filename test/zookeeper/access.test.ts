@@ -1,4 +1,7 @@
-/** Tests the ACLs of nodes, and how they work together with the cluster's own ACLs and with Kafka connections. */
+/**
+ * Tests the ACLs of ZooKeeper nodes. These ACLs also apply to clients that access the nodes over a Kafka connection.
+ * Also tests that the cluster's Kafka ACLs apply to ZooKeeper clients.
+ */
 import { readFileSync } from 'node:fs';
 import { Cluster, connect } from '@odradek/client';
 import { createAcls } from '@odradek/client/acls';

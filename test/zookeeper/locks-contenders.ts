@@ -1,4 +1,7 @@
-/** Runs kazoo clients that contend for one lock, each in its own process, and collects their histories. */
+/**
+ * Runs clients that contend for one lock. Each client is a separate process that uses kazoo, a ZooKeeper library for
+ * Python. Collects the history of each client: its events, such as acquiring or releasing the lock.
+ */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';

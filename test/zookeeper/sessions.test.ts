@@ -1,4 +1,7 @@
-/** Tests the sessions and connections of ZooKeeper's clients with one broker, and the four-letter words. */
+/**
+ * Tests the sessions and connections of ZooKeeper clients on a single broker. Also tests ZooKeeper's four-letter
+ * commands, such as `ruok`.
+ */
 import { seededRandom } from '@odradek/ports/testing';
 import { openNodeVolume } from '@odradek/storage/node';
 import { create, Mode, OpCode, setData } from '@odradek/zookeeper/testing';

@@ -1,4 +1,7 @@
-/** Accepts AMQP connections. The first eight bytes of a client decide whether it speaks AMQP 1.0 or AMQP 0-9-1. */
+/**
+ * Accepts AMQP connections. The first eight bytes that a client sends show whether the client speaks AMQP 1.0 or AMQP
+ * 0-9-1.
+ */
 import type { Connection } from '@odradek/ports';
 import { Input } from './connection/input.ts';
 import type { Logins } from './connection/logins.ts';

@@ -1,6 +1,6 @@
 /**
- * Loads compression codecs before they are needed. Browsers download the code of a codec when it is first used. But
- * batches are compressed and decompressed synchronously, so they cannot wait for the download.
+ * Loads compression codecs before they are needed. A browser downloads a codec only on demand. But the client
+ * compresses and decompresses batches synchronously, and cannot wait for a download at that point.
  */
 import { batchesIn } from '@odradek/protocol/core';
 import type { CompressionName, FetchResponse } from '@odradek/protocol';

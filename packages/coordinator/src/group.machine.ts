@@ -4,7 +4,7 @@
  *
  * - empty: the group has no members.
  * - preparingRebalance: members join.
- * - completingRebalance: the leader computes the assignment, and the log stores the assignment.
+ * - completingRebalance: the group leader computes the assignment, and the coordinator writes it to __consumer_offsets.
  * - stable: the members have their assignments.
  * - dead: this broker no longer manages the group.
  */

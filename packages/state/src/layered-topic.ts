@@ -1,7 +1,7 @@
 /**
- * Combines the records of a topic with the application's latest changes, which the topic does not contain yet. Until
- * the server has these changes, they wait in the outbox: a log in the browser that all tabs share. A web page reads the
- * topic from a copy in the browser, so reading also works offline.
+ * Combines the records of a topic with the application's latest changes, which the topic does not contain yet. These
+ * changes wait in the outbox until the server has them. The outbox is a log in the browser, and all tabs share this
+ * log. A web page reads the topic from a copy in the browser, so reading also works offline.
  */
 import type {
   ConsumerRecord,

@@ -1,6 +1,6 @@
 /**
  * Declares and deletes queues for clients. AMQP 0-9-1 clients use queue.declare and queue.delete. AMQP 1.0 clients send
- * RabbitMQ's requests to /management.
+ * requests to the address /management, as they do with RabbitMQ.
  */
 import { AmqpError } from '../errors.ts';
 import type { Services } from '../services.ts';

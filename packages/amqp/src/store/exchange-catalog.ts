@@ -1,4 +1,7 @@
-/** Declares and deletes exchanges and bindings. They store no messages, so they exist only as definitions. */
+/**
+ * Declares and deletes exchanges and bindings. Exchanges and bindings hold no messages, so only their definitions are
+ * stored (definition-log.ts).
+ */
 import { AmqpError } from '../errors.ts';
 import { textIn, type Table } from '../values/value.ts';
 import type { Lease } from './clients.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds or creates the queue or topic that the address of an AMQP 1.0 link refers to. AMQP 1.0 calls queues and topics
- * nodes.
+ * Finds or creates the queue or topic that the address of an AMQP 1.0 link refers to. In AMQP 1.0, the term for a queue
+ * or a topic is "node".
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';

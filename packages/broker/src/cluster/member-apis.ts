@@ -1,5 +1,5 @@
 /**
- * Answers the requests that only members of the cluster may send, and not clients:
+ * Answers the cluster's internal requests. Only members of the cluster may send these requests:
  *
  * - requests of the metadata quorum
  * - requests of brokers to the controller

@@ -1,6 +1,7 @@
 /**
- * Tracks the long polls of one connection, and tells them when to stop waiting. It also lets a long poll send its
- * response in several parts. A long poll is a request that waits at the broker, such as a Fetch without new records.
+ * Tracks the long polls of one connection. A long poll is a request that waits at the broker, such as a Fetch without
+ * new records. This module tells each long poll when to stop waiting, and lets a long poll send its response in several
+ * parts.
  */
 import type { PartSender } from '../handlers/handler.ts';
 import type { PendingRequest, ResponseQueue } from './response-queue.ts';

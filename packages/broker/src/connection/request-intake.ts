@@ -1,8 +1,8 @@
 /**
  * Splits the bytes of one connection into requests, and passes the requests on. When a limit is reached, the class
- * stops reading the socket (backpressure). There are limits for requests in progress, for unsent responses, and for all
- * connections together. If the requests of a connection have taken much processing time, the connection pauses, so that
- * other connections get their turn.
+ * stops reading the socket (backpressure). Each connection has limits for its requests in progress and for its unsent
+ * responses. Further limits apply to all connections together (request-budget.ts). If the requests of a connection have
+ * taken much processing time, the connection pauses, so that other connections get their turn.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { FrameReader } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Tests that the broker responds to DeleteRecords when the followers have deleted the records, or when the timeout of
- * the request ends.
+ * Tests that the broker delays its response to DeleteRecords until the followers have deleted the records or the
+ * request times out.
  */
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, type Body, type deleteRecordsResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Manages the share partitions of this broker. A share partition belongs to one share group and one partition. The
- * partition's leader keeps the share partition, which tracks the records that the group has processed.
+ * Manages the share partitions of this broker. A share partition tracks which records of one topic partition a share
+ * group has processed. The leader of the topic partition keeps the share partition.
  */
 import {
   SharePartition,

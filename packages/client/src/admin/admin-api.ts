@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs for administration, with the highest version of each that the client uses. They are separate from
- * `api.ts`, because few web pages need them.
+ * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. These APIs are
+ * not in `api.ts`, because few web pages need them.
  */
 import {
   createTopicsRequest,

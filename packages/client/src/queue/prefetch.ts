@@ -1,7 +1,7 @@
 /**
- * Decides how many messages a member of a share group holds at the same time. Other members cannot process these
- * messages, because they are locked. So a slow member holds only the messages that it is processing. A fast member also
- * holds the next messages, so that it never waits for them.
+ * Decides how many messages a member of a share group holds at the same time. While a member holds a message, the
+ * message is locked, and no other member can process it. So a slow member takes only the messages that it can process
+ * right away. A fast member also takes messages in advance, so that it never waits for the next message.
  */
 
 /** The member holds the messages that it can process in this time. */

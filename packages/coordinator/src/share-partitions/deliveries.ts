@@ -1,13 +1,13 @@
 /**
  * Stores the delivery states of the records of a share partition. Consecutive records with the same state form a range.
- * acquire.ts and acknowledge.ts decide how the states change.
+ * acquire.ts and acknowledge.ts decide how the states change. A record is finished when its final state (acknowledged
+ * or archived) is stored.
  *
  * Invariants:
  *
  * - There are no gaps between the ranges.
  * - The records of the first range are not finished.
- * - A record is finished when its final state (acknowledged or archived) is stored. Until then the record keeps its
- *   lock, because the write may fail.
+ * - A record keeps its lock while its final state is being written, because the write may fail.
  */
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';

@@ -1,6 +1,7 @@
 /**
- * Compiles the declaration of a message into a codec, which encodes and decodes one version of the message. The
- * compiler selects the fields and the length encoding of this version once, and not again for each message.
+ * Compiles the declaration of a message type into a codec. A codec encodes and decodes one version of this type. The
+ * compiler decides once which fields this version has and how lengths are encoded. So the codec does not repeat these
+ * decisions for each message.
  */
 import { OBJECT_SLOTS } from '../bytes/reader.ts';
 import { UnencodableValue } from '../bytes/writer.ts';

@@ -1,4 +1,4 @@
-/** Collects the proposals that will share one batch of the metadata log, and encodes the batch. */
+/** Collects proposals (requested changes of the metadata) in one batch of the metadata log, and encodes the batch. */
 import type { Crc32c } from '@odradek/ports';
 import { buildBatch, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { QuorumError } from '../errors.ts';

@@ -1,8 +1,8 @@
 /**
  * Combines the sync requests for a broker's files in OPFS (group commit). A flush blocks the worker, so each flush
- * should cover many appends. For this, the worker sends a message to itself, and flushes when this message arrives.
- * Earlier messages are handled first, and the flush also covers their appends. The worker does not use a timer for
- * this, because a timer could delay the flush by four milliseconds.
+ * should cover many appends. To collect appends, the worker sends a message to itself, and flushes only when this
+ * message arrives. The worker handles all earlier messages first, so the flush also covers their appends. The worker
+ * does not use a timer, because a timer could delay the flush by four milliseconds.
  */
 import type { VolumeError } from '@odradek/ports';
 

@@ -3,8 +3,8 @@
  * cleared, the browser deletes these files. Some browsers then close the open handles. In other browsers the handles
  * continue to work, and everything that is written to them is lost.
  *
- * The check can also fail for another reason, for example because the browser is busy. Such an error does not mean that
- * the files are lost, so the check is repeated.
+ * The check can also fail while the files still exist, for example because the browser is busy. Such an error does not
+ * mean that the files are lost, so the check is repeated.
  */
 import { FileClosed } from './explained-handle.ts';
 import { isNamed, sizeOf, type Directory, type SyncHandle } from './handles.ts';

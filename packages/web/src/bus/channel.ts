@@ -1,4 +1,7 @@
-/** A replacement for BroadcastChannel. It stores its messages in a topic of the broker that all tabs share. */
+/**
+ * A replacement for BroadcastChannel. All tabs share one broker, and the channel stores its messages in a topic of this
+ * broker.
+ */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';

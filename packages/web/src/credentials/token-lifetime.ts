@@ -1,6 +1,6 @@
 /**
- * Calculates how long a JSON Web Token is still valid. For other kinds of tokens the result is undefined. The signature
- * of the token is not checked here.
+ * Calculates how long a JSON Web Token is still valid. For other kinds of tokens the function returns `undefined`. The
+ * signature of the token is not checked here.
  */
 
 /**

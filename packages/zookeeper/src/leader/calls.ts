@@ -1,6 +1,6 @@
 /**
- * The messages between a server and the leader of the metadata quorum. One request contains many calls. The leader
- * executes them in order.
+ * Defines the messages between a broker's ZooKeeper server and the leader of the metadata quorum. One request contains
+ * many calls. A call is one operation, such as the renewal of a session. The leader executes the calls in order.
  */
 import { fields, message, type Body } from '@odradek/protocol';
 

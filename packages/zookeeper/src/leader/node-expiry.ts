@@ -1,6 +1,7 @@
 /**
- * Deletes containers that have lost their last child, and nodes whose time to live has passed. Every server keeps the
- * list of such nodes, because it may become the leader. Only the leader deletes.
+ * Deletes expired ZooKeeper nodes: container nodes that have lost their last child, and nodes whose time to live has
+ * passed. Only the leader of the metadata quorum deletes nodes. But any server may become the leader, so every server
+ * keeps a list of the nodes that can expire.
  */
 import type { TreeChange, TreeNode } from '@odradek/quorum';
 import type { ZooKeeperOptions } from '../options.ts';

@@ -1,4 +1,7 @@
-/** Serves the requests of a client while its session belongs to one connection. */
+/**
+ * Serves the requests of one ZooKeeper session on one connection. If the session moves to a new connection, a new
+ * `ClientSession` serves the requests.
+ */
 import type { Reader } from '@odradek/protocol';
 import type { Session, TreeNode } from '@odradek/quorum';
 import { mayRead, type Caller } from '../access/caller.ts';

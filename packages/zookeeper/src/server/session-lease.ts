@@ -1,10 +1,12 @@
 /**
- * Renews a client's session with the leader, and tracks how long the session is certain to exist.
+ * Asks the leader of the metadata quorum to renew the session of a ZooKeeper client. Also tracks how long the session
+ * is certain to exist.
  *
- * After each response, a client assumes that its session is alive for two thirds of the session timeout. So the server
- * responds only during the first third of the timeout. This time counts from when the server sent the last renewal that
- * the leader has confirmed. As a result, a client notices a lost connection before the leader can give its locks to
- * other clients.
+ * A renewal keeps the session alive for one session timeout. After each response, the client assumes that its session
+ * stays alive for another two thirds of the timeout. So the server responds only during the first third of the timeout
+ * after a renewal. The server counts from the moment when it sent the renewal, and uses the last renewal that the
+ * leader has confirmed. As a result, the client notices a lost connection before the leader can give the client's locks
+ * to other clients.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';

@@ -1,4 +1,4 @@
-/** Sends the gateway's fetch requests to the partition leaders of its cluster. */
+/** Sends the gateway's fetch requests to the partition leaders in the Kafka cluster behind the gateway. */
 import {
   ErrorCode,
   ZERO_UUID,
