@@ -1,4 +1,7 @@
-/** Runs amqplib's own programs for the six tutorials of RabbitMQ, unchanged, from the installed package. */
+/**
+ * The package amqplib contains example programs for the six RabbitMQ tutorials. These tests run the programs unchanged,
+ * directly from the installed package.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

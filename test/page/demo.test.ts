@@ -1,6 +1,6 @@
 /**
- * Tests the demo without a server. The demo is a board with cards that several tabs share. Its three brokers run in one
- * of the tabs. The test follows the suggestions that the page makes to its visitors.
+ * Tests the demo without a server. The demo is a board with cards, and several tabs share this board. The demo's three
+ * brokers run in one of the tabs. The page suggests things for visitors to try, and the test performs these actions.
  */
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';

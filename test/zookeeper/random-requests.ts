@@ -1,6 +1,7 @@
 /**
- * Sends seeded random requests from two clients to a server, and returns all results and watch events as text. Servers
- * with the same behaviour give the same text, because it leaves out zxids, times and session ids.
+ * Generates random requests from a seed, and lets two clients send them to a server. Returns all results and watch
+ * events as text. The text leaves out zxids (ZooKeeper's transaction ids), times and session ids. So servers with the
+ * same behaviour give the same text.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { check, create, Mode, remove, setAcl, setData } from '@odradek/zookeeper/testing';

@@ -1,4 +1,4 @@
-/** Contains old exports for existing programs. Odradek's own packages no longer use them. */
+/** Keeps old exports that existing programs may still import. Odradek's own packages do not use these exports. */
 import type { ConfigKey } from './config/key.ts';
 
 /** @deprecated Use BrokerPlugin. */

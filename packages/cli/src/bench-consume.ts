@@ -1,6 +1,6 @@
 /**
- * `odradek bench consume`: reads records as fast as the broker sends them. If there are several clients, each of them
- * reads a part of the partitions.
+ * `odradek bench consume`: reads records as fast as the broker sends them. If there are several clients, the partitions
+ * are divided among them.
  */
 import { Admin, Consumer } from '@odradek/client';
 import type { Cluster, TopicPartition } from '@odradek/client';

@@ -1,4 +1,7 @@
-/** Computes to which brokers the replicas of partitions move. The controller then carries out the moves. */
+/**
+ * Plans a partition reassignment: chooses the brokers for the replicas of each partition. The controller then moves the
+ * replicas.
+ */
 import type { Reassignment, TopicMetadata } from '@odradek/client';
 import { UsageError } from './world.ts';
 

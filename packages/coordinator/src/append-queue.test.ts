@@ -1,4 +1,4 @@
-/** Tests the queue of a coordinator's appends to its log. */
+/** Tests the queue through which a coordinator appends records to its log. */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { AppendQueue } from './append-queue.ts';

@@ -1,4 +1,7 @@
-/** Adds accepted batches to the end of the log in memory (tail.ts), and queues them for the disk. */
+/**
+ * Adds accepted batches to the tail, the newest part of the log, which is kept in memory (tail.ts). Also queues the
+ * batches to be written to disk.
+ */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';
 import { assert } from './errors.ts';

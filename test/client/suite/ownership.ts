@@ -1,6 +1,6 @@
 /**
- * Remembers which member of a group owns which partition, for tests of rebalances. It collects the violations: for
- * example, a partition was assigned to a member while another member still owned it.
+ * Remembers which member of a group owns which partition, for tests of rebalances. Also collects violations of the
+ * ownership rules. For example, a partition must not be assigned to a member while another member still owns it.
  */
 import type { RebalanceListener, TopicPartition } from '@odradek/client';
 import { namesOf } from './context.ts';

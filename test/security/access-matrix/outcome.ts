@@ -1,7 +1,7 @@
 /**
  * Reduces a response to one result for each resource that it contains, for access-matrix.test.ts. For example,
- * "words/0" -> "NONE" means that there was no error for partition 0 of the topic words. The tests compare these results
- * between users, and between Odradek and Apache Kafka. Offsets, addresses and other contents are left out.
+ * "words/0" -> "NONE" means that there was no error for partition 0 of the topic "words". The tests compare these
+ * results between users, and between Odradek and Apache Kafka. Offsets, addresses and other contents are left out.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { World } from './requests.ts';

@@ -1,4 +1,4 @@
-/** Finds the operating system's process of a Firefox tab, so that a test can freeze the tab. */
+/** Finds the operating system process that runs a Firefox tab, so that a test can freeze the tab. */
 import type { BidiSession } from './bidi-session.ts';
 
 interface Context {

@@ -1,6 +1,6 @@
 /**
- * Runs kazoo's tests with pytest against one side: ZooKeeper or Odradek. The tests are unchanged. suite_plugin.py only
- * replaces the servers.
+ * Runs kazoo's tests with pytest against one side: ZooKeeper or Odradek. The tests are unchanged. The pytest plugin
+ * suite_plugin.py makes them use the servers of the chosen side.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,7 +1,7 @@
 /**
  * Converts a Kafka record to an AMQP message. Every record can be converted, even one that to-record.ts did not write
- * or that a Kafka client has changed. In such a record, values that are valid UTF-8 become strings, and all other
- * values stay bytes.
+ * or that a Kafka client has changed. In these two cases, the AMQP type of a header value or of the record's value may
+ * be unknown. Such a value becomes a string if it is valid UTF-8, and otherwise stays bytes.
  */
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

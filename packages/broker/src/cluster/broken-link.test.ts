@@ -1,6 +1,6 @@
 /**
  * Tests a cluster of three brokers. Each connection between two brokers breaks once, but all brokers keep running. So
- * the controller must fence none of them.
+ * the controller must not fence any broker.
  */
 import type { Connection } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

@@ -1,6 +1,7 @@
 /**
- * Checks whether a change in the coordination tree matches one of a client's watches. Applications use this tree like
- * ZooKeeper (docs/coordination.md). Hash sets make the check fast, even if a request contains many watches.
+ * Checks whether a change in the coordination tree matches one of a client's watches. Applications use this tree as
+ * they would use ZooKeeper (docs/coordination.md). Hash sets make the check fast, even if a request contains many
+ * watches.
  */
 import { TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 

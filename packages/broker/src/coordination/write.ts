@@ -1,8 +1,8 @@
 /**
- * Answers WriteTree, the request that changes the coordination tree. Applications use this part of the cluster's
- * metadata tree like ZooKeeper (docs/coordination.md). This code runs on the leader of the metadata quorum. The code
- * checks that applications do not store too much data in the tree (limits.ts). Then it converts the requested
- * operations to operations of the metadata tree.
+ * Answers WriteTree, the request that changes the coordination tree. The coordination tree is a part of the cluster's
+ * metadata tree. Applications use it as they would use ZooKeeper (docs/coordination.md). This code runs on the leader
+ * of the metadata quorum. The code checks that applications do not store too much data in the tree (limits.ts). Then it
+ * converts the requested operations to operations of the metadata tree.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * CloseTreeSession, an API of Odradek: closes the session of an application in the coordination tree, and deletes its
- * ephemeral nodes. This tree works like ZooKeeper (docs/coordination.md).
+ * CloseTreeSession, an API of Odradek: closes the session of an application in the coordination tree, and deletes the
+ * session's ephemeral nodes. The coordination tree works like ZooKeeper (docs/coordination.md).
  */
 import { closeTreeSessionRequest, closeTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
  * Patterns for the names of topics and groups, such as "orders", "news.*" and "*". A `*` stands for any characters.
- * Browser pages load this module, too. To keep it small, it imports nothing.
+ * Browser pages load this module, too. The module imports nothing, so that the download stays small.
  */
 
 /** Internal topics of a cluster and of an outbox are never copied. */

@@ -1,6 +1,6 @@
 /**
- * Creates the coordinators of consumer groups, share groups and transactions. Each stores its state in an internal
- * topic, in the partitions that this broker leads.
+ * Creates the coordinators of consumer groups, share groups and transactions. Each coordinator stores its state in an
+ * internal topic, and uses only the partitions of that topic that this broker leads.
  */
 import {
   GroupCoordinator,

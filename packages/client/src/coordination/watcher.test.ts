@@ -1,6 +1,6 @@
 /**
- * Tests watches on the coordination tree, which works like ZooKeeper's. The broker rejects one of a client's watches.
- * The other watches must continue.
+ * Tests watches on the coordination tree, which works like ZooKeeper's. If the broker rejects one of a client's
+ * watches, the other watches must continue.
  */
 import { ErrorCode, TreeChangeKind } from '@odradek/protocol';
 import type { WatchTreeRequest, WatchTreeResponse } from '@odradek/protocol';

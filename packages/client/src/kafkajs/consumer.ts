@@ -1,6 +1,6 @@
 /**
- * Implements the consumer of the KafkaJS API with Odradek's own consumer. The functions check their arguments and pass
- * each call to the class that does the work.
+ * Implements the consumer of the KafkaJS API with Odradek's own consumer. The methods in this file check their
+ * arguments, and delegate the work to classes such as `ConsumerLifecycle` and `ConsumerSubscription`.
  */
 import { ConsumerLifecycle } from './consumer-lifecycle.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET, consumerEvents } from './constants.ts';

@@ -1,4 +1,7 @@
-/** The Kafka APIs of share groups (KIP-932). They are separate from `api.ts`, because few web pages need them. */
+/**
+ * The Kafka APIs of share groups (KIP-932). Few web pages need these APIs. They are separate from `api.ts`, so that the
+ * other pages do not have to load them.
+ */
 import {
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,

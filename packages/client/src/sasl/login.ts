@@ -1,7 +1,7 @@
 /**
  * Logs the client in to a broker when a connection is opened. If the session has a time limit, the client logs in again
- * before the session ends (KIP-368). Other requests wait during a login, because Apache Kafka does not accept them at
- * this time.
+ * before the session ends (KIP-368). Apache Kafka accepts no other requests during a login, so these requests wait
+ * until the login has ended.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { ClientError, ConnectionLost, RequestTimedOut, asError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * A fake group coordinator for tests of members that get their partitions from the broker. It answers each heartbeat
- * with the member epoch and the partitions that the test has set.
+ * A fake group coordinator, for tests of groups in which the broker assigns the partitions. The coordinator answers
+ * each heartbeat with the member epoch and the partitions that the test has set.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Encodes and decodes the records of consumer groups, so that Kafka's tools can read them. */
+/**
+ * Encodes and decodes the records that store the state of consumer groups. The records have Kafka's binary format, so
+ * that Kafka's tools can read them.
+ */
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message, Uuid } from '@odradek/protocol';
 import { versioned, versionedBy } from '../records/versioned.ts';

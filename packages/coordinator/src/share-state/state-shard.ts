@@ -1,6 +1,6 @@
 /**
- * One partition of __share_group_state that this broker leads: the committed states of its share partitions, and the
- * appends in progress.
+ * A shard represents one partition of __share_group_state that this broker leads. That partition stores the states of
+ * share partitions. The shard keeps the committed states in memory, and tracks the appends in progress.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from '../append-queue.ts';

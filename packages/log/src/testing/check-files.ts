@@ -1,7 +1,7 @@
 /**
  * Checks the files in the folder of a partition, as Kafka's tool DumpLogSegments does. Each index entry must match an
  * existing batch. The timestamps in the time index must increase, and the last one must be the largest timestamp of the
- * segment. Snapshots must have a valid checksum.
+ * segment. Each snapshot of the producer state must have a valid checksum.
  */
 import {
   BATCH_HEADER_BYTES,

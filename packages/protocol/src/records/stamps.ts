@@ -1,7 +1,7 @@
 /**
- * Writes the values that the broker assigns into a producer's batch: the base offset, the leader epoch and, if
- * necessary, the timestamps. The checksum of a batch does not cover the base offset and the leader epoch. So the
- * checksum is calculated again only when a timestamp changes.
+ * The broker assigns a base offset, a leader epoch and, if necessary, timestamps to a producer's batch. This module
+ * writes these values into the batch. The checksum of a batch does not cover the base offset and the leader epoch. So
+ * the checksum is calculated again only when a timestamp changes.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';

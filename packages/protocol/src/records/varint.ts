@@ -1,6 +1,6 @@
 /**
- * Reads and writes the integers of variable length in records. They have the zigzag encoding of Protocol Buffers
- * (KIP-98).
+ * Reads and writes the variable-length integers (varints) in records. These integers use the zigzag encoding of
+ * Protocol Buffers (KIP-98).
  */
 const TWO_TO_27 = 134217728;
 

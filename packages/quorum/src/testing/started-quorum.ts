@@ -1,4 +1,7 @@
-/** Helpers for tests with several voters: a simulated quorum that has elected its leader. */
+/**
+ * Helpers for tests that need a quorum with several voters. The helpers start a simulated quorum, and wait until it has
+ * elected a leader.
+ */
 import { expect } from 'vitest';
 import type { SimulatedMember } from './simulated-member.ts';
 import { SimulatedQuorum, type SimulatedQuorumOptions } from './simulated-quorum.ts';

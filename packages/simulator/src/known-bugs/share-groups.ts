@@ -1,5 +1,5 @@
 /**
- * Defines bugs that tests add to the code of queues, which are share groups (KIP-932). The simulator must find each of
+ * Defines bugs that tests add to the code for share groups (Kafka's queues, KIP-932). The simulator must find each of
  * these bugs. known-bug.ts explains where the bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';

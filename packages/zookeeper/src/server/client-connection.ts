@@ -1,6 +1,7 @@
 /**
- * Reads the bytes of one connection. They begin with a four-letter word, or with the handshake of a session. The
- * requests after the handshake go to the session (client-session.ts).
+ * Reads the bytes of one connection from a ZooKeeper client. The client first sends either the handshake of a session,
+ * or a monitoring command such as `ruok`. ZooKeeper calls these commands four-letter words. The requests after the
+ * handshake go to the session (client-session.ts).
  */
 import type { Connection, ConnectionHandler, TimerHandle } from '@odradek/ports';
 import { FrameReader, FrameTooLarge, MalformedFrame, utf8Encode } from '@odradek/protocol';

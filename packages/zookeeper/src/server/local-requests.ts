@@ -1,4 +1,7 @@
-/** Answers every request that does not go to the leader. */
+/**
+ * Answers the ZooKeeper requests that a server handles itself, such as reads, watches and logins. The server does not
+ * forward these requests to the leader of the metadata quorum.
+ */
 import { MalformedFrame, type Reader } from '@odradek/protocol';
 import { logIn } from '../access/caller.ts';
 import { NO_BYTES } from '../leader/calls.ts';
