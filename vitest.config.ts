@@ -130,7 +130,10 @@ function browser(engine: keyof typeof providers, groupOrder: number) {
     plugins: [packedWorkers(fileAt('.'))],
     test: {
       name: engine === 'chromium' ? 'browser' : engine,
-      include: isNpmTest && engine !== 'chromium' ? IN_ALL_BROWSERS : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
+      include:
+        isNpmTest && engine !== 'chromium'
+          ? IN_ALL_BROWSERS
+          : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
       // OPFS does not work in WebKitGTK.
       exclude: [...otherParts, ...(engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [])],
       sequence: { groupOrder },

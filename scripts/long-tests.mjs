@@ -1,7 +1,66 @@
 // Lists the test files that need the most processor time, in parts of about equal cost. Together they would take too
 // long for every commit. So `npm test` runs all other tests and one of these parts, which the commit chooses. The
 // campaigns `long-tests-N` and `npm test -- --part all` run every part.
-export const LONG_TESTS = [['test/browser/state.test.ts', 'test/client/gateway.test.ts', 'test/cluster/damage.test.ts', 'test/cluster/refusals.test.ts', 'test/cluster/voters.test.ts', 'test/console/brokers.test.ts', 'test/console/sign-in.test.ts', 'test/faults/open-files.test.ts', 'test/page/demo.test.ts', 'test/security/kafkajs.test.ts', 'test/share-groups/state-leader-killed.test.ts', 'test/simulator/same-trace.test.ts'], ['test/cluster/cuts.test.ts', 'test/cluster/groups.test.ts', 'test/command/administration.test.ts', 'test/command/cluster.test.ts', 'test/console/cluster.test.ts', 'test/console/links.test.ts', 'test/console/million.test.ts', 'test/faults/greedy-clients.test.ts', 'test/faults/large-requests.test.ts', 'test/page/browser-failures.test.ts', 'test/page/demo-command.test.ts', 'test/security/pages.test.ts', 'test/simulator/absence.test.ts'], ['packages/web/src/cluster/shared-cluster.test.ts', 'test/browser/client-suite.test.ts', 'test/browser/transactions.test.ts', 'test/cluster/moves.test.ts', 'test/command/queues.test.ts', 'test/console/messages.test.ts', 'test/console/overview.test.ts', 'test/coordination/command.test.ts', 'test/move/kills.test.ts', 'test/page/frozen-tab.test.ts', 'test/page/shared-list.test.ts', 'test/security/command.test.ts', 'test/security/member-tab.test.ts'], ['packages/web/src/cluster/start-cluster.test.ts', 'packages/web/src/worker/share-broker.test.ts', 'test/browser/bus-mirror.test.ts', 'test/cluster/roles.test.ts', 'test/cluster/scale.test.ts', 'test/console/actors.test.ts', 'test/console/all-controls.test.ts', 'test/console/groups.test.ts', 'test/console/queues.test.ts', 'test/page/demo-server.test.ts', 'test/page/member.test.ts', 'test/page/mirror.test.ts']];
+export const LONG_TESTS = [
+  [
+    'test/browser/state.test.ts',
+    'test/client/gateway.test.ts',
+    'test/cluster/damage.test.ts',
+    'test/cluster/refusals.test.ts',
+    'test/cluster/voters.test.ts',
+    'test/console/brokers.test.ts',
+    'test/console/sign-in.test.ts',
+    'test/faults/open-files.test.ts',
+    'test/page/demo.test.ts',
+    'test/security/kafkajs.test.ts',
+    'test/share-groups/state-leader-killed.test.ts',
+    'test/simulator/same-trace.test.ts',
+  ],
+  [
+    'test/cluster/cuts.test.ts',
+    'test/cluster/groups.test.ts',
+    'test/command/administration.test.ts',
+    'test/command/cluster.test.ts',
+    'test/console/cluster.test.ts',
+    'test/console/links.test.ts',
+    'test/console/million.test.ts',
+    'test/faults/greedy-clients.test.ts',
+    'test/faults/large-requests.test.ts',
+    'test/page/browser-failures.test.ts',
+    'test/page/demo-command.test.ts',
+    'test/security/pages.test.ts',
+    'test/simulator/absence.test.ts',
+  ],
+  [
+    'packages/web/src/cluster/shared-cluster.test.ts',
+    'test/browser/client-suite.test.ts',
+    'test/browser/transactions.test.ts',
+    'test/cluster/moves.test.ts',
+    'test/command/queues.test.ts',
+    'test/console/messages.test.ts',
+    'test/console/overview.test.ts',
+    'test/coordination/command.test.ts',
+    'test/move/kills.test.ts',
+    'test/page/frozen-tab.test.ts',
+    'test/page/shared-list.test.ts',
+    'test/security/command.test.ts',
+    'test/security/member-tab.test.ts',
+  ],
+  [
+    'packages/web/src/cluster/start-cluster.test.ts',
+    'packages/web/src/worker/share-broker.test.ts',
+    'test/browser/bus-mirror.test.ts',
+    'test/cluster/roles.test.ts',
+    'test/cluster/scale.test.ts',
+    'test/console/actors.test.ts',
+    'test/console/all-controls.test.ts',
+    'test/console/groups.test.ts',
+    'test/console/queues.test.ts',
+    'test/page/demo-server.test.ts',
+    'test/page/member.test.ts',
+    'test/page/mirror.test.ts',
+  ],
+];
 
 /** Returns the files that a run of one part does not contain. `part` is a number from 1, "all" or undefined. */
 export const leftOutOfPart = (part) =>

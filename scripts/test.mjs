@@ -10,8 +10,11 @@ import { LONG_TESTS } from './long-tests.mjs';
 import { root } from './tree.mjs';
 
 const seed = Number(process.env.COMMIT_SEED ?? commitSeed());
+// The lowest bits of the seed choose the storage and the browser. Other bits choose the part, so that every part is
+// tested with every storage and browser.
+const partOfCommit = (Math.floor(seed / 16) % LONG_TESTS.length) + 1;
 const { part } = parseArgs({
-  options: { part: { type: 'string', default: String((seed % LONG_TESTS.length) + 1) } },
+  options: { part: { type: 'string', default: String(partOfCommit) } },
 }).values;
 if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
   process.stderr.write(`--part ${part}: use a number from 1 to ${LONG_TESTS.length}, or "all"\n`);
@@ -22,7 +25,7 @@ const script = (name, ...args) => [join(root, 'scripts', name), ...args];
 const tool = (path, ...args) => [join(root, 'node_modules', path), ...args];
 const tests = (projects, ...rest) =>
   tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]), ...rest);
-/** One of the two browsers runs with each commit. The lowest bit of the seed already chooses the storage. */
+/** One of the two browsers runs with each commit. */
 const otherBrowsers = ['firefox', 'webkit'].filter(
   (_, at) => part === 'all' || at === Math.floor(seed / 2) % 2,
 );
@@ -47,11 +50,7 @@ const stages = [
   // The system tests mostly wait. The other tests use the processor in the meantime.
   [
     'tests',
-    [
-      tests(['system']),
-      tests(['unit']),
-      tests(['browser', ...otherBrowsers], '--passWithNoTests'),
-    ],
+    [tests(['system']), tests(['unit']), tests(['browser', ...otherBrowsers], '--passWithNoTests')],
   ],
 ];
 const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;

@@ -20,8 +20,8 @@ const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></scr
 const UNPACKED_BYTES_MAX = 8_000_000;
 
 /**
- * What `npm install` can install. Each function gets a temporary folder. `npm test` runs only the first, which packs the
- * result of `npm run build`. The others install all development tools and build the package again.
+ * What `npm install` can install. Each function gets a temporary folder. `npm test` runs only the first, which packs
+ * the result of `npm run build`. The others install all development tools and build the package again.
  */
 const SOURCES = {
   'the last build'(source: string): string {

@@ -2,6 +2,8 @@
  * Functions for the paths of nodes in the coordination tree. As in ZooKeeper, the root is "/", and all other nodes are
  * below it.
  */
+
+/** The path of the root node. */
 export const ROOT = '/';
 
 /** Returns the path of the parent, and the root for the root itself. */
