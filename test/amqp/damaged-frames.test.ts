@@ -1,6 +1,6 @@
 /**
- * Records what real clients send, and sends it again with random damage. The broker must close such connections or
- * answer them, and must go on serving other clients.
+ * Captures the bytes that real AMQP clients send, and replays these bytes with random damage. The broker must either
+ * answer the damaged frames or close the connection. It must also go on serving other clients.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';

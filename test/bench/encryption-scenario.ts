@@ -1,6 +1,6 @@
 /**
- * Measures how much throughput a producer loses through TLS. Several servers are measured, which differ in speed even
- * without TLS. So compare the loss in percent, and not the throughput itself.
+ * Measures how much throughput a producer loses through TLS. The scenario measures several servers, and their speeds
+ * differ even without TLS. So compare the loss in percent, and not the throughput itself.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** A test page that uses the built client instead of its sources. It loads the client from `/client.js`. */
+/**
+ * A test page that uses the built client instead of the client's source files. The page loads the client from
+ * `/client.js`.
+ */
 import type * as Client from '../../packages/web/src/bundle/client.ts';
 import type { BundledApp } from './bundled-app.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Defines the messages between a page and its worker (storage-worker.ts), which tests the browser's storage. The page
- * sends a `StorageTask`, which tells the worker to write to the storage or to check its content. The worker answers
+ * Defines the messages between a page and the worker that tests the browser's storage (storage-worker.ts). The page
+ * sends a `StorageTask`, which tells the worker to write to the storage or to check the stored data. The worker answers
  * with a `StorageState`.
  */
 export interface StorageTask {

@@ -1,5 +1,5 @@
 /**
- * Replaces the library `fast-check` in the unit tests (vitest.config.ts), so that its property tests use the seed of
+ * Replaces the library `fast-check` in the unit tests (vitest.config.ts), so that the property tests use the seed of
  * the test run. The seed comes from the environment variable TEST_SEED, or from the id of the current commit.
  */
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** Calculates where a card would be placed if the user dropped it now. These functions do not change the page. */
+/**
+ * Calculates where a card would be placed on the demo's task board if the user dropped the card now. These functions do
+ * not change the page.
+ */
 import { cardsIn } from '../board/board.ts';
 import type { Card } from '../board/board.ts';
 import { COLUMNS } from '../board/columns.ts';

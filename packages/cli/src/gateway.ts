@@ -1,6 +1,6 @@
 /**
- * `odradek gateway`: starts a gateway, a server that forwards the requests of clients to a Kafka cluster. By default it
- * accepts browser pages, which connect over WebSockets. The gateway runs until a signal stops it.
+ * `odradek gateway`: starts a gateway, a server that forwards the requests of clients to a Kafka cluster. By default
+ * the gateway accepts only WebSocket connections, which web pages use. The gateway runs until a signal stops it.
  */
 import { applyListenerFlags, readConfigEntries, startGateway } from '@odradek/node';
 import type { ConfigEntry, RunningGateway } from '@odradek/node';

@@ -1,6 +1,6 @@
 /**
  * Prints progress messages on stderr for work that takes longer than a second. A terminal shows one line that is
- * updated in place. Other outputs get a new line every five seconds.
+ * updated in place. If stderr is not a terminal, a new line is printed every five seconds.
  */
 import type { World } from './world.ts';
 

@@ -1,7 +1,8 @@
 /**
  * Deletes whole segments at the start of the log, oldest first. A segment is deleted when it is below the log start
- * offset, beyond retention.bytes, or older than retention.ms. DeleteRecords moves the log start offset. Segments with
- * records above the high watermark are not deleted.
+ * offset or older than retention.ms. A segment is also deleted if the size of the log without this segment is still at
+ * least retention.bytes. DeleteRecords moves the log start offset. Segments with records above the high watermark are
+ * not deleted.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Tests that browsers without `Symbol.asyncDispose` get this symbol. */
+/** Tests that async-dispose.ts defines `Symbol.asyncDispose` in browsers that lack this symbol. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { asyncDispose } from './async-dispose.ts';
 

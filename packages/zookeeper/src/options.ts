@@ -1,4 +1,4 @@
-/** The settings and services that a broker gives to its server for ZooKeeper's clients. */
+/** A broker can run a server for ZooKeeper clients. The broker passes these settings and services to that server. */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 

@@ -1,5 +1,5 @@
 // Measures the speed of Odradek's storage and brokers in Chromium. For comparison, the script also measures the
-// browser's storage without Odradek. Chromium's profile is on the disk, so all data is written to the disk.
+// browser's storage without Odradek. Chromium runs with a persistent user profile, so all data is written to the disk.
 //
 //   node test/bench/browser/main.mjs [--rounds 3] [--seconds 1] [--only opfs|indexeddb|first|records]
 import { mkdtempSync, rmSync } from 'node:fs';

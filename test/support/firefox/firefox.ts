@@ -1,6 +1,6 @@
 /**
- * Starts Firefox without a window, with a profile on the disk. A test can kill it. The next start with the same profile
- * finds the stored data.
+ * Starts a headless Firefox that keeps its user profile on the disk. A test can kill the browser. The next start with
+ * the same profile finds the stored data.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';

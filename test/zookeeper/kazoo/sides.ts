@@ -1,4 +1,6 @@
-/** Starts the servers that kazoo's test harness asks for, either as Apache ZooKeeper or as Odradek. */
+/**
+ * Starts Apache ZooKeeper or Odradek when the test harness of kazoo, a Python client for ZooKeeper, asks for servers.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SMALL_JVM, startApacheEnsemble, type ApacheOptions } from '../ensemble-apache.ts';

@@ -1,8 +1,8 @@
 /**
  * Removes expired messages from queues that have no consumers, and moves them to the dead-letter exchange. Programs use
- * such queues to delay messages. The server first reads the oldest records without acquiring them. It then acquires
- * only the expired ones from the queue's share group. As in RabbitMQ, a message expires only when it has reached the
- * head of the queue.
+ * queues without consumers to delay messages. The server first reads the oldest messages directly from the queue's
+ * topic, without locking them. It then acquires (locks) only the expired messages through the queue's share group. As
+ * in RabbitMQ, a message expires only when it has reached the head of the queue.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';

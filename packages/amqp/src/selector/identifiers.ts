@@ -1,4 +1,7 @@
-/** Finds the values that the names in a selector stand for: the header fields of JMS, and the application properties. */
+/**
+ * Looks up the value of an identifier in a JMS message selector. An identifier names either a JMS header field or an
+ * application property of the message.
+ */
 import type { Field, Message } from '../message/message.ts';
 import { textOf } from '../values/bytes.ts';
 import { isTyped, type Value } from '../values/value.ts';

@@ -1,7 +1,7 @@
 /**
  * Stores the definitions of queues, exchanges, bindings and subscriptions in a compacted topic, and keeps a copy of
- * them in memory. Every AMQP server of a cluster follows this topic. The copy changes only when a record is read, so
- * all servers apply the changes in the same order.
+ * them in memory. Every AMQP server of a cluster consumes this topic. A server changes its copy only when it reads a
+ * record from the topic, so all servers apply the changes in the same order.
  */
 import { Consumer, type ConsumerRecord } from '@odradek/client';
 import type { Logger } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Finds the queues that get a message which is published to an exchange. */
+/** Finds the queues to which an exchange routes a published message. */
 import { areEqual } from '../values/bytes.ts';
 import { itemsIn, numberIn, textIn, type Table, type Value } from '../values/value.ts';
 import { encodeValue } from '../values/write-value.ts';

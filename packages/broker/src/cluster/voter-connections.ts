@@ -1,6 +1,6 @@
 /**
- * Checks whether this node can reach a majority of the metadata quorum's voters. Also describes the failed connections
- * for log messages.
+ * Checks whether this node can reach a majority of the metadata quorum's voters. Also creates the text for log messages
+ * about failed connections.
  */
 import { nodeId, type NodeId } from '@odradek/protocol';
 import type { Voter } from '../config/voters.ts';

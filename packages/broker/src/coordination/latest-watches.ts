@@ -1,7 +1,8 @@
 /**
- * Allows one waiting WatchTree request for each connection. With this request, a client waits for changes of the
- * coordination tree, which applications use like ZooKeeper (docs/coordination.md). To add or remove watches, the client
- * sends a new request with all its watches. The previous request then ends, and returns the changes that it has found.
+ * Ensures that at most one WatchTree request waits on each connection. With this request, a client waits for changes of
+ * the coordination tree, a tree of nodes like the one in ZooKeeper (docs/coordination.md). To add or remove watches,
+ * the client sends a new request with all its watches. The previous request then ends, and returns the changes that it
+ * has found.
  */
 import type { WaitLimits } from './tree-waits.ts';
 

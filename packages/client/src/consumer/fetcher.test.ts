@@ -1,6 +1,7 @@
 /**
- * Tests that a consumer gets records without delay, although brokers wait for new records before they answer a fetch.
- * Also tests what happens if a compression codec cannot be loaded.
+ * A broker holds a fetch request while the requested partitions have no new records. Tests that such a waiting request
+ * does not delay the consumer's other partitions, a seek or a resume. Also tests what happens if a compression codec
+ * cannot be loaded.
  */
 import { describe, expect, it } from 'vitest';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

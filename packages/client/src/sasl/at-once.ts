@@ -1,6 +1,7 @@
 /**
- * Loads the code for SASL together with the program. Web pages use when-used.ts instead, which loads this code only
- * when a connection needs it. The entry `#sasl` in package.json chooses between the two files.
+ * Imports the code for SASL statically, so that this code is loaded when the program starts. Web pages use when-used.ts
+ * instead, which loads this code only when a connection needs it. The entry `#sasl` in package.json chooses between the
+ * two files.
  */
 import { Login } from './login.ts';
 

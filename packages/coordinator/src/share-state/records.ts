@@ -1,6 +1,6 @@
 /**
- * The records of __share_group_state in Kafka's schema, so that kafka-dump-log --share-group-state-decoder can read
- * them.
+ * Encodes and decodes the records of __share_group_state. The records use Kafka's schema, so that kafka-dump-log
+ * --share-group-state-decoder can read them.
  */
 import { decode, MalformedFrame, Reader } from '@odradek/protocol';
 import { array, int8, int16, int32, int64, message, string, uuid } from '@odradek/protocol/schema';

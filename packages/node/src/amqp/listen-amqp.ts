@@ -1,4 +1,4 @@
-/** Opens a TCP port for AMQP clients, for a broker or for the AMQP gateway. */
+/** Opens the TCP port on which a broker or the AMQP gateway accepts AMQP clients. */
 import type { Connection, Listener, Logger } from '@odradek/ports';
 import { listenTcp } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';

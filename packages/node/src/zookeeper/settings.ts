@@ -1,4 +1,6 @@
-/** Reads the settings for ZooKeeper's clients from a broker's configuration. */
+/**
+ * A broker can serve ZooKeeper clients. This module reads the settings of that service from the broker's configuration.
+ */
 import { LISTENER_PROTOCOLS } from '@odradek/broker';
 import type { BrokerConfig, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
 import type { ZooKeeperSettings } from '@odradek/zookeeper';

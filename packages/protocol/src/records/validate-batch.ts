@@ -1,6 +1,6 @@
 /**
- * Checks a record batch before the leader appends it, by Kafka's rules for magic 2. Each Produce request needs this
- * check, so it must be fast. The code reads the bytes once and creates no object for each record.
+ * Checks a record batch against Kafka's rules for magic 2 before the leader appends the batch. The check must be fast,
+ * because it runs for each Produce request. The code reads the bytes once and allocates no per-record objects.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import { ErrorCode } from '../error-codes.ts';

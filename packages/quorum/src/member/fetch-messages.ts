@@ -1,4 +1,4 @@
-/** Builds and reads Fetch and FetchSnapshot requests and responses of the metadata log. */
+/** Builds and reads the requests and responses that replicate the metadata log: Fetch and FetchSnapshot. */
 import {
   ErrorCode,
   leaderEpoch,

@@ -1,6 +1,7 @@
 /**
- * Accepts changes of the cluster's metadata, and opens and closes client sessions, which are like ZooKeeper's. Only the
- * leader of the metadata quorum can do this. On other members, the calls return the id of the leader.
+ * Accepts proposals to change the cluster's metadata. Also opens and closes client sessions, which work like sessions
+ * in ZooKeeper. These calls succeed only on the leader of the metadata quorum. On other members, the calls return the
+ * id of the leader.
  */
 import { asError, invariant } from '../errors.ts';
 import type { SessionEnd, SessionId } from '../tree/node.ts';

@@ -1,4 +1,7 @@
-/** Tests when a quorum member takes snapshots of the metadata, and how it recovers from them after a restart. */
+/**
+ * Tests at which points a quorum member takes snapshots of the metadata. Also tests how the member restores the
+ * metadata from a snapshot after a restart.
+ */
 import type { MemoryVolume } from '@odradek/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { create, recordingLogger, startLoneMember } from '../testing/lone-member.ts';

@@ -1,6 +1,6 @@
 /**
- * The interface through which a follower sends requests to the broker that leads its partitions. Brokers implement it
- * with a network connection, tests with a queue.
+ * The interface through which a follower sends requests to the leader. Brokers implement the interface with a network
+ * connection. Tests implement it with a queue.
  */
 import type {
   FetchResponse,

@@ -1,4 +1,4 @@
-/** Starts the simulated clients of a cluster. They run on other simulated machines than the brokers. */
+/** Starts the simulated clients of a cluster. Clients and brokers run on separate simulated machines. */
 import { Cluster, type ClientHost } from '@odradek/client';
 import { crc32cJs } from '@odradek/protocol';
 import type { Endpoint } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Waits until this browser has a complete copy of a server's topic (a mirror). */
+/** Waits until a mirror is complete. A mirror is this browser's copy of a topic on a server. */
 import type { Cluster } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';

@@ -1,4 +1,7 @@
-/** Keeps the identities of the client that sends a request, and decides what this client may do. */
+/**
+ * Keeps the identities of the client that sends a request, and decides what this client may do. A client can have
+ * several identities, for example its IP address, its TLS certificate and its logins.
+ */
 import { utf8Decode } from '@odradek/protocol';
 import { NodePermission, type TreeNode } from '@odradek/quorum';
 import type { ClusterUser, ZooKeeperOptions } from '../options.ts';
