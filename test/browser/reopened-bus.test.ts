@@ -1,7 +1,7 @@
 /**
  * Tests that a broker in the browser still has its records after it was closed and opened again. The test calls
- * `openBus`, which starts the broker and connects to it, with the default storage and the default worker. `npm test`
- * runs this test in every browser.
+ * `openBus` to start the broker and connect to it. The broker uses the default storage and the default worker.
+ * `npm test` runs this test in every browser.
  */
 import { openBus } from '@odradek/web/bus';
 import type { TabBus } from '@odradek/web/bus';

@@ -1,8 +1,8 @@
 /**
- * Creates the files with which golden.test.ts compares Odradek's logs. Idempotent and transactional producers write to
- * an Apache Kafka broker. They use all codecs, and the segments are small. The broker is restarted once between the
- * writes. At the end the broker shuts down cleanly, and the program stores a copy of the broker's files, together with
- * the output of kafka-dump-log.
+ * Creates the reference files for golden.test.ts, which compares Odradek's logs with these files. Idempotent and
+ * transactional producers write to an Apache Kafka broker. They use all codecs, and the segments are small. The broker
+ * is restarted once between the writes. At the end the broker shuts down cleanly, and the program stores a copy of the
+ * broker's files, together with the output of kafka-dump-log.
  */
 import { cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

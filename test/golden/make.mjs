@@ -1,5 +1,5 @@
-// Runs make-golden.ts, which creates the files for golden.test.ts with Apache Kafka: `node test/golden/make.mjs`. Needs
-// Java, kcat, and Maven with access to its registry.
+// Runs make-golden.ts, which uses Apache Kafka to create the files for golden.test.ts. Run this script with
+// `node test/golden/make.mjs`. It needs Java, kcat, and Maven with access to its registry.
 import { build } from 'esbuild';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 

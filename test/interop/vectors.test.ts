@@ -1,8 +1,8 @@
 /**
  * Compares Odradek's client with Apache Kafka's own classes. Both get the same cases, and golden/ contains Kafka's
  * results. The comparison covers the hashes of keys, the subscriptions of group members, and the assignments. The
- * assignors range and roundrobin must give identical assignments. For the sticky assignors, only the guarantees are
- * compared, because the exact result depends on the order of Java's hash tables.
+ * `range` and `roundrobin` assignors must give the same assignments as in Kafka. For the sticky assignors, only the
+ * guarantees are compared, because the exact result depends on the order of Java's hash tables.
  */
 import { readFileSync } from 'node:fs';
 import { murmur2, partitionOfKey } from '@odradek/client';

@@ -1,4 +1,7 @@
-/** Checks `odradek tree import` from a given server. The server is a broker or Apache ZooKeeper. */
+/**
+ * Checks that `odradek tree import` copies the nodes of a given source server. The source is an Odradek broker or
+ * Apache ZooKeeper.
+ */
 import { fileURLToPath } from 'node:url';
 import { create, Mode, remove, setAcl, setData, type TestClient } from '@odradek/zookeeper/testing';
 import { expect } from 'vitest';

@@ -1,4 +1,7 @@
-/** Tests what ZooKeeper's clients can do with nodes: create modes, versions, multi-operations, order, and quotas. */
+/**
+ * Tests what ZooKeeper's clients can do with nodes. The tests cover the kinds of nodes (ZooKeeper's CreateMode),
+ * versions, multi-operations, the order in which requests take effect, and quotas.
+ */
 import { check, create, Mode, OpCode, remove, setData } from '@odradek/zookeeper/testing';
 import { describe, expect, it } from 'vitest';
 import { until } from '../support/until.ts';

@@ -1,4 +1,4 @@
-/** Tests the watches of ZooKeeper's clients. */
+/** Tests watches, which notify a ZooKeeper client when a node changes. */
 import { create, remove, setData } from '@odradek/zookeeper/testing';
 import { expect, it } from 'vitest';
 import { aclOf, startServer } from './setup.ts';

@@ -1,6 +1,7 @@
 /**
- * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine. So
- * all groups have the same actions. When an actor runs an action, the action first looks up the actor's group.
+ * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine. The
+ * functions for the machine's actions are shared, too. So each of these functions first looks up the group of the actor
+ * that calls it.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

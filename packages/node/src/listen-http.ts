@@ -1,6 +1,6 @@
 /**
- * A WebSocket listener: an HTTP server for health, metrics and the console, which also accepts Kafka's protocol over
- * WebSocket at /kafka.
+ * A WebSocket listener is an HTTP server that accepts Kafka's protocol over WebSocket at /kafka. The same server also
+ * serves health checks, metrics and the console.
  */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';

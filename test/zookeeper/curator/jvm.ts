@@ -1,4 +1,4 @@
-/** Runs some tests of one class in a new JVM, with a time limit for each test. */
+/** Runs the given tests from one of Curator's test classes in a new JVM, with a time limit for each test. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Chooses the consumer of each message. It goes round-robin over the consumers that have credit and whose selector
- * matches.
+ * Chooses the consumer of each message. The consumers take turns. A consumer is skipped if it has no credit (it may not
+ * be sent more messages now), or if its selector does not match the message.
  */
 import type { Message } from '../message/message.ts';
 import type { Receiver } from './delivery.ts';

@@ -1,6 +1,6 @@
 /**
- * Parses the addresses of AMQP 1.0. docs/amqp.md lists them. If an address begins with `/`, its names are
- * percent-encoded.
+ * Parses the addresses of AMQP 1.0. docs/amqp.md lists the supported forms. If an address begins with `/`, as in
+ * `/queues/NAME`, each segment of this path is percent-encoded.
  */
 import { AmqpError } from '../errors.ts';
 import { itemsIn, textIn, type Value } from '../values/value.ts';

@@ -1,7 +1,8 @@
 /**
  * Contains the functions that define configuration keys, as in the ConfigDef of Kafka 4.2. A definition contains the
- * type, the default, the range and the description of a key. If a key differs from Kafka's key, the description says
- * so. TypeScript derives the type of a value from the definition: `config['log.retention.ms']` is a number.
+ * type, the default, the range and the description of a key. If a key differs from the key of the same name in Kafka,
+ * the description says so. TypeScript derives the type of a value from the definition: `config['log.retention.ms']` is
+ * a number.
  */
 
 export type ConfigType =

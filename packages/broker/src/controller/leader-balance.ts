@@ -1,7 +1,8 @@
 /**
  * Decides which partitions return to their preferred leader. The preferred leader is the first broker in the
  * partition's list of replicas, but brokers that clients cannot reach are skipped. When a broker fails, other brokers
- * take over its partitions. The partitions can return when the broker is in sync again.
+ * become the leaders of its partitions. The failed broker can lead these partitions again when it is back and its
+ * replicas are in sync.
  */
 import type { NodeId } from '@odradek/protocol';
 import { addingOf, removingOf } from '@odradek/replication';

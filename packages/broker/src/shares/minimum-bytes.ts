@@ -1,7 +1,7 @@
 /**
  * Checks whether the partitions have enough bytes for a ShareFetch request (fetch.min.bytes). The broker acquires
- * records for the member only after this check. Otherwise these records would be locked while the request waits for
- * more.
+ * records for the member only after this check. If the broker acquired records earlier, they would be locked while the
+ * request waits for more bytes.
  */
 import type { ServedPartition, TakeRequest } from './served-partition.ts';
 

@@ -1,6 +1,7 @@
 /**
- * The messages between the members of a group and their leader: Kafka's ConsumerProtocolSubscription and
- * ConsumerProtocolAssignment. The broker does not read them.
+ * The messages between the members of a group and the group leader: Kafka's ConsumerProtocolSubscription and
+ * ConsumerProtocolAssignment. The coordinator passes these messages on, and does not compute the assignment of a
+ * classic group.
  */
 import { MalformedFrame, decode, encode } from '@odradek/protocol';
 import { array, bytes, int16, int32, message, string } from '@odradek/protocol/schema';

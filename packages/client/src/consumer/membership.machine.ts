@@ -1,6 +1,7 @@
 /**
  * Contains the state machine of a consumer's membership in a group with the classic protocol. The machine decides when
- * the member joins, rebalances and leaves. membership.ts sends the requests and changes the partitions.
+ * the member joins, rebalances and leaves. membership.ts sends the requests, and tells the consumer which partitions
+ * are assigned or revoked.
  */
 import { assign, fromPromise } from 'xstate';
 import { asError } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** KafkaJS's constants. Its enums are plain objects here, each with a type of the same name. */
+/** KafkaJS's constants. For each enum of KafkaJS, this file exports a plain object and a type with the same name. */
 import type { CompressionName } from '@odradek/protocol';
 
 type Values<T> = T[keyof T];

@@ -1,7 +1,7 @@
 /**
  * Simulates a coordination tree in memory, for tests of locks, elections, membership and counters. The tree has nodes
- * with values, as in ZooKeeper. A test can end sessions. It can also lose the response to a write, so that the client
- * does not know whether the write took effect.
+ * with values, as in ZooKeeper. A test can end sessions. A test can also make the tree drop the response to a write, so
+ * that the client does not know whether the write took effect.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { utf8Encode } from '@odradek/protocol';

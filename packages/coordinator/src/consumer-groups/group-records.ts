@@ -1,6 +1,6 @@
 /**
- * The records in __consumer_offsets that store consumer groups with the new protocol (KIP-848). Each record contains
- * the complete new value of its key. The value null deletes the key.
+ * Consumer groups that use the new protocol (KIP-848) are stored in __consumer_offsets. This file defines their
+ * records. Each record contains the complete new value of its key. The value null deletes the key.
  */
 import type { Protocol } from '../member.ts';
 import type { OwnedPartitions, Partitions } from './partitions.ts';

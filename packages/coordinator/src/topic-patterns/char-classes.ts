@@ -1,4 +1,7 @@
-/** Reads the parts of a regular expression that stand for one character: escapes and classes in brackets. */
+/**
+ * Reads the parts of a regular expression that match one character: escapes such as `\d`, and character classes such as
+ * `[a-z]`.
+ */
 import type { CharReader } from './char-reader.ts';
 import {
   complementOf,

@@ -3,7 +3,7 @@
  * log has gaps afterwards. A round of compaction has two steps:
  *
  * 1. Read the part that was not cleaned yet, and note the last offset of each key (key-offsets.ts).
- * 2. Rewrite the log without the records that have a later record with the same key.
+ * 2. Rewrite the log. Leave out a record if a later record has the same key.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Repeats a tab's first requests until the broker answers. All tabs share this broker. The broker may still be
- * starting. Or the tab that ran the broker was closed, and another tab now starts the broker again.
+ * Repeats a tab's first requests until the broker answers. All tabs share this broker. The first requests can fail
+ * because the broker is still starting. They can also fail because the tab that ran the broker was closed, and another
+ * tab is restarting the broker.
  */
 import { ClientError } from '@odradek/client/errors';
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,8 +1,8 @@
 /**
  * Checks the rights of a client before a handler gets the request. For example, if a Produce request contains two
  * topics and the client may write to only one of them, the handler gets a request with only this topic. This class then
- * adds an error for the other topic to the response. If there are no ACLs and no authorizer is configured, clients need
- * no rights.
+ * adds an error for the other topic to the response. Clients need no rights if the cluster has no ACLs and
+ * `authorizer.class.name` is not set.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { ApiKey, ErrorCode, type CreateAclsRequest, type Message } from '@odradek/protocol';

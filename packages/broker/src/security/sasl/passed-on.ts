@@ -1,7 +1,7 @@
 /**
- * Reads the logins of clients in a gateway, a server that forwards requests to a Kafka cluster. The gateway passes each
- * login on, and the cluster checks the password or the token. SCRAM logins cannot be passed on, because the client
- * never sends its password.
+ * Reads the logins that clients send to a gateway. A gateway is a server that forwards requests to a Kafka cluster. The
+ * gateway passes each login on to the cluster, which checks the password or the token. SCRAM logins cannot be passed
+ * on, because the client never sends its password.
  */
 import { base64ToBytes } from '@odradek/protocol/sasl';
 import { utf8Decode } from '@odradek/protocol';
