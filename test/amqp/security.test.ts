@@ -1,4 +1,4 @@
-/** Tests that AMQP clients have the same TLS, logins and ACLs as Kafka clients. */
+/** Tests that TLS, logins and ACLs apply to AMQP clients in the same way as to Kafka clients. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createAcls, type Acl } from '@odradek/client/acls';

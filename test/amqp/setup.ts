@@ -1,6 +1,6 @@
 /**
- * Starts a broker with an AMQP port, which all tests in one file share. Also connects the AMQP clients amqplib and rhea
- * to this broker.
+ * Starts a broker with an AMQP port, and connects the AMQP clients amqplib and rhea to it. All tests in one file share
+ * this broker.
  */
 import { once } from 'node:events';
 import {

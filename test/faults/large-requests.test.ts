@@ -1,6 +1,6 @@
 /**
- * Tests a broker with little memory that receives very large requests. It must answer or refuse them quickly, without a
- * delay for other clients.
+ * Sends very large requests to a broker that has little memory. The broker must answer or refuse them quickly, and must
+ * not delay other clients.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 /**
- * Tests SASL with Apache Kafka's own tools. They manage the SCRAM users of a broker, and log in with passwords and
+ * Tests SASL with Apache Kafka's own tools. The tools manage the SCRAM users of a broker, and log in with passwords and
  * tokens.
  */
 import { Cluster } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Tests a consumer that still has the old metadata after its topic has moved to another cluster. There, the topic has a
- * different id, and the consumer's group has different offsets. The consumer must continue at the offset that its group
- * has in the new cluster.
+ * Tests a consumer that still has the old metadata after its topic has moved to another cluster. In the new cluster,
+ * the topic has a different id, and the consumer's group has different offsets. The consumer must continue at the
+ * offset that its group has in the new cluster.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

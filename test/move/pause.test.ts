@@ -1,7 +1,7 @@
 /**
  * Tests the last step of `odradek move`, the switch to the new cluster. The command first pauses the topics in the old
- * cluster. A producer with an open transaction can still write and end the transaction, but all other writes wait. If
- * the switch is cancelled, producers and consumers must continue in the old cluster.
+ * cluster. A producer with an open transaction can still write records, and can end its transaction. All other writes
+ * wait. If the switch is cancelled, producers and consumers must continue in the old cluster.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

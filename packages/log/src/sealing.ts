@@ -1,7 +1,7 @@
 /**
- * Ends a segment and starts the next one, which accepts batches at once. In the background, the old segment is synced,
- * and its indexes and a producer snapshot are written. When these files are on disk, the recovery point moves past the
- * old segment. So every segment below the recovery point has all its files.
+ * Ends a segment and starts the next one, which accepts batches immediately. In the background, the old segment is
+ * synced, and its indexes and a producer snapshot are written. When these files are on disk, the recovery point moves
+ * past the old segment. So every segment below the recovery point has all its files.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

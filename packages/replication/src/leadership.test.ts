@@ -1,6 +1,6 @@
 /**
- * Tests a partition leader with followers: the high watermark, the ISR and its proposed changes, and reads from
- * followers.
+ * Tests a partition leader with followers. The tests cover the high watermark, the ISR, proposals to change the ISR,
+ * and clients that read from followers.
  */
 import { ErrorCode, leaderEpoch, nodeId, offset, type NodeId } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

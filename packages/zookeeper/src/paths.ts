@@ -1,6 +1,7 @@
 /**
- * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. Like all other applications,
- * these clients see the node /app as their root. So they cannot reach the cluster's own state.
+ * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. These clients see the node /app
+ * as their root, as do all other applications that use the tree. So they cannot reach the cluster's own state, which is
+ * outside /app.
  */
 const APP_ROOT = '/app';
 const APP_PREFIX = `${APP_ROOT}/`;

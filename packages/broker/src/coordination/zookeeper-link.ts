@@ -1,6 +1,7 @@
 /**
  * Carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the metadata quorum.
- * The program that starts the broker creates the server and attaches it to this link.
+ * The broker does not create its own ZooKeeper server. The program that starts the broker creates this server and
+ * attaches it to the link.
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
- * Creates the parts of a gateway that send requests to the cluster. Usually all clients share one set of these parts,
- * which logs in with the gateway's own credentials. If the gateway logs in with its clients' credentials instead, each
- * login has its own set.
+ * Creates the components with which a gateway sends requests to the cluster (`UserParts`). Usually the gateway logs in
+ * to the cluster with its own credentials, and all clients share one `UserParts` object. If the gateway logs in with
+ * its clients' credentials instead, each login has a separate `UserParts` object.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

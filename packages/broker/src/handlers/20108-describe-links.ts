@@ -1,6 +1,6 @@
 /**
  * DescribeLinks, an API of Odradek: returns the links of this broker and their states. A link copies topics between
- * clusters. The response contains the names of a link's settings, but not their values, because these can contain
+ * clusters. The response contains the names of a link's settings, but not their values, because the values can contain
  * passwords.
  */
 import { ErrorCode, describeLinksRequest, describeLinksResponse } from '@odradek/protocol';

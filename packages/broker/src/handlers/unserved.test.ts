@@ -1,4 +1,4 @@
-/** Responses to requests for unsupported APIs. */
+/** Tests that the broker answers requests for unsupported APIs with the error UNSUPPORTED_VERSION. */
 import { ErrorCode, defaultOf, type Message, type fields } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { startTestBroker } from '../testing/test-broker.ts';

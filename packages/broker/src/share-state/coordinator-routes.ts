@@ -1,6 +1,6 @@
 /**
- * Finds the share coordinator of a share partition. If the coordinator is on another broker, the requests are sent
- * there.
+ * Finds the share coordinator of a share partition. If the coordinator is on another broker, requests about the share
+ * partition's state are sent to that broker.
  */
 import type { ShareStateApi, ShareStateCoordinator, SharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, type NodeId } from '@odradek/protocol';

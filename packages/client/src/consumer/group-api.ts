@@ -1,4 +1,7 @@
-/** The Kafka APIs of consumer groups. They are separate from `api.ts`, because many web pages do not need them. */
+/**
+ * The Kafka APIs of consumer groups. Many web pages do not need these APIs. They are separate from `api.ts`, so that a
+ * bundler can leave them out.
+ */
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,

@@ -1,6 +1,6 @@
 /**
- * Gives a `Coordination` object access to the coordination tree, which works like ZooKeeper's. This class holds the
- * connections, the watches and the session. Locks and the other recipes use the tree through this class.
+ * Gives a `Coordination` object access to the coordination tree, which works like ZooKeeper's. `TreeAccess` holds the
+ * connections, the watches and the session. Locks and the other recipes use the tree through `TreeAccess`.
  */
 import type { AbortSignalLike, Random } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * Converts keys, values, headers and timestamps as KafkaJS does. Keys, values and headers can be bytes, null or
- * strings, which are encoded as UTF-8.
+ * Converts keys, values, headers and timestamps as KafkaJS does. Keys, values and headers can be bytes, strings or
+ * null. Strings are encoded as UTF-8.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordHeader } from '@odradek/protocol';

@@ -1,5 +1,5 @@
 /**
- * Sends the records of a transaction, in order within each partition. A batch is repeated until it is acknowledged,
+ * Sends the records of a transaction, in order within each partition. A batch is sent again until it is acknowledged,
  * always with the same sequence numbers. If a batch cannot be written, the whole transaction fails.
  */
 import { ErrorCode, buildBatch } from '@odradek/protocol';

@@ -1,5 +1,6 @@
 /**
- * A dialog that deletes a topic or group after the user has typed its name. Fires the events "deleted" and "closed".
+ * A dialog that deletes a topic or group. To confirm, the user must type the name of the topic or group. Fires the
+ * events "deleted" and "closed".
  */
 import { LitElement, css, html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -3,8 +3,8 @@
  * always hold:
  *
  * - After a restart the group is the same as before.
- * - Members get only partitions that have a state at the share coordinator.
- * - When the log accepts records again, the members get all partitions, and their loads are balanced.
+ * - A partition is assigned to a member only if the share coordinator has a state for this partition.
+ * - When the log accepts records again, all partitions are assigned, and each member gets about the same number.
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';

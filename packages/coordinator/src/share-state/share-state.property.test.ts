@@ -1,7 +1,7 @@
 /**
- * Tests the share coordinator with random requests, refused appends and restarts. A restart must restore the same state
- * for each share partition, although old records were pruned from the log. These states must include every successful
- * write.
+ * Tests the share coordinator with random requests, refused appends and restarts. After a restart, each share partition
+ * must have the same state as before, even if old records were pruned from the log. These states must include every
+ * successful write.
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';

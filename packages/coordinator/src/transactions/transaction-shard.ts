@@ -1,7 +1,8 @@
 /**
- * One partition of __transaction_state that this broker leads. A `TransactionShard` has the committed state of each
- * transactional id, and the pending appends. When the decision to commit or abort is in the log, this class sends the
- * markers to the partitions and completes the transaction. If another broker becomes the leader before the transaction
+ * One partition of __transaction_state that this broker leads. A `TransactionShard` holds the state of each
+ * transactional id, according to the records below the high watermark. It also holds the appends that are still
+ * pending. When the decision to commit or abort a transaction is in the log, this class sends the markers to the
+ * transaction's partitions and completes the transaction. If another broker becomes the leader before the transaction
  * is complete, the new leader completes it.
  */
 import { ErrorCode } from '@odradek/protocol';

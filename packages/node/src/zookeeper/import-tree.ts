@@ -1,4 +1,4 @@
-/** Connects to a ZooKeeper and to the ZooKeeper port of a broker, and copies the tree of the first to the second. */
+/** Copies the tree of a ZooKeeper server to a broker, through the broker's ZooKeeper port. */
 import type { Endpoint } from '@odradek/ports';
 import { dialTcp } from '@odradek/transport/tcp';
 import {

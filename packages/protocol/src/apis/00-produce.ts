@@ -4,12 +4,12 @@
  * Changes by version:
  *
  * - 7: compression with zstd
- * - 10: the current leader in errors (KIP-951)
+ * - 10: a response with an error can name the current leader (KIP-951)
  * - 12: the broker adds partitions to the transaction (KIP-890)
  * - 13: topic ids instead of names (KIP-516)
  *
- * Versions 0 to 2 were removed with the old record formats. Brokers still advertise these versions. Otherwise, old
- * versions of librdkafka disable compression (KAFKA-18659).
+ * Versions 0 to 2 were removed with the old record formats. Brokers still advertise these versions, because old
+ * releases of librdkafka disable compression if the versions are missing (KAFKA-18659).
  */
 import {
   array,

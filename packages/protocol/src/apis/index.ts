@@ -1,6 +1,6 @@
 /**
- * Exports the requests and responses of all APIs. Each API has its own file, whose number is the API key. Bundlers
- * leave out requests and responses that a program does not use.
+ * Exports the requests and responses of all APIs. Each API has its own file, and the file name begins with the API key.
+ * Bundlers leave out requests and responses that a program does not use.
  */
 export * from './00-produce.ts';
 export * from './01-fetch.ts';

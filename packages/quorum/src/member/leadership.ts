@@ -5,7 +5,7 @@
  * - accepts proposals, which are changes of the metadata,
  * - advances the high watermark,
  * - ends the sessions of clients that have been silent for too long,
- * - resigns when it has lost the majority (check-quorum.ts),
+ * - resigns when it has lost contact with the majority of the voters (check-quorum.ts),
  * - adds and removes voters (voter-changes.ts).
  */
 import type { Clock, Crc32c, Logger } from '@odradek/ports';

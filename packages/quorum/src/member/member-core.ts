@@ -1,7 +1,7 @@
 /**
  * Contains the state that all parts of a quorum member share, for example the log, the high watermark, the voters, and
- * the state machine of the member's role. The parts are bootstrap, elections, leading, following and reading.
- * member-parts.ts creates and connects them.
+ * the state machine of the member's role. The parts bootstrap the quorum, hold elections, do the work of a leader or a
+ * follower, and serve reads. member-parts.ts creates and connects the parts.
  */
 import type { ActorRefFrom } from 'xstate';
 import type { Clock, Logger } from '@odradek/ports';

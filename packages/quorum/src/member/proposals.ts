@@ -6,8 +6,9 @@
  * 2. It appends the change to the log, and does not wait for the disk.
  * 3. It answers the proposal when the change is committed and applied to the tree.
  *
- * A refused proposal is answered after all earlier ones, too, because they may be the reason for the refusal. For
- * example, the answer "the node exists" would be wrong if that node is never committed.
+ * If the leader refuses a proposal, it still answers all earlier proposals first. An earlier proposal that is not
+ * committed yet may be the reason for the refusal. For example, the answer "the node exists" would be wrong if that
+ * node is never committed.
  */
 import type { Clock, Crc32c } from '@odradek/ports';
 import { ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Simulates a consumer in a consumer group. The consumer commits its offsets after only some of the batches. Sometimes
- * the consumer leaves the group and rejoins.
+ * Simulates a consumer in a consumer group. After each batch, the consumer decides at random whether to commit its
+ * offset. Sometimes the consumer leaves the group and rejoins.
  */
 import { Consumer, type AssignorName, type ConsumerOptions } from '@odradek/client';
 import type { GroupCheck } from '../checkers/group.ts';

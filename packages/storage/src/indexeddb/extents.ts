@@ -1,7 +1,8 @@
 /**
  * Stores the bytes of all files in the IndexedDB object store `extents`. Each value is a part of a file, with the key
  * [file name, position]. A file is divided into extents of 1 MiB. An extent consists of one or more values, and no
- * value belongs to two extents. So a read can begin with the first value of any extent.
+ * value belongs to two extents. So a value begins at the start of each extent, and a read can calculate the key of this
+ * value from a position in the file.
  */
 import { ignoreRejection, type ReadTransaction, type WriteTransaction } from './schema.ts';
 

@@ -1,7 +1,8 @@
 /**
  * Finds the process that has locked a folder, and checks whether that process still runs. Processes in other containers
  * and on other machines are not visible. If the process is not visible, this module watches the lock file for some
- * seconds, because a running process renews its lock file each second.
+ * seconds. A running process renews its lock file each second, so a change of the file shows that the process still
+ * runs.
  */
 import { isErrorOf, type Io } from './io.ts';
 import { LEASE_MS } from './lease.ts';

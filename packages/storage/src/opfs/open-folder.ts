@@ -1,6 +1,6 @@
 /**
- * Opens the folder that contains a broker's files in the browser's origin private file system (OPFS). If a crash has
- * interrupted a change, the remains of this change are removed.
+ * Opens the folder that contains a broker's files in the browser's origin private file system (OPFS). A crash during a
+ * change of the files can leave unused data files behind. This module removes them.
  */
 import type { Volume, VolumeTraits } from '@odradek/ports';
 import { Catalog } from './catalog.ts';

@@ -1,6 +1,6 @@
 /**
- * For tests: a worker that takes part in the election of a leader. While it leads, it answers each message of a client
- * with the worker's id and the same message.
+ * For tests: a worker that takes part in the election of a leader. While it leads, it echoes each message of a client,
+ * with the worker's id as a prefix.
  */
 import { createBrowserClock } from '../../host.ts';
 import { hang } from '../../worker/hang-on-request.testing.ts';
