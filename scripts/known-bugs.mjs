@@ -1,6 +1,6 @@
-// Loads the sources with known bugs built in, to test whether the simulator finds the bugs. The bugs are modelled on
-// bugs of real brokers (packages/simulator/src/known-bugs). The source files do not change, because the bugs are added
-// in memory when esbuild bundles the sources.
+// Loads the source code and adds known bugs to it, to test whether the simulator finds the bugs. The bugs are modelled
+// on bugs of real brokers (packages/simulator/src/known-bugs). The source files do not change, because the bugs are
+// added in memory when esbuild bundles the sources.
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSources } from './generate/load.mjs';

@@ -1,4 +1,4 @@
-// Creates docs/zookeeper-tests.md from the records that the test suites of kazoo and Curator write.
+// Creates docs/zookeeper-tests.md from the saved results of the test suites of kazoo and Curator.
 import { table } from './markdown.mjs';
 
 /** Why tests of kazoo fail with Odradek, by the name of their class. */

@@ -1,6 +1,7 @@
 /**
  * Measures reads and writes over ZooKeeper's protocol, with three servers. The servers and the load generator share all
- * cores. Only one ensemble runs at a time, so each round starts and warms up its own servers.
+ * cores. Only one ensemble runs at a time. So in each round of the benchmark, the servers are started and warmed up
+ * again.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Tests the command `odradek acl` as a process of its own. The command does not log in. Nevertheless it may change
+ * Tests the command `odradek acl` as a process of its own. The command does not log in. It is still allowed to change
  * ACLs, because `User:ANONYMOUS` is a super user of the test's broker.
  */
 import { fileURLToPath } from 'node:url';

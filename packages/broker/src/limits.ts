@@ -1,4 +1,7 @@
-/** Limits of the broker that have no configuration key in Kafka. All other limits are in the configuration table. */
+/**
+ * Limits of the broker that have no configuration key in Kafka. All other limits are configuration keys
+ * (config/broker-keys.ts).
+ */
 
 /** Partitions of one topic. A topic is created and deleted as a whole, in one multi-operation of the tree. */
 export const PARTITIONS_PER_TOPIC_MAX = 9_000;

@@ -1,6 +1,6 @@
 /**
  * `odradek cluster add-controller` and `remove-controller` change the voters of the metadata quorum, one at a time. A
- * voter is identified by its node id and its directory id, which the quorum reports.
+ * voter is identified by its node id and its directory id. The commands get the directory id from the quorum.
  */
 import { Admin, type QuorumMember } from '@odradek/client';
 import type { ClientOptions } from './connect-options.ts';

@@ -1,6 +1,6 @@
 /**
  * `odradek up`: runs a broker until a signal stops it. This file imports the code of the broker, which takes time to
- * load. So other commands do not import this file, and start faster.
+ * load. To start faster, the other commands do not import this file.
  */
 import {
   applyListenerFlags,

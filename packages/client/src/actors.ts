@@ -1,6 +1,6 @@
 /**
- * Describes the state machines that run inside an Odradek broker. Tools such as the broker's console show these state
- * machines. The module is separate from index.ts, because few web pages need it.
+ * Asks an Odradek broker to describe the state machines that run inside it. Tools such as the broker's console show
+ * these state machines. The module is separate from index.ts, because few web pages need it.
  */
 import { describeActorsRequest, describeActorsResponse } from '@odradek/protocol';
 import { check } from './admin/asking.ts';

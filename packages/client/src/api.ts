@@ -1,4 +1,4 @@
-/** The Kafka APIs for producing and reading, with the highest version of each that the client uses. */
+/** Lists the Kafka APIs for producing and reading. Each entry states the highest version that the client uses. */
 import {
   apiVersionsRequest,
   apiVersionsResponse,

@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes producer snapshots (`.snapshot`) in Kafka's format. A snapshot contains the state of the
- * producers up to the offset in the file name. In Kafka's format, this includes only the last batch of each producer.
- * Odradek needs the last five batches, so it also writes the file `recent-batches` (recent-batches.ts).
+ * producers up to the offset in the file name. Kafka's format stores only the last batch of each producer. Odradek
+ * needs the last five batches, so it also writes the file `recent-batches` (recent-batches.ts).
  */
 import { offset, producerEpoch, producerId } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';

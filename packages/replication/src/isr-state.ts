@@ -1,7 +1,7 @@
 /**
  * Contains a leader's view of the ISR: the committed ISR, and at most one proposed change. Until the controller
  * answers, the leader does not know whether the change is committed. So the high watermark waits for all replicas that
- * may be in the ISR (`maximal`).
+ * might be in the ISR. The field `maximal` lists these replicas.
  */
 import type { NodeId } from '@odradek/protocol';
 

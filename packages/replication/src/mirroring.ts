@@ -1,7 +1,7 @@
 /**
- * Contains the rules for mirrors. A mirror is a read-only copy of a topic that belongs to another cluster, the source.
- * The broker that stores a partition of a mirror acts as a follower when it fetches records from the source, and as a
- * leader when it serves clients.
+ * Contains the rules for mirrors. A mirror is a read-only copy of a topic. The original topic is in another cluster,
+ * which is called the source. The broker that stores a partition of a mirror acts as a follower when it fetches records
+ * from the source, and as a leader when it serves clients.
  */
 import type { PartitionLog } from '@odradek/log';
 import type { MirrorState, ReplicaState } from './replica-state.ts';

@@ -1,4 +1,4 @@
-/** Decides what happens to the messages of a queue that expire, are rejected, or are delivered too often. */
+/** Decides what a queue does when a message expires, is rejected, or is delivered too often. */
 import type { Clock, Logger } from '@odradek/ports';
 import { changed } from '../message/message.ts';
 import { toRecord } from '../message/to-record.ts';

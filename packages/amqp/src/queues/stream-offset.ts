@@ -1,4 +1,7 @@
-/** Parses the start position that a consumer of a topic requests. The values are those of RabbitMQ's streams. */
+/**
+ * Parses the position at which an AMQP consumer wants to start reading a topic. The accepted values are the same as for
+ * RabbitMQ's streams, for example `first`, `next` or an offset.
+ */
 import { AmqpError } from '../errors.ts';
 import { isTyped, numberIn, textIn, type Value } from '../values/value.ts';
 import type { Start } from './topic-feed.ts';

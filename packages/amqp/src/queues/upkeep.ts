@@ -1,7 +1,7 @@
 /**
- * Cleans up after AMQP queues. It uses the server's own rights to delete:
+ * Cleans up AMQP queues and their data. The cleanup runs with the AMQP server's own rights, and deletes:
  *
- * - exclusive queues, when their connection or their server has ended
+ * - exclusive queues, when the connection that owns them has closed, or the AMQP server of that connection has stopped
  * - auto-delete queues, when their last consumer has left
  * - the share group of a deleted queue
  * - acknowledged records in the topics that the server has created for queues

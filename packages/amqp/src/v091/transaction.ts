@@ -1,6 +1,6 @@
 /**
  * Buffers a channel's published messages and acknowledgements until tx.commit. As in RabbitMQ, a commit is not atomic:
- * if the server crashes during the commit, only a part of it may take effect.
+ * if the server crashes during the commit, the transaction might take effect only in part.
  */
 import type { Command } from '../connection/commands.ts';
 import type { Socket } from '../connection/socket.ts';

@@ -1,7 +1,7 @@
 /**
- * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has few types. So a second
- * JSON value, the shape, names the AMQP types. For example, a map with an int has the JSON `{"count":3}` and the shape
- * `{"count":"int"}`.
+ * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has fewer types than AMQP. So
+ * the AMQP types are stored in a second JSON value, which is called the shape. For example, a map with an int has the
+ * JSON `{"count":3}` and the shape `{"count":"int"}`.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { malformed } from '../errors.ts';

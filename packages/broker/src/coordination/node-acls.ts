@@ -1,6 +1,6 @@
 /**
- * Applies the ACLs that ZooKeeper's clients have given to nodes. A Kafka connection has no ZooKeeper identity. So it
- * may do only what the ACL of a node allows to everybody.
+ * Applies the ACLs that ZooKeeper's clients have set on nodes of the coordination tree. A Kafka client has no ZooKeeper
+ * identity, so it gets only the permissions that the ACL of a node gives to everybody.
  */
 import { ErrorCode } from '@odradek/protocol';
 import {

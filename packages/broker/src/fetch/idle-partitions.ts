@@ -2,12 +2,12 @@
  * Skips the idle partitions in a follower's fetch session. So the cost of a fetch depends on the number of active
  * partitions, and not on the size of the session.
  *
- * A partition is idle while the follower is in sync and has all records and the leader's current offsets
- * (replication/src/idle-follower.ts). It becomes active when a request names it, or when the replica notifies its
- * watchers. The replica does so after an append, and when its assignment or its log start offset changes.
+ * A partition is idle while the follower is in sync, has all records, and knows the leader's high watermark and log
+ * start offset (replication/src/idle-follower.ts). The partition becomes active when a request names it, or when the
+ * leader's replica reports a change: an append, a new assignment or a new log start offset.
  *
  * A fetch that skips a partition still counts as a fetch of that partition. Otherwise the follower would seem to lag,
- * and the first record after a long pause could remove it from the ISR.
+ * and could be removed from the ISR when the first record arrives after a long pause.
  */
 import { offset, type NodeId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

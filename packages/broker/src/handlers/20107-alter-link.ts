@@ -1,7 +1,7 @@
 /**
- * AlterLink, an API of Odradek: creates, promotes and deletes links. A link copies topics between clusters. A promotion
- * makes the copies ordinary topics, to which clients can write. The settings of a link can contain passwords, so the
- * values of settings never appear in error messages.
+ * AlterLink, an API of Odradek: creates, promotes and deletes links. A link copies topics between clusters. Promoting a
+ * link turns the copies into ordinary topics, to which clients can write. The settings of a link can contain passwords,
+ * so the values of settings never appear in error messages.
  */
 import {
   ErrorCode,

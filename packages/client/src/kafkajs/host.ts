@@ -1,6 +1,6 @@
 /**
- * Defines what `odradek/kafkajs`, the replacement for KafkaJS, needs from Node.js or the browser. Odradek's own client
- * needs only the part in `ClientHost`.
+ * Defines what `odradek/kafkajs`, the replacement for KafkaJS, needs from Node.js or the browser. `KafkaJSHost` extends
+ * `ClientHost`, which contains all that Odradek's own client needs.
  */
 import type { Dial } from '@odradek/ports';
 import type { ClientHost } from '../host.ts';

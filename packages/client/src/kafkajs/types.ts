@@ -1,6 +1,6 @@
 /**
  * The types of KafkaJS 2.2.4. Code that was written for KafkaJS compiles with them. The type parameter `B` is the type
- * of bytes: Node's Buffer, or in a browser a Uint8Array with Buffer's `toString`.
+ * for binary data. In Node, `B` is Buffer. In a browser, `B` is a Uint8Array that has Buffer's `toString` method.
  */
 export type * from './types/admin-configs.ts';
 export type * from './types/admin.ts';

@@ -1,12 +1,12 @@
 /**
- * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). It writes each of its
+ * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). The sender writes each of its
  * decisions to a journal, as an event. This file defines the ledger, which is the state that results from these events.
  * The sender works in this order, so that the server stores each record exactly once:
  *
  * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
  *    sequence numbers.
- * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure it repeats the same
- *    batches with the same numbers. So the server recognises a batch that it has already stored (KIP-98).
+ * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure, the sender repeats
+ *    the same batches with the same numbers. So the server recognises a batch that it has already stored (KIP-98).
  * 3. When each batch has a result, the sender writes the results to the journal (`settled`).
  */
 import type { Identity } from '../producer/producer.machine.ts';

@@ -1,6 +1,6 @@
 /**
- * Estimates the size of a record in memory and in a request before compression. The result is slightly more than the
- * real size.
+ * Estimates the uncompressed size of a record. The producer uses this one estimate for both buffer memory and request
+ * size. The estimate is slightly more than the real size.
  */
 import type { ProducerRecord } from './producer-options.ts';
 

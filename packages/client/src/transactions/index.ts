@@ -1,6 +1,6 @@
 /**
- * Exports transactions. A transaction writes records to several partitions and commits offsets of a consumer group. All
- * of this takes effect together, or not at all.
+ * Exports the client's classes for transactions. A transaction writes records to several partitions and commits offsets
+ * of a consumer group. All of this takes effect together, or not at all.
  */
 export { Transaction } from './transaction.ts';
 export { Transactions } from './transactions.ts';

@@ -1,6 +1,7 @@
 /**
- * A list that shows new records as they arrive, newest first. The list keeps the last ROWS_MAX records, and only counts
- * the older ones. While the list is paused, it does not change, but new records are still counted.
+ * A list that shows new records as they arrive, newest first. The list keeps the last ROWS_MAX records. Older records
+ * are dropped, but remain in the count of received records. While the list is paused, it does not change, but new
+ * records are still counted.
  */
 import { readTopic } from '@odradek/client';
 import type { Bus, ReadRecord } from '@odradek/client';

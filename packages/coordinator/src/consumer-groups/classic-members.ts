@@ -1,4 +1,6 @@
-/** Answers the requests of members that use the classic protocol in a consumer group. */
+/**
+ * A consumer group (KIP-848) can have members that still use the classic protocol. This module answers their requests.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
 import type {

@@ -1,6 +1,7 @@
 /**
- * Tests a group with random operations, while its members use different protocols. The group therefore changes its type
- * several times. No two members may ever have the same partition. In the end, every partition must have an owner.
+ * Runs random operations on a group whose members use the classic protocol or the new protocol (KIP-848). As members
+ * join and leave, the group changes its type several times, between classic group and consumer group. No two members
+ * may ever have the same partition. In the end, every partition must have an owner.
  */
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** The server for ZooKeeper's clients in a broker. start-broker.ts loads this module only if `zookeeper.port` is set. */
+/**
+ * The server that runs inside a broker and serves ZooKeeper's clients. start-broker.ts loads this module only if
+ * `zookeeper.port` is set.
+ */
 import { createHash } from 'node:crypto';
 import { canonicalHost, Operation, ResourceType } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';

@@ -1,6 +1,6 @@
 /**
- * The attributes that ZooKeeper's clients can give a node of the tree: an ACL, and a rule for deleting the node. The
- * tree only stores them. The code that serves these clients enforces them.
+ * The attributes that ZooKeeper's clients can give a node of the metadata tree: an ACL, and a rule for deleting the
+ * node. The tree only stores the attributes. They are enforced by the code that serves ZooKeeper's clients.
  */
 import { decode, encode, message, Reader } from '@odradek/protocol';
 import { array, boolean, int32, int64, string } from '@odradek/protocol/schema';

@@ -1,8 +1,8 @@
 /**
  * Defines the records of the metadata log. They describe the metadata tree, which has nodes and sessions like
- * ZooKeeper's. A record contains the new state of one tree node or session. It does not contain the conditions of the
- * change, such as an expected version, because the leader checks them before it writes the record. The records of one
- * multi-operation are in one batch, so a crash cannot leave only some of them.
+ * ZooKeeper's. A record contains the new state of one tree node or session. A change can have conditions, such as an
+ * expected version. The leader checks the conditions before it writes the record, so they are not stored. The records
+ * of one multi-operation are in one batch, so a crash cannot leave only some of them.
  */
 import type { NodeAttributes } from './attributes.ts';
 import type { ImportedStat, SessionEnd, SessionId } from './node.ts';

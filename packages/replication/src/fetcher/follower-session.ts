@@ -1,6 +1,6 @@
 /**
- * Contains the follower's side of an incremental fetch session (KIP-227). A request names only the partitions whose
- * position has changed since the last request. The request also names the partitions that the leader must remove from
+ * Contains the follower's side of an incremental fetch session (KIP-227). An incremental request names only two kinds
+ * of partitions: those whose position has changed since the last request, and those that the leader must remove from
  * the session.
  */
 import { ErrorCode, type FetchResponse, type LeaderEpoch, type Offset } from '@odradek/protocol';

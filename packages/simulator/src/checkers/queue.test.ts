@@ -1,7 +1,7 @@
 /**
- * Tests the simulator's check of queues. A queue is a topic whose messages a share group processes. The check must
- * report three errors: a message is lost, is delivered more often than the limit allows, or is delivered to two members
- * at the same time.
+ * Tests the simulator's check of queues. A queue is a topic that is consumed by a share group. The check must report
+ * three errors: a message is lost, is delivered more often than the limit allows, or is delivered to two members at the
+ * same time.
  */
 import { AcknowledgeType } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 /**
- * Runs one broker for all tabs of an origin. Every tab has a worker, and one of these workers leads and runs the
+ * Runs one broker for all tabs of an origin. Every tab has a worker. One of these workers, the leading worker, runs the
  * broker. When the leading worker ends for any reason, another worker continues with the same data. If the worker of a
  * tab hangs, the tab ends the worker and starts another one.
  */

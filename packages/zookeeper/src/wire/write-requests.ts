@@ -1,4 +1,4 @@
-/** Decodes the requests of ZooKeeper's clients that change the tree. */
+/** Decodes the ZooKeeper requests that change the tree of nodes. */
 import type { Reader } from '@odradek/protocol';
 import type { AclEntry, ImportedStat } from '@odradek/quorum';
 import { OpCode } from './codes.ts';

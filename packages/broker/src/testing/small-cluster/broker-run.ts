@@ -1,5 +1,5 @@
 /**
- * Simulates one process of a broker, from its start to its end. The broker opens its log, registers and sends
+ * Simulates one process of a broker, from its start to its end. The broker opens its log, registers itself, and sends
  * heartbeats. It is the leader or a follower of the cluster's only partition.
  */
 import { PartitionLog, type LogConfig, type LogCorruptError, type LogEnd } from '@odradek/log';
