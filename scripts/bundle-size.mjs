@@ -1,6 +1,6 @@
-// Measures what a page loads, minified and compressed. Writes the sizes to docs/bundle-size.md for readers, and to
-// docs/bundle-size.jsonl for the next comparison. With --check, the script writes nothing, and fails if a bundle has
-// grown too much (bundle-size/growth.mjs).
+// Measures the sizes of the bundles that a web page loads, after minification and compression. Writes the sizes to
+// docs/bundle-size.md for readers, and to docs/bundle-size.jsonl for the next comparison. With --check, the script
+// writes nothing, and fails if a bundle has grown too much (bundle-size/growth.mjs).
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGrownBundles } from './bundle-size/growth.mjs';

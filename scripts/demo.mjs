@@ -1,5 +1,5 @@
-// `npm run demo`: serves the demo, a shared board (demo/), as a static page. Also starts a broker in Node that the page
-// can use. Ctrl-C ends both.
+// `npm run demo`: serves the demo (demo/) as a static page. The demo is a board with cards that several users share.
+// The script also starts a broker in Node that the page can use. Ctrl-C ends the web server and the broker.
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';

@@ -1,6 +1,6 @@
 // The bundles whose sizes are measured (docs/bundle-size.md). `promisedKiB` is the maximum size that the project
-// promises. Bundles without a promise are compared only with their recorded size (growth.mjs). docs/bundle-size.jsonl
-// stores the sizes by `name`.
+// promises. Bundles without `promisedKiB` are compared only with their recorded size (growth.mjs).
+// docs/bundle-size.jsonl stores the sizes by `name`.
 
 const PRODUCER_AND_CONSUMER_KIB = 35;
 const BUS_WITH_COLLECTION_KIB = 80;

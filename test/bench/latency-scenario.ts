@@ -1,4 +1,4 @@
-/** Measures the latency of produce requests with one record, at several rates. */
+/** Measures the latency of produce requests at several request rates. Each request contains one record. */
 import type { Latency } from './load.ts';
 import { FLUSH_OFF, WARMUP_MS, type Context, type Measurement } from './measurement.ts';
 import { kafkaToCompare, load, odradek, rawServer, warmUp } from './programs.ts';

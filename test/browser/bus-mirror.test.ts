@@ -1,6 +1,6 @@
 /**
- * Tests mirrors: copies of a server's topics in a browser. A page can read them while the server is down, and they are
- * updated when the server returns.
+ * Tests mirrors. A mirror is a browser's copy of a topic on a server. A page can read the mirror while the server is
+ * down. The mirror is updated when the server is running again.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

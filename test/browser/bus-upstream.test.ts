@@ -1,6 +1,6 @@
 /**
- * Tests a page that publishes records to a server. Records that are published while the server is down arrive after the
- * server has returned.
+ * Tests a page that publishes records to a server. Records that are published while the server is down arrive when the
+ * server is running again.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

@@ -1,6 +1,7 @@
 /**
  * Checks that the package `odradek` works with test runners, such as Jest and Vitest. Each runner runs the same small
- * test many times. The test starts a broker. After the last run, none of the started processes may remain.
+ * test many times. The test starts a broker. After the last run, all processes that the runs have started must have
+ * ended.
  */
 import { randomUUID } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The functions that the test page application.ts offers. Tests call them from outside of the page. */
+/** Declares the functions of a test page (application.ts). Tests call them from outside the page. */
 import type { CompressionName, Endpoint } from '@odradek/ports';
 
 export interface App {

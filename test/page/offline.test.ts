@@ -1,8 +1,8 @@
 /**
  * Tests a web page that publishes records while its servers are unreachable. The page stores the records and sends them
  * later. Two tabs publish, and the test cuts the network at a random moment. Then it kills the browser and all brokers,
- * and starts them again. In the end, each acknowledged record must be in the cluster once, and the records of each tab
- * must be in order.
+ * and starts them again. In the end, each acknowledged record must be in the cluster exactly once, and the records of
+ * each tab must be in order.
  */
 import { seeded } from '@odradek/protocol/testing';
 import type { Randomness } from '@odradek/protocol/testing';

@@ -1,6 +1,7 @@
 /**
- * An ensemble is a group of three servers that speak ZooKeeper's protocol. Tests and benchmarks use this interface, so
- * that the same code runs against Odradek (ensemble-odradek.ts) and Apache ZooKeeper (ensemble-apache.ts).
+ * An ensemble is a group of three servers that speak ZooKeeper's protocol. Tests and benchmarks control an ensemble
+ * through the interface in this file, so that the same code runs against Odradek (ensemble-odradek.ts) and Apache
+ * ZooKeeper (ensemble-apache.ts).
  */
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';

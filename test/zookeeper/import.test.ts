@@ -1,4 +1,7 @@
-/** Tests `odradek tree import` from one broker to another. apache.test.ts runs the same check with Apache ZooKeeper. */
+/**
+ * Tests `odradek tree import`, which copies the nodes of a ZooKeeper server to a broker. Here the source is another
+ * Odradek broker. apache.test.ts runs the same check with Apache ZooKeeper as the source.
+ */
 import { expect, it } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { checkImportFrom, runImport } from './import.ts';

@@ -1,4 +1,4 @@
-/** Positions in a partition, as users write them: offsets, times and ages. */
+/** Parses positions in a partition. A user can give an offset, a time, or an age such as `10m` (ten minutes ago). */
 import { InvalidArgumentError } from 'commander';
 import type { StartingPoint } from '@odradek/client';
 

@@ -1,4 +1,7 @@
-/** `odradek tree import`: copies the nodes of a running ZooKeeper into the coordination tree. */
+/**
+ * `odradek tree import`: copies the nodes of a running ZooKeeper into Odradek's coordination tree, which works like
+ * ZooKeeper's tree.
+ */
 import { importZooKeeperTree } from '@odradek/node';
 import type { Endpoint } from '@odradek/ports';
 import { EXIT_FAILURE, EXIT_OK, UsageError, type World } from './world.ts';

@@ -1,6 +1,6 @@
 /**
- * Loads compression codecs before they are needed. A browser downloads a codec only on demand. But the client
- * compresses and decompresses batches synchronously, and cannot wait for a download at that point.
+ * Loads a compression codec before the client compresses or decompresses a batch with it. In a browser, a codec may
+ * have to be downloaded first. Compression and decompression are synchronous, so they cannot wait for the download.
  */
 import { batchesIn } from '@odradek/protocol/core';
 import type { CompressionName, FetchResponse } from '@odradek/protocol';

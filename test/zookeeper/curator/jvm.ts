@@ -1,4 +1,7 @@
-/** Runs the given tests from one of Curator's test classes in a new JVM, with a time limit for each test. */
+/**
+ * Runs the given tests from one of Curator's test classes in a new JVM, with a time limit for each test. Curator is a
+ * Java library for ZooKeeper.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Compares the results of two runs of Curator's tests: one against ZooKeeper, and one against Odradek. The comparison
- * is printed in the terminal and saved in docs/.
+ * Compares the results of two runs of Curator's tests: one against ZooKeeper, and one against Odradek. Curator is a
+ * Java library for ZooKeeper. The comparison is printed in the terminal and saved in docs/.
  */
 import { SIDES, type Side } from './prepare.ts';
 import { classOf, shortName, type Results } from './side.ts';

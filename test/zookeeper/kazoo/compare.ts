@@ -1,5 +1,6 @@
 /**
- * Runs kazoo's tests against ZooKeeper and Odradek, and prints and records the results. main.mjs describes the options.
+ * Runs the tests of kazoo, a ZooKeeper client for Python, against ZooKeeper and Odradek. Prints and saves the results.
+ * main.mjs describes the options.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
  * Creates and deletes the durable subscriptions of JMS. A subscription is a Kafka consumer group, which keeps its
- * offsets while no consumer is connected. The subscription's stored definition contains the topic and the selector.
+ * offsets while no consumer is connected. The subscription's stored definition contains the topic and the selector
+ * (JMS's filter for messages).
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

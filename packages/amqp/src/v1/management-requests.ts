@@ -1,4 +1,7 @@
-/** Answers the requests at the address /management. As in HTTP, a request has a method, a path and a body. */
+/**
+ * Answers the requests that AMQP 1.0 clients send to the address /management. As in HTTP, a request has a method, a
+ * path and a body.
+ */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError, type AmqpErrorKind } from '../errors.ts';
 import { declareQueue, deleteQueue } from '../queues/queue-commands.ts';

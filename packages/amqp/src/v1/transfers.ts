@@ -1,7 +1,7 @@
 /**
  * Sends messages to the client in one AMQP 1.0 session, and keeps them until the client settles them. A large message
- * needs several frames. The client's incoming window limits the number of frames. So the server may have to pause
- * partway through a message.
+ * needs several frames. The client limits how many frames the server may send (AMQP's incoming window). So the server
+ * may have to pause partway through a message.
  */
 import type { Socket } from '../connection/socket.ts';
 import type { Message } from '../message/message.ts';

@@ -1,6 +1,7 @@
 /**
  * Tests logs, replicas, fetchers and the controller's decisions together, with random faults. Some tests add a known
- * bug to the code. Then the cluster must violate an invariant, which shows that the checks work.
+ * bug to the code. These tests expect the cluster to violate an invariant. They show that the invariant checks can find
+ * bugs.
  */
 import { describe, expect, it } from 'vitest';
 import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';

@@ -1,6 +1,6 @@
 /**
- * Collects the metrics of the broker from its parts, each time the metrics are requested. All names begin with
- * `kafka_`. They are not the names of Kafka's JMX metrics.
+ * Collects metrics from the broker's components each time the metrics are requested. All metric names begin with
+ * `kafka_`, but they differ from the names of Kafka's JMX metrics.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import type { Connections } from '../connection/connections.ts';

@@ -1,6 +1,6 @@
 /**
- * Compares the topics of another cluster (the source) with their copies in this cluster (the mirrors). The result
- * contains the mirrors to create, replace, extend or delete.
+ * Compares the topics of another cluster (the source) with their copies in this cluster (the mirrors). The result says
+ * which mirrors must be created, replaced or deleted, and which mirrors need more partitions.
  */
 import type { MetadataImage, TopicImage } from '../metadata/image.ts';
 import type { SourceCluster, SourceTopic } from './mirror-source.ts';

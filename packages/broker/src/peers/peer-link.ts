@@ -1,7 +1,7 @@
 /**
  * Sends requests to one other member of the cluster. A request opens the connection if necessary, and waits until the
  * connection is up or the timeout ends. If a request fails after it was sent, the other member may have handled it
- * already. So no request is sent twice.
+ * already. For this reason, a failed request is not sent again.
  */
 import { sharingStates } from '@odradek/ports';
 import type {

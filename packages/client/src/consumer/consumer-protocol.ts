@@ -1,7 +1,7 @@
 /**
  * The messages between the members of a group and the group leader: Kafka's ConsumerProtocolSubscription and
- * ConsumerProtocolAssignment. The coordinator passes these messages on, and does not compute the assignment of a
- * classic group.
+ * ConsumerProtocolAssignment. In a classic group, the group leader computes the assignment. The coordinator only passes
+ * these messages on.
  */
 import { MalformedFrame, decode, encode } from '@odradek/protocol';
 import { array, bytes, int16, int32, message, string } from '@odradek/protocol/schema';

@@ -1,8 +1,8 @@
 /**
- * A moved record has one offset at the source cluster and another one at the target cluster. This class translates the
- * old offset to the new one (docs/move.md). Each transaction of the move writes the old and new offsets of its records
- * to an index topic at the target. So offsets can also be translated after a restart, and after compaction has removed
- * records.
+ * When a topic moves to another cluster, each record has an old offset at the source and a new offset at the target.
+ * This class translates the old offset to the new one (docs/move.md). The records are copied in transactions. Each
+ * transaction also writes the old and new offsets of its records to an index topic at the target. So offsets can also
+ * be translated after a restart, and after compaction has removed records.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Tests the ledger, which is the state of an outbox's sender. The sender uploads locally stored records to a server.
- * Whatever a server answers, every record gets one result, and the order in each partition is kept.
+ * Tests the ledger, which is the state of an outbox's sender. An outbox stores records locally, and its sender uploads
+ * them to a server. Whatever the server answers, each record must get exactly one result: sent or refused. The records
+ * of each partition must stay in order.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

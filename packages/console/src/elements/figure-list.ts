@@ -1,4 +1,4 @@
-/** The most important numbers of a page, in large type. */
+/** Shows the most important statistics of a console page in a large font. */
 import { css, html } from 'lit';
 import type { TemplateResult } from 'lit';
 

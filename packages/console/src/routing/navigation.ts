@@ -1,6 +1,6 @@
 /**
- * Stores which view of the console is open, as a path such as "/topics/orders". The path is part of the page's address.
- * If the console is embedded in another application, the path is only in memory.
+ * Stores which view of the console is open, as a path such as "/topics/orders". Normally, the path is part of the
+ * page's URL. But if the console is embedded in another application, the path is kept only in memory.
  */
 export interface Navigation {
   /** The current place, such as "/topics/orders". */

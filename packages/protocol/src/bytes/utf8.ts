@@ -1,6 +1,7 @@
 /**
  * Converts strings to UTF-8 and back in plain JavaScript. TextEncoder and TextDecoder are not used, because they are
- * part of the host and not of the language. The loops are optimized for short names with mostly ASCII characters.
+ * APIs of Node and browsers, not part of the JavaScript language. The loops are optimized for short names with mostly
+ * ASCII characters.
  */
 
 const REPLACEMENT = 0xfffd;

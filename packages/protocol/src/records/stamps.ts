@@ -1,6 +1,6 @@
 /**
  * The broker assigns a base offset, a leader epoch and, if necessary, timestamps to a producer's batch. This module
- * writes these values into the batch. The checksum of a batch does not cover the base offset and the leader epoch. So
+ * writes these values into the batch. The checksum of a batch covers neither the base offset nor the leader epoch. So
  * the checksum is calculated again only when a timestamp changes.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';

@@ -1,6 +1,7 @@
 /**
- * Adds and removes voters of the metadata quorum. Only the leader changes the voters, and only one at a time: each
- * change must be committed before the next one. A new leader must first commit a record of its own epoch.
+ * Adds and removes voters of the metadata quorum. Only the leader changes the voters. It adds or removes one voter at a
+ * time: each change must be committed before the next one begins. A new leader must commit a record of its own epoch
+ * before it changes the voters.
  */
 import type { Clock, Crc32c, Logger } from '@odradek/ports';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';

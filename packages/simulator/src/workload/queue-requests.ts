@@ -1,6 +1,6 @@
 /**
- * Reports the ShareFetch and ShareAcknowledge requests of a share group's member, and their responses, to `QueueCheck`
- * (checkers/queue.ts).
+ * Tells `QueueCheck` (checkers/queue.ts) which ShareFetch and ShareAcknowledge requests a member of a share group
+ * sends, and which responses the member gets.
  */
 import {
   ErrorCode,

@@ -1,4 +1,7 @@
-/** Runs simulated clients that copy the records of a partition in transactions, and a client that checks the copies. */
+/**
+ * Runs simulated clients that use transactions to copy the records of a partition to another topic. A separate client
+ * checks the copies.
+ */
 import type { SeededRandom } from '../seeded-random.ts';
 import { CopiesCheck } from '../checkers/copies.ts';
 import type { History, PartitionHistory } from '../checkers/history.ts';

@@ -1,8 +1,8 @@
 /**
- * Stores the bytes of all files in the IndexedDB object store `extents`. Each value is a part of a file, with the key
- * [file name, position]. A file is divided into extents of 1 MiB. An extent consists of one or more values, and no
- * value belongs to two extents. So a value begins at the start of each extent, and a read can calculate the key of this
- * value from a position in the file.
+ * Stores the bytes of all files in the IndexedDB object store `extents`. Each value in this store is a piece of a file,
+ * and has the key [file name, position]. A file is divided into ranges of 1 MiB, called extents. An extent consists of
+ * one or more values, and no value crosses the boundary between two extents. So the first value of an extent begins
+ * exactly at the start of the extent. For any position in the file, a read can calculate the key of this first value.
  */
 import { ignoreRejection, type ReadTransaction, type WriteTransaction } from './schema.ts';
 

@@ -1,4 +1,4 @@
-/** Asks a broker which SASL mechanisms it accepts. So a page knows whether it has to show a login form. */
+/** Asks a broker which SASL mechanisms it accepts. The answer tells a page whether to show a login form. */
 import { BrokerConnection, UnsupportedApi } from '@odradek/client';
 import type { ClientHost } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';
