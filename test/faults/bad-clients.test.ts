@@ -1,6 +1,6 @@
 /**
- * Tests that a broker withstands clients that violate the protocol. It answers such a client with one of Kafka's error
- * codes, or closes the connection and logs the reason. Other clients must not notice anything.
+ * Tests that a broker withstands clients that violate the protocol. The broker answers such a client with one of
+ * Kafka's error codes, or closes the connection and logs the reason. Other clients must not notice anything.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
  * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. The tests treat this
- * whole setup as one broker. A call that stops or kills the broker ends only the first gateway. The clients then
+ * whole setup as one broker. When a test stops or kills this "broker", only the first gateway ends. The clients then
  * continue with the second gateway.
  */
 import type { BrokerControl, BrokerOptions, ControlledBroker } from './broker-control.ts';

@@ -1,4 +1,6 @@
-/** Creates a temporary folder for a test. With `await using`, it is removed at the end of the block that created it. */
+/**
+ * Creates a temporary folder for a test. With `await using`, the folder is removed at the end of the enclosing block.
+ */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

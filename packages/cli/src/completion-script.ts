@@ -1,4 +1,7 @@
-/** `odradek completion SHELL`: prints a script that calls `odradek complete -- WORDS` (completion.ts) on each Tab. */
+/**
+ * `odradek completion SHELL`: prints a completion script for the shell. Each time the user presses the Tab key, the
+ * script calls `odradek complete -- WORDS` (completion.ts).
+ */
 import tab from '@bomb.sh/tab';
 import { EXIT_OK, UsageError } from './world.ts';
 import type { World } from './world.ts';

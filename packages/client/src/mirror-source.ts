@@ -1,6 +1,6 @@
 /**
- * Reads the topics of a cluster for a mirror. A mirror is a broker that keeps copies of these topics
- * (`@odradek/broker/mirror`).
+ * Reads topics from a source cluster for a broker that mirrors them (`@odradek/broker/mirror`). That broker keeps
+ * copies of the topics.
  */
 import { ErrorCode, ZERO_UUID, fetchRequest, fetchResponse } from '@odradek/protocol';
 import type {

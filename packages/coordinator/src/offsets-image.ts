@@ -1,6 +1,6 @@
 /**
  * Holds the committed state of one partition of __consumer_offsets. For each group, the state contains the last stored
- * generation and the offsets. A record changes the state only after it is committed in the log (replicated), so clients
+ * generation and the offsets. The state changes only after a record is committed in the log (replicated). So clients
  * never see an offset that could still be lost. A new leader of the partition reads the records again and gets the same
  * state.
  */

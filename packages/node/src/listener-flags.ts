@@ -1,8 +1,8 @@
 /**
  * Applies the flags --host, --port, --http-port and --no-http to the configured listeners. For TCP, the flags change
- * the PLAINTEXT listeners. For HTTP and WebSocket, they change the WS listeners. If a transport has no PLAINTEXT or WS
- * listener, the flags change that transport's TLS or SASL listeners instead. Names and advertised addresses do not
- * change.
+ * the PLAINTEXT listeners. For HTTP and WebSocket, they change the WS listeners. If there is no PLAINTEXT listener, the
+ * flags change the TCP listeners with TLS or SASL instead. Likewise, if there is no WS listener, the flags change the
+ * WebSocket listeners with TLS or SASL. Names and advertised addresses do not change.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

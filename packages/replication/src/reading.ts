@@ -1,6 +1,6 @@
 /**
  * Reads whole batches from the log of a partition, up to an offset that the caller passes. The caller
- * (serving-reads.ts) has already checked that the reader may read from this replica.
+ * (serving-reads.ts) has already checked that the requesting client or follower may read from this replica.
  */
 import type { AbortedTransaction, PartitionLog, ReadResult } from '@odradek/log';
 import { ErrorCode, type NodeId, type Offset } from '@odradek/protocol';

@@ -1,7 +1,8 @@
 /**
  * A mirror is a read-only copy of a topic. The original topic is in another cluster, the source. This class stores the
  * source's high watermark for one partition of a mirror. With the source's high watermark, the broker recognises
- * offsets that exist in the source but not yet in the mirror. Consumers can then wait for these offsets.
+ * offsets that exist in the source but not yet in the mirror. The broker does not treat such an offset as out of range,
+ * so a consumer can wait until the record is copied.
  */
 import type { Offset } from '@odradek/protocol';
 

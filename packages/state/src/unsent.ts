@@ -1,6 +1,6 @@
 /**
- * Contains the application's changes that the topic does not contain yet. The web page shows these changes on top of
- * the topic's state. The changes are applied in the order in which they were made.
+ * Holds the changes that the application has made, until they appear in the topic. The web page computes its state from
+ * the topic, and then applies these changes in the order in which they were made.
  */
 import type { Message } from '@odradek/client';
 

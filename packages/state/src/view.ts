@@ -1,4 +1,4 @@
-/** Computes state from the events of a topic, for example a sum, and keeps it up to date. */
+/** Computes state, for example a sum, from the events of a topic, and keeps the state up to date. */
 import type { Message, Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';
 import { topic as describeTopic } from '@odradek/client/topic';

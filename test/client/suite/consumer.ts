@@ -1,5 +1,6 @@
 /**
- * Tests of the consumer with assigned partitions: positions, pauses, transactions, fetch sessions and leader epochs.
+ * Tests of a consumer whose partitions are assigned manually, without a group: positions, pauses, transactions, fetch
+ * sessions and leader epochs.
  */
 import { describe, expect, it } from 'vitest';
 import { BrokerError, Consumer, Producer } from '@odradek/client';

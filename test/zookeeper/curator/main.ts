@@ -1,4 +1,7 @@
-/** Runs Apache Curator's tests against ZooKeeper and Odradek, and compares the results. run.mjs starts this command. */
+/**
+ * Runs Apache Curator's tests against ZooKeeper and Odradek, and compares the results. run.mjs bundles this file and
+ * starts it.
+ */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

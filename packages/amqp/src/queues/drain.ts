@@ -1,6 +1,6 @@
 /**
- * Serves clients that ask for the messages that exist now, and do not want to wait for new ones: basic.get in AMQP
- * 0-9-1, and a link with `drain` in AMQP 1.0.
+ * Serves clients that want only the messages that are available now, without waiting for new ones. Such clients use
+ * basic.get in AMQP 0-9-1, or a link with `drain` in AMQP 1.0.
  */
 import type { Clock } from '@odradek/ports';
 import type { Dispatcher } from './dispatcher.ts';

@@ -1,7 +1,7 @@
 /**
  * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, the
- * request is answered locally. `ask` makes one attempt. The other methods repeat the request until it succeeds or its
- * timeout ends, because the cluster has no controller during an election.
+ * request is answered locally. `ask` makes one attempt. An attempt can fail, because the cluster has no controller
+ * during an election. So the other methods repeat the request until it succeeds or its timeout ends.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Body, type Input, type Message, type NodeId } from '@odradek/protocol';

@@ -1,7 +1,8 @@
 /**
  * Copies records from another cluster (the source) to topics of this cluster (the mirrors). Mirrors use the same
- * fetcher as followers. For a mirror, the fetcher sends its requests as a client, so it receives only committed
- * records. Batches are appended unchanged, with the offsets and leader epochs of the source.
+ * fetcher as followers. For a mirror, the fetcher identifies itself as a client, not as a replica. So the fetcher
+ * receives only records below the source's high watermark. Batches are appended unchanged, with the offsets and leader
+ * epochs of the source.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { nodeId, offset, type LeaderEpoch } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
  * Creates the coordinators of consumer groups, share groups and transactions. Each coordinator stores its state in an
- * internal topic, and uses only the partitions of that topic that this broker leads.
+ * internal topic. A coordinator uses a partition of its topic only if this broker leads the partition.
  */
 import {
   GroupCoordinator,

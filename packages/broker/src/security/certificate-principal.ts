@@ -1,5 +1,5 @@
 /**
- * Turns the subject of a client's certificate into its principal, by the rules in ssl.principal.mapping.rules:
+ * Turns the subject of a client's certificate into the client's principal, by the rules in ssl.principal.mapping.rules:
  *
  *   RULE:^CN=(.*?),OU=.*$/$1/L,DEFAULT
  *

@@ -1,5 +1,5 @@
 /**
- * Describes a topic for the client: the types and formats of its keys and values. The description can also contain
+ * Lets an application declare the types and formats of a topic's keys and values. The declaration can also contain
  * settings, which are used if the client creates the topic.
  */
 import { SchemaMismatch, asError } from '../errors.ts';

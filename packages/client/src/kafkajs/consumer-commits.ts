@@ -1,6 +1,7 @@
 /**
  * Commits the offsets of the records that a consumer has processed. The consumer commits after each batch, and when the
- * application asks for it. The options of `run` can set an interval and a threshold for further commits.
+ * application asks for it. With the options of `run`, the consumer also commits after a given time
+ * (`autoCommitInterval`) or a given number of records (`autoCommitThreshold`).
  */
 import type { Consumer } from '../consumer/consumer.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';

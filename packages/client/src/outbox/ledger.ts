@@ -7,7 +7,7 @@
  *    sequence numbers.
  * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure, the sender repeats
  *    the same batches with the same numbers. So the server recognises a batch that it has already stored (KIP-98).
- * 3. When each batch has a result, the sender writes the results to the journal (`settled`).
+ * 3. When all batches have a result, the sender writes the results to the journal (`settled`).
  */
 import type { Identity } from '../producer/producer.machine.ts';
 

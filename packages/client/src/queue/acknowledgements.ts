@@ -1,7 +1,8 @@
 /**
  * Collects the acknowledgements of a share group member until they are sent to the partition leader. For each
- * partition, the leader accepts either all acknowledgements in a request or none. So the member repeats a refused
- * request in smaller parts.
+ * partition, the leader accepts either all acknowledgements in a request or none. One expired acquisition lock is
+ * enough for a refusal. So the member sends refused acknowledgements again in smaller parts, and the leader can accept
+ * the valid ones.
  */
 import type { AcknowledgeType } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * Defines the APIs for both versions of Kafka's transaction protocol. Version 2 (KIP-890) differs in two ways. The
- * producer gets a new epoch at the end of each transaction. And the partition leaders, not the client, add partitions
- * to the transaction.
+ * Defines the requests that the client uses in versions 1 and 2 of Kafka's transaction protocol. Version 2 (KIP-890)
+ * differs from version 1 in two ways. The producer gets a new epoch at the end of each transaction. And the partition
+ * leaders, not the client, add partitions to the transaction.
  */
 import {
   addOffsetsToTxnRequest,

@@ -1,7 +1,7 @@
 /**
- * The transaction coordinator stores the state of each transactional id in __transaction_state. The state has the
- * current producer, the partitions of the transaction, and the outcome. A broker coordinates an id if it leads the
- * partition of __transaction_state that stores the id.
+ * The transaction coordinator stores the state of each transactional id in __transaction_state. The state contains the
+ * current producer, the partitions of the transaction, and the outcome. Each id is stored in one partition of
+ * __transaction_state. The leader of that partition is the coordinator for the id.
  *
  * If the previous transaction is still ending, a request waits. Kafka would answer CONCURRENT_TRANSACTIONS.
  */

@@ -1,7 +1,7 @@
 /**
  * Determines the first voters of a new metadata quorum. Usually the configured voter with the lowest id does this,
- * after all other configured voters have reported an empty log. There is one exception: if a broker was the only voter
- * until now, and more voters were added to its configuration, this broker determines the voters.
+ * after all other configured voters have reported an empty log. There is one exception: if voters are added to the
+ * configuration of a quorum with a single voter, that single voter determines the voters, whatever its id is.
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import { alignmentOf } from './alignment.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines the guards, actions, delays and actors of the state machine of a quorum member (XState). The states of the
- * machine are in quorum-member.electing.ts, quorum-member.leading.ts and quorum-member.following.ts.
+ * A quorum member runs an XState state machine. This file defines the machine's guards, actions, delays and actors. The
+ * states of the machine are in quorum-member.electing.ts, quorum-member.leading.ts and quorum-member.following.ts.
  * quorum-member.machine.ts combines these states.
  */
 import { assign, fromPromise, setup } from 'xstate';

@@ -1,6 +1,7 @@
 /**
  * Implements groups of processes that can see each other. These are not consumer groups. Each member creates an
- * ephemeral node with its name in the coordination tree. The node is deleted when the member's session ends.
+ * ephemeral node in the coordination tree. The node has the member's name. The node is deleted when the member's
+ * session ends.
  */
 import { asyncDispose } from '@odradek/ports';
 import { OutcomeUnknown } from '../tree-errors.ts';
