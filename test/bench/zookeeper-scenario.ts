@@ -1,7 +1,7 @@
 /**
  * Measures reads and writes over ZooKeeper's protocol, with three servers. The servers and the load generator share all
- * cores. Only one ensemble runs at a time. So in each round of the benchmark, the servers are started and warmed up
- * again.
+ * cores. The benchmark compares Odradek with Apache ZooKeeper, and only one of the two runs at a time. So each round of
+ * the benchmark starts the servers again and warms them up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * Starts WebKit, the engine of Safari, on a virtual display. A test can open one page, but cannot control the browser.
- * Controlling the browser would require the program WebKitWebDriver. But with WebKitWebDriver, the browser stores
- * nothing on the disk.
+ * The program WebKitWebDriver could control the browser. This module does not use WebKitWebDriver, because the browser
+ * would then store nothing on the disk.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
  * Detects whether the machine has restarted since the data folder was last used. Log recovery needs this information
- * when valid batches follow a damaged part near the end of a log. The damage has one of two causes:
+ * when valid batches follow a damaged part near the end of a log. There are two cases:
  *
  * - The machine has restarted, for example after a power loss. Then unflushed data may be missing in the middle of the
  *   log. Recovery may truncate the log there.

@@ -1,7 +1,7 @@
 /**
  * Contains the code that LZ4 and snappy share. Both formats store data as literal bytes and matches, in different
- * encodings. A match is a copy of earlier bytes, which begin at most 64 KiB before it. This module finds matches, and
- * copies literal bytes and matches.
+ * encodings. A match repeats earlier bytes. These bytes begin at most 64 KiB before the match. This module finds
+ * matches. It also has the functions that copy literal bytes and matches.
  */
 
 /** In both formats a shorter match would save nothing. */

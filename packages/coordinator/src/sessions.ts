@@ -1,5 +1,5 @@
 /**
- * Finds the members of a classic group whose session has timed out. The group has one timer, which is set for the
+ * Detects when the session of a member times out in a classic group. The group has one timer, which is set for the
  * earliest deadline. After a suspension of the process, all sessions are extended, because the process may not have
  * read the latest heartbeats yet.
  */

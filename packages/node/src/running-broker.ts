@@ -1,4 +1,7 @@
-/** The types of the options and the result of `startBroker` (start-broker.ts), which the command `odradek up` calls. */
+/**
+ * Defines the types for `startBroker` (start-broker.ts): its options and its result. The command `odradek up` calls
+ * this function.
+ */
 import type { ConfigEntry } from '@odradek/broker';
 import type { Endpoint, Logger, Volume } from '@odradek/ports';
 

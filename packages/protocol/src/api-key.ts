@@ -1,7 +1,7 @@
 /**
- * The API keys of Kafka 4.2 and of Odradek's own APIs. Kafka removed the keys 4 to 7 together with ZooKeeper. Not every
- * API in this list is supported. This package can encode and decode only the APIs in apis/index.ts, and the broker
- * serves an API only if it has a handler for that API.
+ * The API keys of Kafka 4.2 and of Odradek's own APIs. Kafka removed the keys 4 to 7 when it stopped using ZooKeeper.
+ * Not every API in this list is supported. This package can encode and decode only the APIs in apis/index.ts, and the
+ * broker serves an API only if it has a handler for that API.
  */
 export const ApiKey = {
   Produce: 0,

@@ -1,6 +1,6 @@
 /**
- * Reads the headers of requests. If the broker does not know the API or its version, it can still read the first fields
- * and answer with an error. headers.ts describes the fields.
+ * Reads the headers of requests. The broker can read the first fields of a header even if the API or its version is
+ * unknown. So the broker can answer such a request with an error. headers.ts describes the fields.
  */
 import { ApiKey } from './api-key.ts';
 import { MalformedFrame } from './bytes/malformed-frame.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests the decisions of the controller about requested elections, reassignments, and the registration and heartbeats
- * of brokers.
+ * Tests what the controller decides when an election or a reassignment is requested, and when a broker registers or
+ * sends a heartbeat.
  */
 import { ErrorCode, nodeId, offset, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Answers WriteTree, the request that changes the coordination tree. The coordination tree is a part of the cluster's
- * metadata tree. Applications use it as they would use ZooKeeper (docs/coordination.md). This code runs on the leader
- * of the metadata quorum. The code checks that applications do not store too much data in the tree (limits.ts). Then it
+ * Answers WriteTree, the request that changes the coordination tree. Applications use this tree as they would use
+ * ZooKeeper (docs/coordination.md). The coordination tree is a part of the cluster's metadata tree. This code runs on
+ * the leader of the metadata quorum. The code checks that applications do not store too much data (limits.ts). Then it
  * converts the requested operations to operations of the metadata tree.
  */
 import {

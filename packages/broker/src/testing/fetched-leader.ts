@@ -1,4 +1,7 @@
-/** A leader of many partitions and a follower with a fetch session, for tests of the Fetch handler. */
+/**
+ * Sets up a leader and a follower for tests of the Fetch handler. The leader has many partitions, and the follower has
+ * a fetch session.
+ */
 import { ManualClock } from '@odradek/ports/testing';
 import { decode, encode, fetchRequest, leaderEpoch, nodeId } from '@odradek/protocol';
 import type { PartitionAssignment, ReplicaCluster } from '@odradek/replication';

@@ -1,6 +1,7 @@
 /**
- * Joins a consumer group, takes over partitions, gives partitions back, and commits offsets. A state machine
- * (group-membership.ts) decides when the consumer takes over partitions and when it gives them back.
+ * Joins a consumer group, takes over partitions, gives partitions back, and commits offsets. A state machine decides
+ * when the consumer takes over partitions and when it gives them back. The interface to this state machine is in
+ * group-membership.ts.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

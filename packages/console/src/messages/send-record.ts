@@ -1,6 +1,6 @@
 /**
- * Shows a dialog in which the user writes and sends a new record. The user can also edit an existing record and send
- * the copy. The dialog fires the events "sent" and "closed".
+ * Shows a dialog in which the user writes and sends a new record. The user can also edit a copy of an existing record,
+ * and send this copy. The dialog fires the events "sent" and "closed".
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Builds the records that store a new subscription of a consumer group member, or that remove the member. A member
- * sends its subscription (topics, rack, assignor) in its heartbeats.
+ * Builds the records for __consumer_offsets when a member of a consumer group has a new subscription, or when the
+ * member is removed. A member sends its subscription (topics, rack, assignor) in its heartbeats.
  */
 import { AWAY_EPOCH, JOINING_EPOCH } from './heartbeat-check.ts';
 import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts';

@@ -1,7 +1,7 @@
 /**
- * A sorted list of offset ranges that do not overlap. The list is divided into short arrays. So changes are fast even
- * among hundreds of thousands of ranges. A caller may change the offsets of a range in place if the order stays the
- * same.
+ * A sorted list of offset ranges that do not overlap. The list is divided into short arrays, so an insertion or a
+ * removal shifts only a few ranges. This keeps changes fast even with hundreds of thousands of ranges. A caller may
+ * change the offsets of a range in place if the order stays the same.
  */
 export interface OffsetRange {
   readonly first: number;

@@ -1,6 +1,6 @@
 /**
  * A clock that stands still until a test calls `advance`. Time then moves from deadline to deadline, so timers that are
- * set by other timers fire too. Timers of 0 ms fire without `advance`, with the next microtasks.
+ * set by other timers fire too. A timer of 0 ms fires in a microtask, without a call to `advance`.
  */
 import type { Clock, TimerHandle } from '../clock.ts';
 

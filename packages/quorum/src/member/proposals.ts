@@ -6,9 +6,9 @@
  * 2. It appends the change to the log, and does not wait for the disk.
  * 3. It answers the proposal when the change is committed and applied to the tree.
  *
- * If the leader refuses a proposal, it still answers all earlier proposals first. An earlier proposal that is not
- * committed yet may be the reason for the refusal. For example, the answer "the node exists" would be wrong if that
- * node is never committed.
+ * The leader sends a refusal only after it has answered all earlier proposals, because the refusal may depend on a
+ * proposal that is not committed yet. For example, the answer "the node exists" would be wrong if that node is never
+ * committed.
  */
 import type { Clock, Crc32c } from '@odradek/ports';
 import { ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';

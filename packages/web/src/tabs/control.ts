@@ -1,7 +1,7 @@
 /**
  * The messages that connect browser tabs to the broker that they share. Every tab has a worker, and one of these
- * workers (the leader) runs the broker. Tabs and workers find the leader with messages on one BroadcastChannel. Each
- * connection to the broker then has a BroadcastChannel of its own.
+ * workers (the leader) runs the broker. To find the leader, tabs and workers exchange messages on one shared
+ * BroadcastChannel. Each connection to the broker then has a BroadcastChannel of its own.
  */
 export type ControlMessage =
   /** Sent while the worker with the lock starts its broker. The start may take longer than `SILENCE_MS_MAX`. */

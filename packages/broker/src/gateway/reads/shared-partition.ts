@@ -1,7 +1,7 @@
 /**
  * Lets all clients of a gateway share their reads of a partition. When a client has received records, the gateway keeps
- * them for a while. Other clients then get these records without another request to the cluster. When clients wait for
- * new records, the gateway sends only one waiting request for all of them (tail.ts).
+ * them for a while. Other clients then get these records without another request to the cluster. When several clients
+ * wait for new records, they share one fetch request from the gateway to the cluster (tail.ts).
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Two access rules that only a few APIs need. `idempotentWrites` decides who may use an idempotent producer.
- * `insideOfParts` removes the entries that the client may not see from nested lists of a response, for example from the
- * list of topics of each transaction.
+ * `insideOfParts` filters the nested lists of a response, for example the topics of each transaction. It keeps only the
+ * entries that the client may see.
  */
 import { Operation, ResourceType } from '../acl.ts';
 import { refusedRequest } from './answers.ts';

@@ -1,6 +1,7 @@
 /**
- * Replaces the metadata quorum in tests. A proposal is refused if a node of the metadata tree does not have the
- * expected version. Otherwise the proposal is committed immediately. All brokers see the commits in the same order.
+ * Replaces the metadata quorum in tests. A proposed change of the metadata is refused if a node of the metadata tree
+ * does not have the expected version. Otherwise the change is committed immediately. All brokers see the commits in the
+ * same order.
  */
 import { offset, type Offset } from '@odradek/protocol';
 import type { Proposal, TreeOp } from '@odradek/quorum';
