@@ -2,7 +2,7 @@
 //
 // node scripts/mutants.mjs [--only a,b] [--part K] [--seeds N] [--seconds S] [--write]
 //
-// For each bug, the script adds the bug to the code in memory (packages/simulator/src/known-bugs). Then it runs
+// The script adds one bug at a time (packages/simulator/src/known-bugs) to a copy of the code in memory. Then it runs
 // simulations with the seeds from 1 to N, until one of them finds the bug. The exit code is 1 if a bug was not found.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

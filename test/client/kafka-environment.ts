@@ -1,6 +1,6 @@
 /**
- * Lets the client's test suite run with a real Apache Kafka, over TCP. KafkaJS writes the transactions that some tests
- * read.
+ * Lets the client's test suite run with a real Apache Kafka, over TCP. Some tests read records that were written in
+ * transactions. This file uses KafkaJS to write those records.
  */
 import { createClientHost } from '@odradek/node';
 import { Kafka as KafkaJs, logLevel } from 'kafkajs';

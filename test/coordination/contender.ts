@@ -1,6 +1,6 @@
 /**
- * A process that acquires a lock of the cluster again and again. lock.test.ts starts several of these processes, so
- * that they compete for the lock. For each event, the process prints a line of JSON:
+ * A process that acquires a lock in the cluster's coordination tree again and again. lock.test.ts starts several of
+ * these processes, so that they compete for the lock. For each event, the process prints a line of JSON:
  *
  *   acquired   it has acquired the lock
  *   held       it has checked that it holds the lock

@@ -1,6 +1,6 @@
 /**
- * The types for the checks in this folder, which find out whether the package `odradek` works with a tool. A tool is a
- * runtime, a bundler or a test runner.
+ * The types for the checks in this folder. Each check finds out whether the package `odradek` works with a tool. A tool
+ * is a runtime, a bundler or a test runner.
  */
 import type { Installation } from './installation.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Tests client quotas with KafkaJS, kcat and Kafka's own tools. The tests check the throttle times that the broker
- * returns. They do not measure time, so a slow machine does not change the results.
+ * returns. The tests do not measure elapsed time, so a slow machine does not change the results.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Counts how often the members of a share group have accepted each record. The tests use this to check that each record
- * was accepted exactly once.
+ * Counts how often the members of a share group have accepted each record. The tests use these counts to check that
+ * each record was accepted exactly once.
  */
 import type { Acquired } from './wire-member.ts';
 

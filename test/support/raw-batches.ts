@@ -1,6 +1,6 @@
 /**
- * Reads the batches of a partition exactly as they are stored, up to its high watermark. With this function, tests
- * compare a mirror, which is a copy of a topic, with the original.
+ * Reads the batches of a partition exactly as they are stored, up to its high watermark. Tests use these batches to
+ * compare a mirror (a copy of a topic) with the original topic.
  */
 import { listOffsets } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

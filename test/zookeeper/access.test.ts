@@ -1,6 +1,6 @@
 /**
- * Tests the ACLs of ZooKeeper nodes. These ACLs also apply to clients that access the nodes over a Kafka connection.
- * Also tests that the cluster's Kafka ACLs apply to ZooKeeper clients.
+ * Tests ZooKeeper's ACLs, which protect the nodes of the coordination tree. These ACLs also apply to clients that
+ * access the tree over a Kafka connection. Also tests that the cluster's Kafka ACLs apply to ZooKeeper clients.
  */
 import { readFileSync } from 'node:fs';
 import { Cluster, connect } from '@odradek/client';

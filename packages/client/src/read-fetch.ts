@@ -1,6 +1,6 @@
 /**
- * Fetches records for `readTopic`, which reads without a consumer group. In each round it sends one request to every
- * leader at the same time. A broker without new records waits for up to `maxWaitMs` before it answers.
+ * Fetches records for `readTopic`, which reads without a consumer group. In each round, this module sends one request
+ * to every leader at the same time. A broker without new records waits for up to `maxWaitMs` before it answers.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';

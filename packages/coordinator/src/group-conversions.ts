@@ -1,7 +1,7 @@
 /**
  * Converts a classic group with members into a consumer group, and back. This lets the members switch protocols one
- * after the other, without stopping the group. The functions only return the contents of the new records. The
- * coordinator writes these records to the log and applies them.
+ * after the other, without stopping the group. The functions in this file only return the contents of the records that
+ * describe the converted group. The coordinator writes these records to the log and applies them.
  */
 import type { Uuid } from '@odradek/protocol';
 import {

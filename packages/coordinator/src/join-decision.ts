@@ -1,4 +1,4 @@
-/** Decides the result of a JoinGroup request. It has no side effects. */
+/** Decides the result of a JoinGroup request. The code in this file has no side effects. */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupConfig } from './config.ts';
 import type { GroupPhase } from './group.machine.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the topics that a consumer group subscribes to, by reading its members' metadata. As long as the group
- * subscribes to a topic, its offsets for this topic must not expire or be deleted (KIP-211, KIP-496).
+ * subscribes to a topic, the group's offsets for this topic must not expire or be deleted (KIP-211, KIP-496).
  */
 import { decode, MalformedFrame } from '@odradek/protocol';
 import { array, int16, message, string } from '@odradek/protocol/schema';

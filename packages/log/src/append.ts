@@ -1,6 +1,6 @@
 /**
- * Checks batches and appends them to the log in memory, synchronously. Then writer.ts writes the batches to disk, and
- * reports when they are flushed. A refused append does not change the log.
+ * Checks batches and appends them to the log. This step is synchronous, and stores the batches only in memory. Then
+ * writer.ts writes the batches to disk, and reports when they are flushed. A refused append does not change the log.
  */
 import {
   BatchView,

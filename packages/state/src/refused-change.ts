@@ -1,6 +1,6 @@
 /**
- * Tells an application which of its changes the server has refused. The application can then discard a change or send
- * it again.
+ * Notifies an application when the server refuses a change that the application has made. The application can then
+ * discard the change or send it again.
  */
 import type { Message } from '@odradek/client';
 import { BrokerError, asError } from '@odradek/client/errors';

@@ -1,4 +1,7 @@
-/** Prepares a message for the dead-letter exchange of its queue. The headers are those that RabbitMQ adds. */
+/**
+ * Prepares a message for the dead-letter exchange of its queue. Adds the same headers as RabbitMQ does, such as
+ * `x-death`.
+ */
 import { EXCHANGE, ROUTING_KEY, changed, type Message } from '../message/message.ts';
 import type { Queue } from '../store/definitions.ts';
 import { asPublished } from '../store/publisher.ts';

@@ -1,6 +1,7 @@
 /**
  * Opens the AMQP server's dispatchers, which distribute messages to consumers. A queue or subscription has one
- * dispatcher for each user, so that the brokers can check this user's ACLs. The user's consumers share the dispatcher.
+ * dispatcher for each user, and the user's consumers share this dispatcher. The dispatcher reads from the brokers as
+ * this user, so that the brokers can check the user's ACLs.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

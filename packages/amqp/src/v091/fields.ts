@@ -1,4 +1,7 @@
-/** Reads and writes the strings and field tables of AMQP 0-9-1. The type codes are RabbitMQ's, which all clients use. */
+/**
+ * Reads and writes the strings and field tables of AMQP 0-9-1. This file uses RabbitMQ's type codes for fields, as all
+ * clients do.
+ */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';
 import { DEPTH_MAX } from '../limits.ts';

@@ -1,6 +1,6 @@
 /**
- * The values of AMQP 1.0, with their exact types. A JMS program notices if an int comes back as a long, so every number
- * keeps its type. The values of AMQP 0-9-1 are a subset.
+ * The values of AMQP 1.0, with their exact types. Every number keeps its type, because a JMS program would notice if it
+ * sent an int and received a long. The values of AMQP 0-9-1 are a subset of the values of AMQP 1.0.
  */
 
 export type NumberType =

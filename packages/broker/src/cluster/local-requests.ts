@@ -1,6 +1,6 @@
 /**
- * Lets a node send a request to itself, for example when it is the controller. The same code answers such a request and
- * the requests of other nodes.
+ * Lets a node send a request to itself, for example when it is the controller. Such a request is answered by the same
+ * code as a request from another node.
  */
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { Hello } from '../peers/hello.ts';

@@ -1,7 +1,7 @@
 /**
- * Carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the metadata quorum.
- * The broker does not create its own ZooKeeper server. The program that starts the broker creates this server and
- * attaches it to the link.
+ * `ZooKeeperLink` carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the
+ * metadata quorum. The broker does not create its own ZooKeeper server. The program that starts the broker creates this
+ * server and attaches it to the `ZooKeeperLink`.
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
- * Lets a gateway log in to the Kafka cluster behind it with each client's own credentials
- * (`odradek.gateway.forward.logins`). So the cluster checks the access rules of each client. Clients with the same
- * login share connections.
+ * A gateway forwards the requests of clients to a Kafka cluster. With `odradek.gateway.forward.logins`, the gateway
+ * uses each client's own credentials to log in to the cluster. So the cluster checks the access rules of each client.
+ * Clients with the same login share connections.
  */
 import type { Clock } from '@odradek/ports';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';

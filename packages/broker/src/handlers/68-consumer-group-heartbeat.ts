@@ -1,6 +1,6 @@
 /**
- * ConsumerGroupHeartbeat: a member of a consumer group joins, renews its session, gets its partitions, or leaves. The
- * broker assigns the partitions in these groups (KIP-848).
+ * ConsumerGroupHeartbeat: a member of a consumer group joins, renews its session, gets its partitions, or leaves. In
+ * groups that use this API, the broker assigns the partitions to the members (KIP-848).
  */
 import {
   ErrorCode,

@@ -1,4 +1,4 @@
-/** Tests the requests of share groups, also after a crash of the broker. */
+/** Tests the requests of share groups. Also tests that a group's members and offsets survive a crash of the broker. */
 import {
   ErrorCode,
   alterShareGroupOffsetsRequest,

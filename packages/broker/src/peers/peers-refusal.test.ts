@@ -1,6 +1,6 @@
 /**
- * Tests that members of different clusters refuse each other, and log the refusal only once. A member that is not ready
- * yet is not refused.
+ * Tests that two nodes refuse each other if they belong to different clusters, and that they log the refusal only once.
+ * A node is not refused just because it is not ready yet.
  */
 import type { Connection } from '@odradek/ports';
 import { nodeId, voteRequest, voteResponse, type Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Sends the requests of the metadata quorum to its other members: Kafka's Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch
- * and FetchSnapshot.
+ * Sends requests to the other members of the metadata quorum. The requests are Kafka's Vote, BeginQuorumEpoch,
+ * EndQuorumEpoch, Fetch and FetchSnapshot.
  */
 import {
   beginQuorumEpochRequest,

@@ -1,4 +1,4 @@
-/** Converts text records to batches and back. */
+/** Builds record batches with strings as their values, and reads the strings back from batches. */
 import {
   batchesIn,
   buildBatch,

@@ -1,6 +1,6 @@
 /**
- * Creates async iterables that return a value after each change. If the reader is slow, a `join` function decides which
- * waiting values to keep. For example, `latest` keeps only the newest value.
+ * Creates async iterables from sources that report a new value after each change. If the reader is slow, the values
+ * have to wait, and a `join` function decides which of them to keep. For example, `latest` keeps only the newest value.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 

@@ -1,6 +1,6 @@
 /**
- * Tests how an outbox sends requests to its server after a lost connection, and while the server creates a topic. An
- * outbox stores records locally until the server has accepted them.
+ * An outbox stores records locally until a server has accepted them. Tests how the outbox sends requests in two cases:
+ * after a connection was lost, and while the server is still creating a topic.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';

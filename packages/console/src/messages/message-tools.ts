@@ -1,6 +1,6 @@
 /**
- * The controls above the records: live mode, partition, position and filters. All choices are part of the page's
- * address.
+ * The controls that the console shows above the list of records: live mode, partition, position and filters. The user's
+ * choices are stored in the page's URL.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

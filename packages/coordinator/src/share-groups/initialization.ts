@@ -2,7 +2,7 @@
  * Prepares new partitions for the members of a share group. Each partition needs a delivery state, which says how far
  * the group has read the partition. The share coordinator stores the delivery states. There are three steps:
  *
- * 1. The group writes to __consumer_offsets which partitions will get a delivery state.
+ * 1. The group lists the partitions that will get a delivery state, and writes this list to __consumer_offsets.
  * 2. The share coordinator creates the delivery states.
  * 3. The members get the partitions.
  */

@@ -1,6 +1,6 @@
 /**
  * Describes, sets and deletes the offsets from which a share group reads. The share coordinator stores these offsets.
- * They can be changed only while the group has no members.
+ * The offsets can be changed only while the group has no members.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * The share coordinator stores how far share groups have read each partition (KIP-932). This progress is stored as
  * records in the topic __share_group_state. The broker that leads a partition of __share_group_state is the share
- * coordinator for that partition. Only brokers send requests to the share coordinator, for example
+ * coordinator for all progress that is stored there. Only brokers send requests to the share coordinator, for example
  * WriteShareGroupState.
  */
 import { ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Tests the share coordinator with random requests, refused appends and restarts. After a restart, each share partition
- * must have the same state as before, even if old records were pruned from the log. These states must include every
- * successful write.
+ * Tests the share coordinator with random requests and restarts, and with a log that sometimes refuses appends. After a
+ * restart, each share partition must have the same state as before, even if old records were pruned from the log. The
+ * restored state must include every successful write.
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';

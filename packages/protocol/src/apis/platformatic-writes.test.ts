@@ -1,6 +1,6 @@
 /**
- * Encodes the same requests with @platformatic/kafka and with this package, in flexible API versions. Both must write
- * the same bytes, and this package must be able to decode them.
+ * Encodes the same requests with @platformatic/kafka and with this package, in flexible API versions. Both packages
+ * must write the same bytes, and this package must be able to decode these bytes.
  */
 import * as platformatic from '@platformatic/kafka';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Reads and writes the file `quorum-state`, which contains this member's epoch and vote. The format is the JSON of
- * Kafka's QuorumStateData v1, which Kafka's operators know. Only the key `checksum` is added:
+ * Reads and writes the file `quorum-state`, which contains this member's epoch and vote. The file has Kafka's JSON
+ * format (QuorumStateData v1), so it is familiar to people who operate Kafka. Odradek adds only the key `checksum`:
  *
  *     {"leaderId":-1,"leaderEpoch":2,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMgQ",
  *      "data_version":1,"checksum":...}

@@ -1,7 +1,7 @@
 /**
- * Contains the set of voters in the metadata quorum, and its earlier versions. A voter is identified by its node id and
- * the directory id of its storage (KIP-853). A node that has lost its storage has forgotten its votes, so it counts as
- * a new voter.
+ * Contains the set of voters in the metadata quorum, and the earlier versions of this set. A voter is identified by its
+ * node id and the directory id of its storage (KIP-853). A node that has lost its storage has forgotten its votes, so
+ * it counts as a new voter.
  */
 import { offset, type NodeId, type Offset, type Uuid } from '@odradek/protocol';
 

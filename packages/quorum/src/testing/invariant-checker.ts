@@ -1,6 +1,6 @@
 /**
  * Checks these rules after every event in a simulated metadata quorum. The rules must hold even if there are faults.
- * ElectionSafety and LogMatching are names from the Raft paper.
+ * ElectionSafety and LogMatching are names from the Raft paper. A member's tree is its copy of the metadata.
  *
  *   ElectionSafety      an epoch has at most one leader
  *   VoteOnce            a node votes once in an epoch

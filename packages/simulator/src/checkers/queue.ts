@@ -4,7 +4,7 @@
  *
  * - No message is lost.
  * - No message is delivered more often than allowed.
- * - No message is delivered after it is finished.
+ * - No message is delivered after it is finished, that is, after a member has accepted or rejected it.
  * - No message is held by two members at the same time.
  */
 import { AcknowledgeType } from '@odradek/protocol';

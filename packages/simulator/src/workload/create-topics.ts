@@ -1,4 +1,4 @@
-/** Creates the topics that exist during a whole simulation run, before the faults begin. */
+/** Creates topics before the faults of a simulation begin. These topics exist during the whole run. */
 import { Admin, BrokerError } from '@odradek/client';
 import type { History } from '../checkers/history.ts';
 import { startClient, describeError, type ClientEnvironment } from './client-host.ts';

@@ -1,6 +1,6 @@
 /**
- * Wraps the functions of node:fs that the storage uses, so that tests can replace them. The wrapped functions are those
- * with callbacks: for small writes they are twice as fast as FileHandle (measured).
+ * Wraps the functions of node:fs that the storage uses, so that tests can replace them. This file uses the callback API
+ * of node:fs, because that API is twice as fast as FileHandle for small writes (measured).
  */
 import type * as nodeFs from 'node:fs';
 import type { BigIntStats, Dirent, StatsFs } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Tests that the leader keeps the order of a session's writes when a server's calls to the leader (calls.ts) are lost,
- * late or refused.
+ * A broker's ZooKeeper server forwards writes as calls (calls.ts) to the leader of the metadata quorum. Tests that the
+ * leader keeps the order of a session's writes when calls are lost, late or refused.
  */
 import type { TreeOp } from '@odradek/quorum';
 import { expect, it } from 'vitest';

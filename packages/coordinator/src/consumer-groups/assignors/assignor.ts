@@ -1,5 +1,6 @@
 /**
- * An assignor computes the target assignment of a group: which member gets which partitions. It has no side effects.
+ * An assignor computes the target assignment of a group: which member gets which partitions. An assignor has no side
+ * effects.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { Partitions } from '../partitions.ts';

@@ -1,5 +1,6 @@
 /**
- * A simulated log with one share partition, for tests. Members acquire and acknowledge its records without a broker.
+ * A simulated log with one share partition, for tests. Members of a share group acquire and acknowledge the records of
+ * this log without a broker.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import { AcknowledgeType } from '@odradek/protocol';
