@@ -1,4 +1,4 @@
-// Writes the client's bundles for pages and the WebAssembly file of zstd to packages/web/dist.
+// Bundles the client for web pages. Writes the bundles and zstd's WebAssembly file to packages/web/dist.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { publish } from './build-output.mjs';

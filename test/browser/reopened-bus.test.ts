@@ -1,6 +1,6 @@
 /**
- * Tests that a broker in the browser still has its records after it was closed and opened again. The test calls
- * `openBus` to start the broker and connect to it. The broker uses the default storage and the default worker.
+ * Tests that a broker in the browser still has its records after the broker was stopped and started again. The test
+ * calls `openBus` to start the broker and connect to it. The broker uses the default storage and the default worker.
  * `npm test` runs this test in every browser.
  */
 import { openBus } from '@odradek/web/bus';

@@ -1,6 +1,6 @@
 /**
- * Creates valid and damaged requests of every supported API and version. The requests contain names of existing topics
- * and groups, so that they pass the first checks. `expectationOf` tells whether the broker must answer a request.
+ * Creates valid and damaged requests of every supported API and version. To pass the broker's first checks, the
+ * requests contain names of existing topics and groups. `expectationOf` tells whether the broker must answer a request.
  */
 import { handlers } from '@odradek/broker';
 import {

@@ -1,6 +1,4 @@
-/**
- * Encodes texts as record batches, and decodes batches again. When it decodes a batch, it also verifies the checksum.
- */
+/** Encodes texts as record batches, and decodes batches again. Decoding also verifies the checksum of each batch. */
 import type { Crc32c } from '@odradek/ports';
 import { createNodeCrc32c } from '@odradek/node';
 import { batchesIn, buildBatch, isCrcValid, recordsIn } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * The interface with which a test starts and stops brokers. It is the same for tests in Node and for tests in a web
- * page. A page sends these calls to Node (test/browser). So all arguments and results are plain data, and this file
- * imports nothing from Node.
+ * The interface with which a test starts and stops brokers. Tests in Node and tests in a web page use the same
+ * interface. A page forwards each method call to Node (test/browser). So all arguments and results are plain data, and
+ * this file imports nothing from Node.
  */
 import type { Endpoint } from '@odradek/ports';
 

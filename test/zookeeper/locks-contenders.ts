@@ -1,6 +1,7 @@
 /**
  * Runs clients that contend for one lock. Each client is a separate process that uses kazoo, a ZooKeeper library for
- * Python. Collects the history of each client: its events, such as acquiring or releasing the lock.
+ * Python. This module also collects the history of each client. A history lists events, such as acquiring or releasing
+ * the lock.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Matches wildcard patterns. The LIKE operator of a JMS selector compares a text with a pattern character by character.
- * A topic exchange compares a routing key with a pattern word by word.
+ * Matches wildcard patterns, for JMS selectors and for topic exchanges. The LIKE operator of a JMS selector compares a
+ * text with a pattern character by character. A topic exchange compares a routing key with a pattern word by word.
  */
 
 /** 'one' stands for one item, and 'any' for any number of items. */

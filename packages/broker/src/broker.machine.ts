@@ -4,7 +4,8 @@
  *   starting            reads meta.properties, opens the metadata log, joins the quorum
  *   recovering          opens the log of every partition on this broker, and repairs the logs after an unclean stop
  *   awaitingListeners   waits until the listeners are open and their addresses are known
- *   registering         registers the broker and its addresses in the metadata log
+ *   registering         registers a standalone broker and its addresses in the metadata log. A broker of a cluster
+ *                       has already registered in `recovering`, and is unfenced now.
  *   running
  *   controlledShutdown  sends outstanding responses, flushes and closes the logs, marks a clean stop
  *   stopped

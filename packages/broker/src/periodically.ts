@@ -1,6 +1,6 @@
 /**
- * Repeats a task. Runs never overlap, because the interval begins when the previous run has ended. A failure is logged,
- * and the task runs again.
+ * Repeats a task. The wait for the next run begins when the previous run has ended, so two runs never overlap. If a run
+ * fails, the error is logged, and the task is still repeated.
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 

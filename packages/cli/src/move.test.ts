@@ -1,6 +1,6 @@
 /**
- * Tests that `odradek move` switches to the new cluster only if the user agrees, and that the command finds consumer
- * groups by name patterns.
+ * `odradek move` copies topics and groups to a new cluster. These tests check that the command switches to the new
+ * cluster only if the user agrees, and that the command finds consumer groups by name patterns.
  */
 import { describe, expect, it } from 'vitest';
 import { followAndSwitch, matcherOf } from './move.ts';

@@ -1,6 +1,6 @@
 /**
- * Decides whether a leader may skip a partition in the fetches of a follower. The leader may skip it if a read would
- * return nothing new. The only effect of such a read would be to record the time of the fetch.
+ * Decides whether a leader may skip a partition in the fetches of a follower. The leader may skip the partition if a
+ * read would have no effect except to record the time of the fetch. Such a read would return nothing new.
  */
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';

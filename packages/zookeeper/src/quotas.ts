@@ -1,6 +1,7 @@
 /**
  * Counts the nodes and bytes of the whole tree, and of each subtree that has a quota. As in ZooKeeper, the quota of
- * /shop is the value of the node /zookeeper/quota/shop/zookeeper_limits, which the command `setquota` of zkCli writes.
+ * /shop is the value of the node /zookeeper/quota/shop/zookeeper_limits. The command `setquota` of zkCli writes this
+ * value.
  */
 import { utf8Decode } from '@odradek/protocol';
 import { parentOf, type ReadonlyTree, type TreeChange, type TreeNode } from '@odradek/quorum';

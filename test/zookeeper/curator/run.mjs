@@ -1,5 +1,6 @@
-// Runs Apache Curator's tests of its recipes against ZooKeeper and against Odradek. `--help` lists the options.
-// This file only bundles main.ts and starts it, because Node 20 cannot run TypeScript.
+// Apache Curator is a ZooKeeper library that provides "recipes", such as locks and leader elections. This script runs
+// Curator's tests of these recipes against ZooKeeper and against Odradek. `--help` lists the options. The script only
+// bundles main.ts and starts it, because Node 20 cannot run TypeScript.
 import { mkdirSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * Tests a cluster of three brokers. Each connection between two brokers breaks once, but all brokers keep running. So
- * the controller must not fence any broker.
+ * Tests that the controller fences no broker when only a connection breaks. The cluster has three brokers. Each
+ * connection between two brokers breaks once, but all brokers keep running.
  */
 import type { Connection } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

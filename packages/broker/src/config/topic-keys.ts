@@ -1,6 +1,7 @@
 /**
- * Defines all configuration keys of a topic. Most of them correspond to a broker key with a longer name, for example
- * `retention.ms` to `log.retention.ms`. The broker key supplies the default, the type, the range and the description.
+ * Defines all configuration keys of a topic. Most of them correspond to a broker key with a longer name. For example,
+ * `retention.ms` corresponds to `log.retention.ms`. The broker key supplies the default, the type, the range and the
+ * description.
  */
 import { brokerKeys } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

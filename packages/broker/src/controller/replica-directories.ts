@@ -4,7 +4,7 @@
  *
  * - Kafka's id for a lost directory: the log has failed or is damaged. The replica leaves the ISR and cannot lead.
  * - The id of the broker's own directory: the replica has started again without records, and has to catch up.
- * - An id that Kafka does not use: the log is open again, and still has its records.
+ * - An id that Kafka reserves but does not use: the log is open again, and still has its records.
  */
 import {
   ErrorCode,

@@ -1,6 +1,7 @@
 /**
- * The state of a broker, with all its parts. Some parts are created together with the broker object. The start
- * (start.ts) adds the others step by step. The shutdown (shutdown.ts) closes the parts that exist.
+ * The state of a broker, with all its parts, such as the settings and the replica manager. Some parts are created
+ * together with the broker object. While the broker starts, start.ts adds the other parts step by step. When the broker
+ * stops, shutdown.ts closes the parts that exist.
  */
 import type { GroupCoordinator, TransactionCoordinator } from '@odradek/coordinator';
 import { LogResources, type PartitionLog } from '@odradek/log';

@@ -1,6 +1,6 @@
 /**
- * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. These APIs are
- * not in `api.ts`, because few web pages need them.
+ * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. Few web pages
+ * need these APIs. The APIs are not in `api.ts`, so the other pages do not have to load them.
  */
 import {
   createTopicsRequest,

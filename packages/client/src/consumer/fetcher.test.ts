@@ -1,7 +1,7 @@
 /**
- * A broker holds a fetch request while the requested partitions have no new records. Tests that such a waiting request
- * does not delay the consumer's other partitions, a seek or a resume. Also tests what happens if a compression codec
- * cannot be loaded.
+ * A broker holds a fetch request while the requested partitions have no new records. These tests check that such a
+ * waiting request does not delay the records of the consumer's other partitions. The request must not delay a seek or a
+ * resume, either. Other tests check what happens if a compression codec cannot be loaded.
  */
 import { describe, expect, it } from 'vitest';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

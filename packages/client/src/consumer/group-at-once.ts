@@ -1,5 +1,5 @@
 /**
- * Loads the code for consumer groups together with the program. Web pages use group-when-used.ts instead, which loads
+ * Loads the code for consumer groups when the program starts. Web pages use group-when-used.ts instead, which loads
  * this code only when a consumer with a group is created. The entry `#consumer-group` in package.json chooses between
  * the two files.
  */

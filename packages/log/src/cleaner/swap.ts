@@ -4,7 +4,7 @@
  * temporary file and then copied. In the file names, `<base>` is the base offset of the first old segment.
  *
  * 1. The compacted segment is written to `<base>.log.cleaned` and synced.
- * 2. The file `compaction-swap` is written, which lists the old segments. From now on, `<base>.log.cleaned` counts as
+ * 2. A list of the old segments is written to the file `compaction-swap`. From now on, `<base>.log.cleaned` counts as
  *    the segment.
  * 3. The old segments are removed, and the bytes of `<base>.log.cleaned` are copied to `<base>.log`.
  * 4. The text "done" replaces the content of `compaction-swap`. Then `<base>.log.cleaned` and `compaction-swap` are

@@ -1,7 +1,7 @@
 /**
- * Contains the timeouts of a member of the metadata quorum. Members write to their disks before they answer. If the
- * disk of this member is slow, the disks of the others may be slow, too. So all timeouts grow while this member's disk
- * is slow. Callers must read the timeout again each time they start a timer.
+ * Contains the timeouts of a member of the metadata quorum. Members write to their disks before they answer, so a slow
+ * disk delays their answers. If the disk of this member is slow, the disks of the others may be slow, too. So all
+ * timeouts grow while this member's disk is slow. Callers must read the timeout again each time they start a timer.
  */
 import {
   ELECTION_TIMEOUT_MS,

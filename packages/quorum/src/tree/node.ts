@@ -1,6 +1,7 @@
 /**
- * The nodes and sessions of the metadata tree, which are like ZooKeeper's. Both are immutable: a change creates a new
- * object, so a caller may keep the old one. Callers must not change the bytes of a node's value.
+ * Defines the nodes and sessions of the metadata tree. They are like ZooKeeper's nodes and sessions. Nodes and sessions
+ * are immutable: a change creates a new object, so a caller may keep the old one. Callers must not change the bytes of
+ * a node's value.
  */
 import type { Offset } from '@odradek/protocol';
 import type { NodeAttributes } from './attributes.ts';

@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes snapshots of the metadata tree, which contains the state of the cluster. A snapshot replaces the
- * beginning of the metadata log. Equal trees have equal snapshots. Tests use this to check that the members of the
- * quorum have the same tree. This is the format of a snapshot:
+ * beginning of the metadata log. Equal trees have equal snapshots. So tests compare snapshots to check that the members
+ * of the quorum have the same tree. A snapshot has the following format:
  *
  *   'ODTS', version byte
  *   nextOffset, epoch + 1                            first offset after the snapshot, and epoch of its last record

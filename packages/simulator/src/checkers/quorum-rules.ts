@@ -4,7 +4,7 @@
  * - A voter votes at most once in an epoch, and its disk keeps the vote.
  * - Committed records are on the disks of a majority.
  * - A leader does not commit records of an older epoch by counting their copies (Raft, section 5.4.2).
- * - A node receives each metadata change once and in order.
+ * - A member of the quorum receives each metadata change once and in order.
  */
 import type { RoleFacts } from '@odradek/ports';
 import type { WatchedPartitions } from './watched-partitions.ts';

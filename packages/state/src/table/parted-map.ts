@@ -1,7 +1,7 @@
 /**
  * Contains the rows of a table by key. The rows are divided into parts. A snapshot of the table stores each part
- * separately, so only the changed parts have to be written again. A part that was loaded from a snapshot keeps its
- * compact form until one of its rows is needed as an object.
+ * separately, so only the changed parts have to be written again. A snapshot can store a part in a compact form, as
+ * columns (columns.ts). After loading, the part keeps this form until one of its rows is needed as an object.
  */
 import { ColumnRows, propertyOf, type Columns } from './columns.ts';
 

@@ -1,4 +1,7 @@
-/** Opens the IndexedDB database in which a broker stores its files, and creates or upgrades its object stores. */
+/**
+ * Opens the IndexedDB database in which a broker stores its files. Also creates or upgrades the database's object
+ * stores.
+ */
 import { VolumeError } from '@odradek/ports';
 import { openDB, type IDBPDatabase } from 'idb';
 import { volumeError } from './errors.ts';

@@ -1,7 +1,7 @@
 /**
  * The catalog lists a broker's files in the browser's origin private file system (OPFS). It also contains the bytes of
  * small files. For a large file, it contains the number of a separate data file. OPFS does not promise atomic renames.
- * So a file is replaced by appending one entry to the catalog. This append is atomic.
+ * So to replace a file, the code appends one entry to the catalog. This append is atomic.
  */
 import { VolumeError } from '@odradek/ports';
 import {

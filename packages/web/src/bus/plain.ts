@@ -1,7 +1,7 @@
 /**
- * Checks a message before a durable channel (channel.ts) stores it as JSON. Throws if JSON would silently change the
- * message, for example if it contains a map, a date, a buffer, or `undefined` in a list. This is a difference from the
- * browser's BroadcastChannel, which accepts such messages.
+ * Checks a message before a durable channel (channel.ts) stores it as JSON. The check throws if JSON would silently
+ * change the message, for example if the message contains a map, a date, a buffer, or `undefined` in a list. The
+ * browser's BroadcastChannel, in contrast, accepts such messages.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

@@ -1,6 +1,6 @@
 /**
  * Starts and ends a worker that runs a broker for a page. This module also opens connections to the broker. When the
- * worker ends, this module closes these connections, because some browsers do not.
+ * worker ends, this module closes these connections, because some browsers would leave them open.
  */
 import { TransportError, type Clock, type Dial } from '@odradek/ports';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';

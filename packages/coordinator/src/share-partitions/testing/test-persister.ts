@@ -1,5 +1,5 @@
 /**
- * Stores the states of share partitions in memory, for tests. Tests can delay writes and let them fail. When the new
+ * Stores the states of share partitions in memory, for tests. Tests can delay writes and make them fail. When the new
  * leader of a partition has read the state, writes of earlier leaders are refused. A real share coordinator does the
  * same.
  */
