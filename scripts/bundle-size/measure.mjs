@@ -1,4 +1,4 @@
-// Builds every bundle of bundles.mjs in memory, and measures its size.
+// Measures the size of each bundle that is listed in bundles.mjs. The bundles are built in memory.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -5,9 +5,9 @@
  *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
  *   failover,scale,amqp,zookeeper,profiles]
  *
- * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios include a minimal
- * program that shows the limit of the machine. The results are the medians of all rounds, and ratios that compare the
- * servers or clients.
+ * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios also measure a
+ * program that does only the minimum of work, to show the best result that this machine allows. The results are the
+ * medians of all rounds, and ratios that compare the servers or clients.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir, totalmem } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Makes only the file system calls that a broker needs to create partitions, or to open them after kill -9. The time
- * for these calls is a lower bound for the time that a broker needs on this machine.
+ * Makes only the file system calls that a broker needs to create partitions, or to open the partitions after kill -9.
+ * The time for these calls is a lower bound for the time that a broker needs on this machine.
  */
 import fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Tests the command `odradek tree`, which reads and changes the coordination tree. This is a tree of nodes as in
+ * Tests the command `odradek tree`, which reads and changes the coordination tree. The tree consists of nodes, as in
  * ZooKeeper. Each command runs as a process of its own.
  */
 import { spawn } from 'node:child_process';

@@ -1,8 +1,8 @@
 /**
  * Creates the reference files for golden.test.ts, which compares Odradek's logs with these files. Idempotent and
- * transactional producers write to an Apache Kafka broker. They use all codecs, and the segments are small. The broker
- * is restarted once between the writes. At the end the broker shuts down cleanly, and the program stores a copy of the
- * broker's files, together with the output of kafka-dump-log.
+ * transactional producers write to an Apache Kafka broker. The producers use all compression codecs. The topics are
+ * configured with small segments. The broker is restarted once between the writes. At the end the broker shuts down
+ * cleanly, and the program stores a copy of the broker's files, together with the output of kafka-dump-log.
  */
 import { cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Tests Apache Kafka's own programs as members of groups, with the consumer protocol (KIP-848) and in share groups
- * (KIP-932). The same tests run with Odradek and with an Apache Kafka broker.
+ * Runs the programs that come with Apache Kafka as members of consumer groups (KIP-848) and share groups (KIP-932). The
+ * same tests run with Odradek and with an Apache Kafka broker.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

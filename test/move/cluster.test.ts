@@ -1,6 +1,6 @@
 /**
  * Tests `odradek move` with a source cluster of three brokers. The command copies a topic to another cluster. Before
- * the command switches to the copy, it pauses the topic in the source cluster. While the topic is paused, all three
+ * clients switch to the copy, the command pauses the topic in the source cluster. While the topic is paused, all three
  * brokers must refuse new records for it.
  */
 import { Admin } from '@odradek/client';

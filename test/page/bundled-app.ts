@@ -1,4 +1,4 @@
-/** The functions that the test page bundled-application.ts offers. A test calls them from outside of the page. */
+/** Declares the functions of the test page in bundled-application.ts. A test calls them from outside the page. */
 import type { Endpoint } from '@odradek/ports';
 
 export interface Outcome {

@@ -1,5 +1,5 @@
 /**
- * The functions that the test page member-application.ts offers. The page runs a broker, which joins a cluster of
+ * Declares the functions of the test page in member-application.ts. The page runs a broker, which joins a cluster of
  * servers.
  */
 export interface JoinOptions {

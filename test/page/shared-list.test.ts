@@ -1,6 +1,7 @@
 /**
- * Tests the example application examples/shared-list with the package `odradek` as users install it. Two people change
- * the same list while its server is unreachable. When the server is back, both must see all changes.
+ * Tests the application in examples/shared-list. The application imports the built package `odradek`, in the form that
+ * users install. Two people change the same list while the server is unreachable. When the server is back, both people
+ * must see all changes.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

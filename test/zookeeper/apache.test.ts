@@ -1,6 +1,7 @@
 /**
  * Compares Odradek with Apache ZooKeeper, and imports a tree from ZooKeeper into Odradek. Also runs zkCli, ZooKeeper's
- * command-line client, against Odradek. These tests need Java and Maven, and belong to the campaign `zookeeper-apache`.
+ * command-line client, against Odradek. These tests need Java and Maven. Run them with
+ * `npm run campaign -- --only zookeeper-apache`.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

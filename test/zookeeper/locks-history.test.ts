@@ -1,4 +1,7 @@
-/** Shows that the checker of lock histories finds each kind of fault. */
+/**
+ * Tests that locks-history.ts finds each kind of violation, for example two clients that hold a lock at the same time.
+ * The input is a history for each client: a list of events, such as acquiring and releasing the lock.
+ */
 import { expect, it } from 'vitest';
 import { violationsOf, type History, type LockEvent } from './locks-history.ts';
 

@@ -1,4 +1,7 @@
-/** Shows the latest changes to the demo's board, and the progress of each change: pending, sent or replicated. */
+/**
+ * The demo is a board with cards. This list shows the latest changes to the cards, and the progress of each change:
+ * pending, sent or replicated.
+ */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';

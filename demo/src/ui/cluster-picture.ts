@@ -1,6 +1,7 @@
 /**
- * Draws the brokers of the demo, the open tabs, and the records that are being replicated. The picture also shows which
- * broker leads the partition that stores the board, and which followers are in sync.
+ * Draws the brokers of the demo, the open tabs, and the records that are being replicated. One partition stores the
+ * demo's data, a board with cards. The picture shows which broker leads this partition, and which followers are in
+ * sync.
  */
 import { html, nothing, svg } from 'lit';
 import type { SVGTemplateResult, TemplateResult } from 'lit';

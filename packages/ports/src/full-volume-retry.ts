@@ -1,6 +1,6 @@
 /**
- * Repeats writes that fail because the disk is full or too many files are open. Each write is repeated until it
- * succeeds. The class is for writes that must not be lost, such as votes in the metadata quorum.
+ * If a write fails because the disk is full or too many files are open, this class retries the write until it succeeds.
+ * The class is for writes that must not be lost, such as votes in the metadata quorum.
  */
 import type { Clock, TimerHandle } from './clock.ts';
 import { VolumeError } from './volume.ts';

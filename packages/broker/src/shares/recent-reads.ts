@@ -1,7 +1,7 @@
 /**
  * Caches the result of the last disk read of each partition. Each member of a share group continues where the previous
- * member stopped, often in the same batch. So one read from disk serves several members. Reads that the log answers
- * from its own memory are not cached.
+ * member stopped, often in the same batch. So one read from disk serves several members. If the log already has the
+ * records in memory, the result is not cached.
  */
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';
 

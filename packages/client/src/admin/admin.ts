@@ -1,5 +1,6 @@
 /**
- * Defines the class `Admin`, which has all functions for administrators. The other files of this folder implement them.
+ * Defines the class `Admin`, which has all functions for administrators. The other files of this folder implement these
+ * functions.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Returns the functions of `Admin`. Web pages load these functions at the first call. */
+/**
+ * Returns the functions that implement the methods of `Admin`. A web page loads this code when it first calls one of
+ * the methods.
+ */
 import { loadAdminFunctions } from '#admin';
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs of share groups (KIP-932). Few web pages need these APIs. They are separate from `api.ts`, so that the
- * other pages do not have to load them.
+ * The Kafka APIs of share groups (KIP-932). These APIs are separate from `api.ts`, because most web pages do not need
+ * them and should not have to load them.
  */
 import {
   shareAcknowledgeRequest,

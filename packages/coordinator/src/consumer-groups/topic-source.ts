@@ -1,4 +1,4 @@
-/** The facts about a topic that consumer groups need: its id and the number of its partitions. */
+/** Defines what consumer groups need to know about a topic: the topic id and the number of partitions. */
 import type { Uuid } from '@odradek/protocol';
 
 export interface TopicInfo {

@@ -1,4 +1,7 @@
-/** Manages the share groups of one partition of __consumer_offsets. This broker leads the partition. */
+/**
+ * Manages the share groups that are stored in one partition of __consumer_offsets, while this broker leads the
+ * partition.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';
 import type { CoordinatorRecord } from '../records/records.ts';

@@ -1,6 +1,7 @@
 /**
- * Consecutive records with the same delivery state. A million records that one member has acquired together need only
- * one range. So memory and time depend on the number of ranges and not on the number of records.
+ * Defines a range: consecutive records with the same delivery state. If a member acquires a million records together,
+ * one range represents all of them. So memory use and processing time depend on the number of ranges and not on the
+ * number of records.
  */
 import type { Lock } from './locks.ts';
 

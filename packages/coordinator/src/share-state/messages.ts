@@ -1,6 +1,6 @@
 /**
- * Names for the types of the share coordinator's responses. The types are derived from the message definitions in the
- * protocol package. In these types, a response may omit a field. The field then has its default value.
+ * Defines type aliases for the responses of the share coordinator. The types are derived from the message definitions
+ * in the protocol package. In these types, a response may omit a field. The field then has its default value.
  */
 import type {
   deleteShareGroupStateResponse,

@@ -1,6 +1,6 @@
 /**
- * Tests the state machine of a quorum member without a log and a network. The tests check how its role changes after an
- * event, and which actions follow.
+ * Tests the state machine of a quorum member. The tests use neither a log nor a network. They check how the member's
+ * role changes after an event, and which actions follow.
  */
 import { createActor, fromPromise } from 'xstate';
 import { leaderEpoch, nodeId, type NodeId } from '@odradek/protocol';

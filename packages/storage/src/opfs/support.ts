@@ -1,6 +1,6 @@
 /**
- * Finds out whether this browser can store a broker's files in the origin private file system (OPFS), and whether it
- * has already stored some.
+ * Finds out whether this browser can store a broker's files in the origin private file system (OPFS). Also finds out
+ * whether OPFS already contains the files of a given broker.
  */
 import { isNamed, type Directory } from './handles.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Runs a broker in this worker, with its data in the storage of the origin. It is the same broker as on a server, but
- * it does not listen on a port. The worker passes connections to the broker.
+ * Runs a broker in this worker, with its data in the storage of the origin. The broker is the same as on a server, but
+ * does not listen on a port. The worker passes connections to the broker.
  */
 import { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

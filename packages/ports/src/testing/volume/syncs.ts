@@ -1,6 +1,6 @@
 /**
- * Tests at what point the promise from a file's `sync` method settles. crashes.ts tests which data survives a crash
- * after a `sync`.
+ * The `sync` method of a file returns a promise. These tests check when the promise settles. crashes.ts tests which
+ * data survives a crash after a `sync`.
  */
 import { describe, expect, it } from 'vitest';
 import { bytes, pattern, whole, type VolumeSubject } from './subject.ts';
