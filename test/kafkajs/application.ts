@@ -1,7 +1,7 @@
 /**
  * A typical application for KafkaJS: an order book. The tests run it with KafkaJS over TCP and over WebSocket, and with
- * `odradek/kafkajs`, which is Odradek's replacement for KafkaJS. The application is the same each time, except for the
- * import of `kafkajs` or the socket factory.
+ * `odradek/kafkajs`, which is Odradek's replacement for KafkaJS. The application is the same each time. Only the socket
+ * factory or the import of `kafkajs` differs.
  */
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs';
 import type { KafkaConfig, KafkaMessage } from 'kafkajs';

@@ -1,6 +1,6 @@
 /**
- * Tests the command `odradek link` as a process of its own. The command manages links, which copy topics from other
- * clusters.
+ * Tests the command `odradek link` by running it in a separate process. The command manages links, which copy topics
+ * from other clusters.
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,7 @@
 /**
- * Tests the demo, a board with cards that several people share, together with a broker in Node. Two browsers use the
- * board, and one of them is offline for a while. Another client writes invalid data to the topic of the board.
+ * Tests the demo with a broker that runs in Node. The demo is a board with cards, and several people share this board.
+ * Two browsers use the board, and one of them is offline for a while. Another client writes invalid data to the topic
+ * of the board.
  */
 import { connect } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

@@ -1,6 +1,6 @@
 /**
- * Tests SCRAM users in a cluster. Any broker accepts a new password, which is then valid at all brokers. If a user is
- * removed, clients that are logged in as this user must stop with an error.
+ * Tests SCRAM users in a cluster. A password can be changed through any broker. The new password is then valid at all
+ * brokers. If a user is removed, clients that are logged in as this user must stop with an error.
  */
 import { AuthenticationFailed, Cluster, connect } from '@odradek/client';
 import { listUsers, removeUser, setPassword } from '@odradek/client/users';

@@ -1,6 +1,6 @@
 /**
- * Shows the demo's buttons that simulate failures. They stop or disconnect the partition leader, or take this tab
- * offline. A second click on the same button undoes the action.
+ * Shows the demo's buttons that simulate failures. The buttons stop the partition leader, disconnect the leader, or
+ * take this tab offline. A second click on the same button undoes the action.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,5 +1,5 @@
-// Parses the declarations (.d.ts) of an entry point of the package: its exports with their comments, and the types that
-// they use.
+// Parses the declarations (.d.ts) of one entry point of the package. The result contains the exports, their comments,
+// and the types that the exports use.
 import { parseSync } from 'rolldown/utils';
 
 /**

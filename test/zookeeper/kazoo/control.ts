@@ -1,6 +1,6 @@
 /**
- * Lets kazoo's tests start and stop servers. The tests run in Python, where remote_cluster.py sends each command as JSON
- * to this HTTP server.
+ * An HTTP server through which the tests of kazoo start and stop ZooKeeper servers. kazoo is a Python client for
+ * ZooKeeper. In the tests, remote_cluster.py sends each command to the HTTP server as JSON.
  */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';

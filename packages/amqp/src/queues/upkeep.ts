@@ -1,5 +1,5 @@
 /**
- * Cleans up AMQP queues and their data. The cleanup runs with the AMQP server's own rights, and deletes:
+ * Cleans up AMQP queues and their data. The cleanup uses the access rights of the AMQP server itself. It deletes:
  *
  * - exclusive queues, when the connection that owns them has closed, or the AMQP server of that connection has stopped
  * - auto-delete queues, when their last consumer has left

@@ -1,5 +1,6 @@
 /**
- * Parses the value of `share.auto.offset.reset`. This key determines where a share group begins to read a partition.
+ * Parses the value of `share.auto.offset.reset`. This setting determines where a share group begins to read a
+ * partition.
  */
 
 export type OffsetReset =

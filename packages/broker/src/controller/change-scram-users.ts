@@ -1,4 +1,7 @@
-/** Decides how the SCRAM credentials of users change (KIP-554). A request changes each user at most once. */
+/**
+ * Decides how the SCRAM credentials of users change (KIP-554). If a request contains more than one change for the same
+ * user, all changes for this user are refused.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { bytesToBase64 } from '@odradek/protocol/sasl';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
- * Converts the paths that applications use to paths in the metadata tree, and back. Applications use this tree as they
- * would use ZooKeeper, but they have access only to the nodes below "/app". An application sees "/app" as its root "/".
- * So no application can read or write the cluster's own state.
+ * Converts an application's paths into paths of the metadata tree, and back. Applications use this tree as they would
+ * use ZooKeeper, but they have access only to the nodes below "/app". An application sees "/app" as its root "/". So no
+ * application can read or write the cluster's own state.
  */
 import { APP_LIMITS } from './limits.ts';
 

@@ -1,7 +1,8 @@
 /**
- * Opens, renews and closes the sessions of applications that use the coordination tree. The metadata tree stores these
- * sessions. As in ZooKeeper, the ephemeral nodes of an application exist until its session ends (docs/coordination.md).
- * This code runs on the leader of the metadata quorum.
+ * Opens, renews and closes the sessions of applications that use the coordination tree. The coordination tree is the
+ * applications' part of the cluster's metadata tree. The metadata tree also stores the sessions. As in ZooKeeper, the
+ * ephemeral nodes of an application exist until its session ends (docs/coordination.md). This code runs on the leader
+ * of the metadata quorum.
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
  * `ZooKeeperLink` carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the
- * metadata quorum. The broker does not create its own ZooKeeper server. The program that starts the broker creates this
- * server and attaches it to the `ZooKeeperLink`.
+ * metadata quorum. The program that starts the broker creates the broker's ZooKeeper server and attaches this server to
+ * the `ZooKeeperLink`. The broker does not create the server itself.
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';

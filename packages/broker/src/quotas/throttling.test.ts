@@ -1,4 +1,4 @@
-/** Tests quotas with a complete broker. Its clock advances only when a test advances it. */
+/** Tests quotas with a complete broker. The broker's clock advances only when a test advances it. */
 import {
   ErrorCode,
   ZERO_UUID,

@@ -1,6 +1,7 @@
 /**
- * Tests when the queue of a partition may send the next batch. A broker recognises a repeated batch only if it is among
- * the producer's last five. So a new batch sometimes has to wait until an older one is acknowledged.
+ * Tests when the queue of a partition may send the next batch. A broker recognises a repeated batch only if the batch
+ * is among the producer's last five batches for the partition. So a new batch sometimes has to wait until an older one
+ * is acknowledged.
  */
 import { describe, expect, it } from 'vitest';
 import { NEVER, PartitionQueue } from './partition-queue.ts';

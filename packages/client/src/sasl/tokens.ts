@@ -1,4 +1,7 @@
-/** Creates the tokens for PLAIN and OAUTHBEARER. With these mechanisms a client sends only one token. */
+/**
+ * Creates the SASL tokens for PLAIN and OAUTHBEARER. A SASL token is one message of a login. With these mechanisms a
+ * client sends only one such message.
+ */
 import { utf8Encode } from '@odradek/protocol/core';
 
 /** RFC 4616 */

@@ -1,7 +1,7 @@
 /**
  * Simulates share groups (KIP-932) for tests with the fake broker. Each member is assigned all partitions. A request
- * can contain several acknowledgements for a partition. If one of them is invalid, all of them are refused, as in
- * Apache Kafka.
+ * can contain several acknowledgements for a partition. If one acknowledgement is invalid, all of the request's
+ * acknowledgements for that partition are refused, as in Apache Kafka.
  */
 import {
   AcknowledgeType,

@@ -1,6 +1,6 @@
 /**
- * Sends the records of a transaction, in order within each partition. A batch is sent again until it is acknowledged,
- * always with the same sequence numbers. If a batch cannot be written, the whole transaction fails.
+ * Sends the records of a transaction, in order within each partition. After a retriable error, a batch is sent again
+ * with the same sequence numbers. The whole transaction fails if an error is not retriable, or if the retries time out.
  */
 import { ErrorCode, buildBatch } from '@odradek/protocol';
 import type { CompressionName, RecordInput } from '@odradek/protocol';

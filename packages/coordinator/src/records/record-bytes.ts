@@ -1,5 +1,5 @@
 /**
- * Types for the records in a coordinator's log. `RecordBytes` is an encoded record. `UnknownRecord` replaces a record
+ * Types for the records in a coordinator's log. `RecordBytes` is an encoded record. `UnknownRecord` represents a record
  * that the coordinator cannot decode and therefore skips.
  */
 export interface RecordBytes {

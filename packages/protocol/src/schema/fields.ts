@@ -1,7 +1,7 @@
 /**
  * Contains functions that declare the fields of a message. A field is plain data: its kind, the versions that contain
- * it, and its default value. Kafka generates code from JSON files. This is not necessary here, because TypeScript
- * infers the types of messages from the declarations.
+ * it, and its default value. Kafka declares its messages in JSON files and generates code from these files. Odradek
+ * needs no code generator for messages, because TypeScript infers the types of messages from the field declarations.
  */
 import type { ErrorCode } from '../error-codes.ts';
 import type { Uuid } from '../ids.ts';

@@ -1,14 +1,14 @@
 /**
- * Processes proposals at the leader of the metadata quorum. A proposal is a requested change of the metadata. The
- * leader processes it in three steps:
+ * Processes proposals at the leader of the metadata quorum. The metadata is a tree of nodes, and a proposal is a
+ * request to change this tree. The leader processes a proposal in three steps:
  *
  * 1. The leader checks whether the change is valid, as if all earlier proposals were committed.
  * 2. It appends the change to the log, and does not wait for the disk.
  * 3. It answers the proposal when the change is committed and applied to the tree.
  *
  * The leader sends a refusal only after it has answered all earlier proposals, because the refusal may depend on a
- * proposal that is not committed yet. For example, the answer "the node exists" would be wrong if that node is never
- * committed.
+ * proposal that is not committed yet. For example, the answer "the node exists" would be wrong if the proposal that
+ * creates this node is never committed.
  */
 import type { Clock, Crc32c } from '@odradek/ports';
 import { ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';

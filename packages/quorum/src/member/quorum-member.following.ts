@@ -1,7 +1,7 @@
 /**
- * The states of a quorum member that copies the leader's log. A follower is a voter, and an observer has no vote. When
- * the leader is gone, a follower asks for pre-votes, and an observer looks for another leader. quorum-member.machine.ts
- * contains the whole state machine.
+ * The states of a quorum member that copies the leader's log. Such a member is a follower if it is a voter, and an
+ * observer if it has no vote. When the leader is gone, a follower asks for pre-votes, and an observer looks for another
+ * leader. quorum-member.machine.ts contains the whole state machine.
  */
 import type { Offset } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';

@@ -1,6 +1,6 @@
 /**
- * Contains a table in memory: the latest value of each key of a topic. If the application has changed a row and the
- * change is not sent yet, the changed row takes precedence. This class does no I/O.
+ * Keeps a table in memory. Each row is the latest value of one key of a topic. If the application has changed a row and
+ * the change is not sent yet, the changed row takes precedence. This class does no I/O.
  */
 import { PartedMap, sourceOf, type RowSource } from './parted-map.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Runs a broker in this worker, with its data in the storage of the origin. The broker is the same as on a server, but
- * does not listen on a port. The worker passes connections to the broker.
+ * Runs a broker in this worker. The broker keeps its data in the browser's storage (OPFS or IndexedDB) for the page's
+ * origin. The broker is the same as on a server, but does not listen on a port. Instead, the worker hands each incoming
+ * connection over to the broker.
  */
 import { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
