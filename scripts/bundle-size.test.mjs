@@ -1,5 +1,5 @@
 // Tests the check for JavaScript bundles that have grown too much. The check compares the size of each bundle with its
-// last recorded size, and with the promised maximum.
+// last recorded size. If the project promises a maximum size for a bundle, the check also enforces this maximum.
 import { expect, it } from 'vitest';
 import { findGrownBundles } from './bundle-size/growth.mjs';
 

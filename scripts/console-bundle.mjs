@@ -1,6 +1,6 @@
 // Bundles the web console, which consists of an HTML page and the files in console/. File names contain a hash, so that
-// browsers can cache the files without a time limit. `npm start` runs this script without development dependencies. So
-// esbuild, the bundler, must be a normal dependency of the console's package.
+// browsers can cache the files without a time limit. `npm start` runs this script, but does not install development
+// dependencies. So esbuild, the bundler, must be a normal dependency of the console's package.
 import { build } from 'esbuild';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

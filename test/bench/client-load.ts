@@ -1,7 +1,7 @@
 /**
  * Measures one Kafka client library in its own process. The process either produces records, or reads a whole topic.
- * Each library has its default options, and is used in the fastest way that its documentation shows. The argument is a
- * task in JSON, and the result is a line of JSON.
+ * Each library runs with its default options, and is used in the fastest way that its documentation shows. This program
+ * takes a task in JSON as its argument, and prints the result as a line of JSON.
  */
 import { Cluster, Consumer, Producer } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

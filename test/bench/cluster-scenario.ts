@@ -3,7 +3,8 @@
  *
  * - the throughput with acks=all, for one replica and for three replicas
  * - the time until records are acknowledged again after kill -9 of the leader
- * - the memory of a thousand partitions, and the time until they have new leaders after kill -9 of a broker
+ * - the memory that a thousand partitions use, and the time until the partitions have new leaders after kill -9 of a
+ *   broker
  */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Tests the web console as a part of other pages. One page also runs the broker. Another page loads the console without
- * a build step.
+ * Tests the web console as a part of other pages. In one test, the console and the broker run in the same page. In
+ * another test, a page loads the console without a build step.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

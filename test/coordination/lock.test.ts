@@ -1,7 +1,7 @@
 /**
  * Tests a distributed lock that is stored in a cluster. Two processes must never hold the lock at the same time.
- * Several processes compete for the lock. Meanwhile the test kills the quorum leader. The test also freezes processes
- * while they hold the lock. They stay frozen for longer than their session timeout.
+ * Several processes compete for the lock. Meanwhile the test kills the quorum leader. The test also freezes the process
+ * that holds the lock, for longer than the session timeout of that process.
  */
 import { describe, expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';

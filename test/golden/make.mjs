@@ -1,5 +1,5 @@
 // Runs make-golden.ts, which uses Apache Kafka to create the files for golden.test.ts. Run this script with
-// `node test/golden/make.mjs`. It needs Java, kcat, and Maven with access to its registry.
+// `node test/golden/make.mjs`. The script needs Java, kcat and Maven. Maven must be able to reach its package registry.
 import { build } from 'esbuild';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 

@@ -1,6 +1,6 @@
 /**
- * Runs the test application (application.ts) in a process of its own, and prints the result. The arguments are the
- * address of the broker and the topic.
+ * Runs the test application (application.ts) in a process of its own, and prints the result. The two arguments are the
+ * broker's address and the topic's name.
  */
 import { runOrderBook } from './application.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Tests that Kafka's Java clients continue while their topic moves from Odradek to Apache Kafka and back. The test
- * needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
+ * Tests that Kafka's Java clients keep producing and consuming while their topic moves from Odradek to Apache Kafka and
+ * back. The test needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { Admin } from '@odradek/client';

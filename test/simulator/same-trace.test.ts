@@ -1,7 +1,7 @@
 /**
  * Tests that a simulation with the same seed always runs in the same way. The simulator runs a whole cluster in virtual
- * time, and computes a hash over all events and bytes. This hash must be the same in each run, in Node and in a worker
- * of a browser.
+ * time, and computes a hash over all events and bytes. Every run must produce the same hash, whether the simulator runs
+ * in Node or in a web worker.
  */
 import { build } from 'esbuild';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

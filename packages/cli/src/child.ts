@@ -1,4 +1,4 @@
-/** Starts the `odradek` command in another process, and finds free ports for it. */
+/** Starts the `odradek` command in a child process. Also finds free ports on which a child process can listen. */
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { Child } from './world.ts';

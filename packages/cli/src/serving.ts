@@ -1,6 +1,6 @@
 /**
- * Functions for the commands that run a server, `up` and `gateway`. The functions create the logger, and wait until a
- * signal stops the server.
+ * Functions for the commands `odradek up` and `odradek gateway`. Both commands run a server. The functions create the
+ * logger, and wait until a signal stops the server.
  */
 import { createNodeLogger } from '@odradek/node';
 import type { RunningBroker } from '@odradek/node';

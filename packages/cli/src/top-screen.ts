@@ -1,4 +1,7 @@
-/** Formats the rates of `odradek top` as tables for a terminal, or as lines for a file. */
+/**
+ * Formats the rates that `odradek top` shows, such as records per second. The output consists of tables for a terminal,
+ * or of lines for a file.
+ */
 import { formatBytes, plural } from './messages.ts';
 import type { Style } from './style.ts';
 import { formatTable } from './table.ts';

@@ -1,6 +1,6 @@
 /**
- * Closes and deletes logs. After a clean close, the next start can trust the files. After an unclean close, the next
- * start checks and repairs them.
+ * Closes and deletes logs. After a clean close, the broker can trust the log's files at its next start. After an
+ * unclean close, the broker checks and repairs the files at its next start.
  */
 import { LogClosedError } from './errors.ts';
 import { saveIndexes } from './indexes.ts';

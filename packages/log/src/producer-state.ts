@@ -1,7 +1,7 @@
 /**
- * The state of the producers of a partition (KIP-98). Each producer has an epoch, its last five batches, its open
- * transaction, and a coordinator epoch. The last batches show whether a new batch is a duplicate, or whether batches
- * are missing.
+ * The state of the producers of a partition (KIP-98). For each producer, the state records the producer epoch, the last
+ * five batches, the open transaction and the coordinator epoch. The last batches show whether a new batch is a
+ * duplicate, or whether batches are missing.
  */
 import { offset, ErrorCode } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';

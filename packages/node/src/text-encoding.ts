@@ -1,6 +1,7 @@
 /**
- * Decodes text files in UTF-8 or UTF-16. The operator `>` of Windows PowerShell writes UTF-16. Files in UTF-16 need a
- * byte order mark, files in UTF-8 do not. If a file has another encoding, the error names the likely encoding.
+ * Decodes text files in UTF-8 or UTF-16. UTF-16 is supported because the operator `>` of Windows PowerShell writes
+ * files in this encoding. A file in UTF-16 must begin with a byte order mark. In UTF-8, the mark is optional. If a file
+ * has another encoding, the error names the likely encoding.
  */
 
 interface Encoding {

@@ -1,7 +1,7 @@
 /**
  * Contains the callbacks of fetches that wait for records. All callbacks are called when the high watermark or the log
- * start offset advances, or the role of the replica changes. The callbacks of followers are also called after each
- * append, because followers read uncommitted records.
+ * start offset advances, or the role of the replica changes. If a fetch comes from a follower, its callback is also
+ * called after each append, because followers read uncommitted records.
  */
 export type ReadWatcher = () => void;
 

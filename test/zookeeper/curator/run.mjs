@@ -1,6 +1,6 @@
 // Apache Curator is a ZooKeeper library that provides "recipes", such as locks and leader elections. This script runs
-// Curator's tests of these recipes against ZooKeeper and against Odradek. `--help` lists the options. The script only
-// bundles main.ts and starts it, because Node 20 cannot run TypeScript.
+// Curator's tests of these recipes against ZooKeeper and against Odradek. `--help` lists the options. The actual
+// program is main.ts. Node 20 cannot run TypeScript, so this script bundles main.ts and starts the bundle.
 import { mkdirSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * Runs the commands of a channel or session in the order of their arrival. Most commands need no answer from the
- * cluster, and run at once. While a command waits for the cluster, later commands wait behind it.
+ * Runs the commands of one AMQP channel or AMQP session in the order of their arrival. Most commands need no answer
+ * from the cluster, and run at once. While a command waits for the cluster, later commands wait behind it.
  */
 import type { Socket } from './socket.ts';
 

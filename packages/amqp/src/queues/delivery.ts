@@ -1,4 +1,7 @@
-/** A message that the server has taken from a queue or a topic, and the interface of the consumers that get it. */
+/**
+ * Defines `Delivery` and `Receiver`. A delivery is a message that the server has taken from a queue or a topic. A
+ * receiver is an AMQP consumer that gets such messages.
+ */
 import type { AmqpError } from '../errors.ts';
 import type { Message } from '../message/message.ts';
 import type { Selector } from '../selector/selector.ts';

@@ -1,7 +1,8 @@
 /**
  * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, the
  * request is answered locally. `ask` makes one attempt. An attempt can fail, because the cluster has no controller
- * during an election. So the other methods repeat the request until it succeeds or its timeout ends.
+ * during an election. So `askUntilAnswered` and `forward` repeat the request until a controller answers or the timeout
+ * ends. `forward` repeats it only if no controller has received it.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Body, type Input, type Message, type NodeId } from '@odradek/protocol';

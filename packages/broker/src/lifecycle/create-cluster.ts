@@ -1,4 +1,7 @@
-/** Creates the `Cluster` object, which connects this broker to the other brokers. A standalone broker has none. */
+/**
+ * Creates the `Cluster` object, which connects this broker to the other brokers. A standalone broker has no `Cluster`
+ * object.
+ */
 import type { NodeId } from '@odradek/protocol';
 import { BrokerFailure, type BrokerOptions } from '../broker-options.ts';
 import { Cluster } from '../cluster/cluster.ts';

@@ -1,7 +1,7 @@
 /**
  * The share sessions of this broker. A session lists the partitions that one member of a share group reads from this
- * broker. When the member's connection closes, the session ends. Then other members get the records that this member
- * has not finished.
+ * broker. When the member's connection closes, the session ends. The broker then releases the records that this member
+ * still holds, so that other members can get them.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { EPOCH_FINAL, EPOCH_INITIAL, epochAfter } from '../fetch/fetch-session.ts';

@@ -1,4 +1,7 @@
-/** Queues (share groups, KIP-932): the share sessions of the members, and the share partitions from which they read. */
+/**
+ * Holds the broker's state for share groups (Kafka's queues, KIP-932). The state consists of the members' share
+ * sessions and of the share partitions that the members read.
+ */
 import type { SharePartitionsOptions } from './share-partitions.ts';
 import { SharePartitions } from './share-partitions.ts';
 import { ShareSessions } from './share-sessions.ts';

@@ -1,6 +1,6 @@
 /**
- * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. Few web pages
- * need these APIs. The APIs are not in `api.ts`, so the other pages do not have to load them.
+ * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. Most web pages do
+ * not need these APIs. The list is separate from `api.ts`, so that such pages do not have to load the APIs.
  */
 import {
   createTopicsRequest,

@@ -1,7 +1,7 @@
 /**
  * Fetches records from brokers before the program asks for the records. Normally each broker gets one request at a
- * time, for all partitions that have buffer space. Partitions are read from their leaders, or from a nearer replica
- * that the leader names (KIP-392).
+ * time. The consumer buffers the records of each partition, and a request includes the partitions whose buffers are not
+ * full. Partitions are read from their leaders, or from a nearer replica that the leader names (KIP-392).
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Implements KafkaJS's admin functions for topics: create, delete, add partitions, metadata, offsets, and deletion of
- * records.
+ * Implements KafkaJS's admin functions for topics. The functions create and delete topics, add partitions, fetch
+ * metadata and offsets, and delete records.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { Admin as Administrator } from '../admin/admin.ts';

@@ -1,11 +1,12 @@
 /**
- * Reads the progress of a move to another cluster (docs/move.md). The progress of a partition consists of two offsets:
- * the next offset to copy from the source, and the matching offset at the target.
+ * A move copies topics from a source cluster to a target cluster (docs/move.md). This file reads the progress of a
+ * move. The progress of a partition consists of two offsets: the next offset to copy from the source, and the matching
+ * offset at the target.
  *
  * The move stores its progress at the target, as the offset commits of a dedicated consumer group. Each commit has the
  * source offset as its offset, and the target offset in its metadata. Kafka deletes the committed offsets of a group
- * that is idle for a week. In this case the progress comes from the index that translates source offsets to target
- * offsets (offset-index.ts).
+ * that is idle for a week. If the commits are gone, the progress comes from the index that translates source offsets to
+ * target offsets (offset-index.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { listPartitionOffsets } from '../admin/offsets.ts';

@@ -1,7 +1,7 @@
 /**
- * Keeps track of a client's share session with one leader (KIP-932). The leader remembers the session's partitions, so
- * a request names only added and removed partitions. The session epoch rises by one with each request. The first
- * request of a session cannot contain acknowledgements.
+ * Keeps track of a client's share session with one broker, the leader of the session's partitions (KIP-932). The broker
+ * remembers the session's partitions, so a request names only added and removed partitions. The session epoch rises by
+ * one with each request. The first request of a session cannot contain acknowledgements.
  */
 
 /** A partition as requests name it. */

@@ -1,4 +1,7 @@
-/** Reads ranges of offsets from a topic. Skips records that retention has deleted since the ranges were computed. */
+/**
+ * Reads ranges of offsets from a topic. Retention may delete records after the ranges were computed. Such records are
+ * skipped.
+ */
 import { BrokerError, readRanges } from '@odradek/client';
 import type { Bus, ReadRangesOptions, ReadRecord } from '@odradek/client';
 

@@ -1,6 +1,6 @@
 /**
- * Interprets errors that occur when the leader stores the delivery state of a share partition. The functions decide
- * whether this broker must stop the deliveries, and which error code the group members receive.
+ * Interprets errors that occur when a partition's leader stores the delivery state of a share partition. The functions
+ * decide whether the leader must stop delivering records, and which error code the group members receive.
  */
 import { ErrorCode } from '@odradek/protocol';
 

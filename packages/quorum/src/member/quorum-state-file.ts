@@ -1,6 +1,7 @@
 /**
- * Reads and writes the file `quorum-state`, which contains this member's epoch and vote. The file has Kafka's JSON
- * format (QuorumStateData v1), so it is familiar to people who operate Kafka. Odradek adds only the key `checksum`:
+ * Reads and writes the file `quorum-state`, in which a member of the metadata quorum stores its epoch and its vote. The
+ * file has Kafka's JSON format (QuorumStateData v1), so it is familiar to people who operate Kafka. Odradek adds only
+ * the key `checksum`:
  *
  *     {"leaderId":-1,"leaderEpoch":2,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMgQ",
  *      "data_version":1,"checksum":...}

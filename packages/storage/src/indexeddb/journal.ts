@@ -1,5 +1,5 @@
 /**
- * The journal contains the bytes that were appended to files most recently. It is stored in IndexedDB, and the broker
+ * The journal contains the most recent appends to a broker's files. The journal is stored in IndexedDB, and the broker
  * keeps a copy in memory. An append to the journal needs only one IndexedDB request. When the journal is full, one
  * transaction moves the journal's bytes to the object store `extents`, which contains the older bytes of the files
  * (extents.ts).

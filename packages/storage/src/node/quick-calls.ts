@@ -1,7 +1,7 @@
 /**
- * Runs short file system calls synchronously instead of in Node's thread pool. These are small reads and writes, and
- * calls such as open, stat and rename. The kernel serves such a call from its caches in a few microseconds. A round
- * trip to the thread pool takes ten times as long. Flushes always use the thread pool.
+ * Runs short file system calls synchronously instead of in Node's thread pool. The short calls are small reads, small
+ * writes, and calls such as open, stat and rename. The kernel serves such a call from its caches in a few microseconds.
+ * A round trip to the thread pool takes ten times as long. Flushes always use the thread pool.
  *
  * If the system has to wait for the disk, a call blocks the thread. So after a slow call, the thread pool is used for a
  * while.

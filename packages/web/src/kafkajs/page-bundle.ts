@@ -1,4 +1,4 @@
-/** esbuild's options for a bundle with KafkaJS 2.2.4 that runs in a page. */
+/** Provides the options that esbuild needs to bundle KafkaJS 2.2.4 for a web page. */
 export interface PageBundleOptions {
   readonly platform: 'browser';
   readonly alias: Record<string, string>;

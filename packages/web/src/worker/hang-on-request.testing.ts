@@ -1,4 +1,4 @@
-/** For tests: makes this worker hang, or throw an uncaught error, when the page requests it. */
+/** For tests: lets the page send a message that makes this worker hang or throw an uncaught error. */
 export function hangOnRequest(): void {
   globalThis.addEventListener(
     'message',

@@ -1,7 +1,7 @@
 /**
  * Elects one leader among several candidates. All candidates request the same lock (lock.ts), and the holder of the
- * lock is the leader. When the leader releases the lock or its session ends, the next candidate becomes the leader.
- * Each candidate has a name, so that other programs can find out who leads.
+ * lock is the leader. The next candidate becomes the leader when the current leader releases the lock, or when the
+ * current leader's session ends. Each candidate has a name, so that other programs can find out who leads.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol';
