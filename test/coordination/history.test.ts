@@ -1,8 +1,8 @@
 /**
  * Tests that the coordination tree is linearizable: clients must see the same results as if there were a single copy of
  * the tree. Several clients read and write through different brokers, while the quorum leader is killed. A checker then
- * examines their history (packages/quorum/src/testing/linearizability.ts). To test the checker itself, the test adds an
- * outdated read to the history. The checker must find this read.
+ * examines the history of the clients' operations (packages/quorum/src/testing/linearizability.ts). To test the checker
+ * itself, the test adds an outdated read to the history. The checker must find this read.
  */
 import { Bus } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Tests the installed package `odradek` with runtimes, bundlers and test runners. If a test run covers all of these
- * tools, the results are also written to the table in docs/installation.md.
+ * Installs the package `odradek`, and tests whether it works with various runtimes, bundlers and test runners. If a
+ * test run covers all of these tools, the results are also written to the table in docs/installation.md.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
  * A minimal Kafka client for tests. It has one connection, and sends each request at once, without waiting for earlier
- * responses. It never changes or repeats a request, returns every error, and can also send invalid bytes.
+ * responses. The client never changes or repeats a request. It returns every error to the test. It can also send
+ * invalid bytes.
  */
 import type { Connection, Dial, Endpoint } from '@odradek/ports';
 import {

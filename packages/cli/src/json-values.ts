@@ -1,6 +1,6 @@
 /**
- * Finds the JSON values in lines of text. Each value is returned as text, with the number of its first line. The input
- * has one of these layouts:
+ * Finds the JSON values in lines of text. Each value is returned as text, with the number of the line on which the
+ * value begins. The input has one of these layouts:
  *
  * - one value per line, as `odradek tail --json` prints them
  * - values that extend over several lines

@@ -1,6 +1,6 @@
 /**
- * Looks up the leaders of partitions in the background. If the request fails or a leader is still missing, there is a
- * pause before the next search.
+ * Looks up the leaders of partitions in the background. If the Metadata request fails or a leader is still unknown, the
+ * client pauses before the next lookup.
  */
 import type { Cluster } from './cluster.ts';
 import { asError } from './errors.ts';

@@ -1,7 +1,7 @@
 /**
  * Limits the number of open files, because a broker can have more segments than file handles. A file is opened when it
- * is needed, and closed when another file needs its handle. If all open files are in use, the code that needs another
- * file waits.
+ * is needed, and closed when another file needs its handle. If all handles are in use, a caller has to wait before it
+ * can open another file.
  *
  * Invariants:
  *

@@ -1,8 +1,8 @@
 /**
- * Applies the flags --host, --port, --http-port and --no-http to the configured listeners. For TCP, the flags change
- * the PLAINTEXT listeners. For HTTP and WebSocket, they change the WS listeners. If there is no PLAINTEXT listener, the
- * flags change the TCP listeners with TLS or SASL instead. Likewise, if there is no WS listener, the flags change the
- * WebSocket listeners with TLS or SASL. Names and advertised addresses do not change.
+ * Applies the flags --host, --port, --http-port and --no-http to the configured listeners. The flags --host and --port
+ * apply to the PLAINTEXT listeners or, if there are none, to the TCP listeners that use TLS or SASL. The flags --host,
+ * --http-port and --no-http apply to the WS listeners (HTTP and WebSocket) or, if there are none, to the WebSocket
+ * listeners that use TLS or SASL. The names and advertised addresses of the listeners do not change.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

@@ -1,7 +1,7 @@
 /**
- * All configuration keys of a group, with Kafka's names. For most keys, three broker keys supply the default, the
- * lowest and the highest value. For example, the default of `consumer.session.timeout.ms` is the value of the broker
- * key `group.consumer.session.timeout.ms`.
+ * All configuration keys of a group, with Kafka's names. Most group keys take their default, their minimum and their
+ * maximum from three keys of the broker's configuration. For example, the default of `consumer.session.timeout.ms` is
+ * the value of the broker key `group.consumer.session.timeout.ms`.
  */
 import { brokerKeys } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

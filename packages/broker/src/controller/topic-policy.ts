@@ -1,4 +1,4 @@
-/** The part of a topic's configuration that leader elections need. */
+/** The topic settings that the controller needs when it elects the leader of a partition. */
 export interface TopicPolicy {
   /** `min.insync.replicas` */
   minInsyncReplicas(topic: string): number;

@@ -1,4 +1,4 @@
-/** The configuration of a share group, from the group's own settings and those of the broker. */
+/** Builds the configuration of a share group from the group's own settings and the broker's settings. */
 import type { ShareGroupConfig } from '@odradek/coordinator';
 import type { Settings } from '../settings.ts';
 

@@ -3,7 +3,7 @@
  * be on any broker.
  *
  * Without this check, a delayed batch could open a transaction that the coordinator does not know. The transaction
- * would never end, and consumers that read committed records would wait for its end forever.
+ * would never end, and `read_committed` consumers would wait for its end forever.
  */
 import type {
   ProducerIdentity,

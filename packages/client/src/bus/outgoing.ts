@@ -1,6 +1,6 @@
 /**
- * Turns the messages of an application into records. The records go to a broker or to the outbox, which stores them
- * locally until a server has accepted them.
+ * Turns the messages of an application into records. The records go either directly to a broker or to the outbox. The
+ * outbox stores records locally until a remote broker has accepted them.
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';

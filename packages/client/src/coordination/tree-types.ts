@@ -1,4 +1,7 @@
-/** The nodes, operations, watches and changes of the coordination tree, which works like ZooKeeper's. */
+/**
+ * Defines the types for the coordination tree: nodes, operations, watches and changes. The coordination tree works like
+ * ZooKeeper's tree of znodes.
+ */
 
 /** The properties of a node, without its value. */
 export interface TreeStat {

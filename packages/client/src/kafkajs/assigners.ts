@@ -1,7 +1,7 @@
 /**
  * Implements KafkaJS's interface for partition assigners. The round robin assigner has the same name, encoding and
- * result as in KafkaJS. So consumers of KafkaJS and of this module can share a group. Applications can add assigners of
- * their own.
+ * result as in KafkaJS. So a consumer that uses this module can be in the same group as a KafkaJS consumer.
+ * Applications can add assigners of their own.
  */
 import { Reader, Writer } from '@odradek/protocol';
 import type { Assignor } from '../consumer/assignors/assignor.ts';

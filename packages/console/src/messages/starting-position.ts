@@ -1,6 +1,6 @@
 /**
- * Finds the start and the end of each partition of a topic. Also finds the position that the user has requested, as an
- * offset or a time.
+ * Finds the start and the end of each partition of a topic. If the user has asked to start at an offset or at a time,
+ * this module also finds the matching offset in each partition.
  */
 import type { Admin } from '@odradek/client';
 

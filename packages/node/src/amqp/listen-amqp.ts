@@ -1,4 +1,7 @@
-/** Opens the TCP port on which a broker or the AMQP gateway accepts AMQP clients. */
+/**
+ * Opens the TCP port on which a broker or the AMQP gateway accepts AMQP clients. The AMQP gateway is an AMQP server in
+ * front of a separate Kafka cluster.
+ */
 import type { Connection, Listener, Logger } from '@odradek/ports';
 import { listenTcp } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';

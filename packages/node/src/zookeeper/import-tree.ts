@@ -1,4 +1,7 @@
-/** Copies the tree of a ZooKeeper server to a broker, through the broker's ZooKeeper port. */
+/**
+ * Copies a tree of nodes (znodes) from a ZooKeeper server to an Odradek broker. The import connects to the port on
+ * which the broker accepts ZooKeeper clients (`zookeeper.port`).
+ */
 import type { Endpoint } from '@odradek/ports';
 import { dialTcp } from '@odradek/transport/tcp';
 import {

@@ -1,4 +1,4 @@
-/** Creates random requests and responses from the declarations of messages, for the tests of all packages. */
+/** Creates random requests and responses from the message schemas. The tests of all packages can use this module. */
 export * from '../all-apis.ts';
 export * from './arbitrary.ts';
 export * from './fuzz.ts';

@@ -1,7 +1,8 @@
 /**
- * Confirms that this member still leads the metadata quorum, before it answers a linearizable read (Raft, section 6.4).
- * After the read has begun, the leader sends BeginQuorumEpoch to all voters. A voter that knows a newer epoch refuses
- * BeginQuorumEpoch. If a majority of the voters accepts it, this member was still the leader when the read began.
+ * Before this member answers a linearizable read, it must confirm that it still leads the metadata quorum (Raft,
+ * section 6.4). After the read has begun, the leader sends BeginQuorumEpoch to all voters. A voter that knows a newer
+ * epoch refuses BeginQuorumEpoch. If a majority of the voters accepts BeginQuorumEpoch, this member was still the
+ * leader when the read began.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type LeaderEpoch, type NodeId } from '@odradek/protocol';

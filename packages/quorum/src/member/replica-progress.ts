@@ -1,7 +1,8 @@
 /**
  * Tracks the replicas that fetch from the leader of the metadata quorum. For each replica, the leader stores the end
- * offset of the replica's log and the time of the replica's last request. It needs these values for the high watermark,
- * for check-quorum.ts and for DescribeQuorum.
+ * offset of the replica's log and the time of the replica's last request. The leader uses these values to compute the
+ * high watermark, to check that it is still in contact with a majority of the voters (check-quorum.ts), and to answer
+ * DescribeQuorum.
  */
 import type { Clock } from '@odradek/ports';
 import { offset, type NodeId, type Offset, type Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Contains the state that a follower's `LeaderFetcher` keeps for each partition, for example how long the fetcher waits
- * after an error before fetching the partition again.
+ * Contains the state that a follower's `LeaderFetcher` keeps for each partition. For example, after an error the state
+ * says how long the fetcher must wait before it fetches the partition again.
  */
 import type { LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '../partition-replica.machine.ts';

@@ -4,7 +4,7 @@
  * - Every committed record is on the disk of each ISR member, each eligible leader replica (KIP-966) and each elected
  *   leader.
  * - A leader epoch has only one leader.
- * - A replica joins the ISR only after it has reached the start of the leader epoch.
+ * - A replica joins the ISR only after its log has reached the start offset of the current leader epoch.
  * - Records are acknowledged only if the ISR has at least min.insync.replicas members.
  * - A broker never returns to an older state of a partition's metadata.
  */

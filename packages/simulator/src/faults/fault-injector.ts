@@ -1,7 +1,7 @@
 /**
- * Injects faults at random times and ends them again. Each simulation run omits some kinds of faults, because one kind
- * can hide bugs that another kind would reveal. The seed of the run determines the omitted kinds, how often faults
- * occur, and how long they last.
+ * Injects faults at random times and ends them again. Each run of the simulation omits some kinds of faults, because
+ * one kind can hide bugs that another kind would reveal. The seed of the run determines the omitted kinds, how often
+ * faults occur, and how long they last.
  */
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Scheduler } from '../time/scheduler.ts';

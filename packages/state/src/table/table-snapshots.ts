@@ -1,6 +1,7 @@
 /**
- * Stores a snapshot of a table's rows in the browser when enough rows have changed. On the next visit, the web page
- * loads the snapshot, and reads only later records from the table's topic.
+ * A table has one row for each key of a topic. When enough rows have changed, this module saves a snapshot of the rows
+ * in the browser's storage. On the next visit, the web page loads the snapshot, and reads only later records from the
+ * table's topic.
  */
 import { serdes } from '@odradek/client/serdes';
 import type { Snapshots } from '../snapshots.ts';

@@ -1,7 +1,7 @@
 /**
  * Checks a message before a durable channel (channel.ts) stores it as JSON. The check throws if JSON would silently
- * change the message, for example if the message contains a map, a date, a buffer, or `undefined` in a list. The
- * browser's BroadcastChannel, in contrast, accepts such messages.
+ * change the message. For example, the message must not contain a map, a date or a buffer, and its arrays must not
+ * contain `undefined`. The browser's BroadcastChannel, in contrast, accepts all of these values.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

@@ -1,4 +1,7 @@
-/** Parses the option `brokers` of `connect` in a web page: "host:port", or the URL of a WebSocket listener. */
+/**
+ * Parses the `brokers` option that a web page passes to `connect`. Each address is either "host:port" or the URL of a
+ * WebSocket listener.
+ */
 import { parseBrokers } from '@odradek/client';
 import type { ConnectOptions } from '@odradek/client';
 import { parseUpstream } from '../bus/upstream-address.ts';

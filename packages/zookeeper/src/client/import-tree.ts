@@ -1,6 +1,6 @@
 /**
- * Copies the nodes of a running ZooKeeper to Odradek. ZooKeeper has no atomic read of a whole tree. So the import reads
- * all copied nodes a second time, and reports those that have changed in the meantime.
+ * Copies a tree of nodes (znodes) from a running ZooKeeper server to Odradek. ZooKeeper has no atomic read of a whole
+ * tree. So the import reads all copied nodes a second time, and reports those that have changed in the meantime.
  */
 import { childPath, parentOf } from '@odradek/quorum';
 import { CONFIG_PATH, QUOTA_PATH, SYSTEM_PATH } from '../paths.ts';

@@ -1,4 +1,7 @@
-/** The data with which the broker checks a user's SCRAM password (KIP-554). It does not contain the password. */
+/**
+ * Defines the SCRAM credential (KIP-554). The broker uses a credential to check a user's password. The credential does
+ * not contain the password itself.
+ */
 import type { HashName } from '@odradek/ports';
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 

@@ -1,6 +1,7 @@
 /**
- * Defines how locks, elections, memberships and counters access the coordination tree, which works like ZooKeeper's. A
- * `TreeClient` belongs to a session, and can create ephemeral nodes.
+ * The coordination tree works like ZooKeeper's tree of znodes. Locks, elections, memberships and counters are built on
+ * this tree, and access it through the interfaces in this file. A `TreeClient` belongs to a session, and can create
+ * ephemeral nodes.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { abandoned } from '../../retry.ts';
