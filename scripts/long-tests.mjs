@@ -1,6 +1,7 @@
-// Lists the test files that need the most processor time, in parts of about equal cost. Together they would take too
-// long for every commit. So `npm test` runs all other tests and one of these parts, which the commit chooses. The
-// campaigns `long-tests-N` and `npm test -- --part all` run every part.
+// Lists the long tests: the test files that need the most processor time. Running all of them for every commit would
+// take too long, so the list is divided into parts of about equal cost. `npm test` runs one part, and all tests that
+// are not in the list. The hash of the current git commit determines the part. `npm test -- --part all` runs every
+// part. In `npm run campaign`, the campaign `long-tests-N` runs part N.
 export const LONG_TESTS = [
   [
     'test/browser/state.test.ts',

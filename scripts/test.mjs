@@ -1,7 +1,7 @@
 // Runs `npm test`: static checks, the build, a short simulation and the tests. The first stage that fails ends the run.
 // The failures (test/support/failure-report.ts) and the totals are printed last, because some tools show only the end
-// of the output. The commit chooses one part of the long tests (long-tests.mjs). `--part N` chooses another one, and
-// `--part all` runs all of them.
+// of the output. The long tests are divided into parts (long-tests.mjs). By default only one part runs, and the hash of
+// the current git commit determines which one. `--part N` runs part N instead, and `--part all` runs all parts.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

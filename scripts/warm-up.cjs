@@ -1,6 +1,6 @@
-// Creates V8's code cache for the bundle of the command `odradek`, so that the command starts faster. The script runs a
-// typical first use in this process: it starts a broker, sends a record and reads it. Then it stores the code that V8
-// has compiled.
+// Creates V8's code cache for the bundle of the command `odradek`, so that the command starts faster. The script does
+// what a new user typically does: it starts a broker, sends a record and reads the record. All these steps run in the
+// script's process. Then the script stores the code that V8 has compiled.
 //
 // build.mjs runs this script with three arguments: warm-up.cjs BUNDLE FINAL_PATH CACHE
 //

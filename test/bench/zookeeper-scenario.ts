@@ -1,7 +1,7 @@
 /**
  * Measures reads and writes over ZooKeeper's protocol, with three servers. The servers and the load generator share all
- * cores. The benchmark compares Odradek with Apache ZooKeeper, and only one of the two runs at a time. So each round of
- * the benchmark starts the servers again and warms them up.
+ * cores. The benchmark compares Odradek with Apache ZooKeeper. In each round, the two systems take turns, and the
+ * servers of only one system run at a time. So before each turn, the benchmark starts new servers and warms them up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Reads partitions without a consumer group: from one position to another, or for ever. */
+/**
+ * Reads partitions without a consumer group. A reader either stops at a given position, or keeps waiting for new
+ * records.
+ */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { Cluster } from './cluster.ts';
 import type { Fetched } from './consumer/fetched.ts';

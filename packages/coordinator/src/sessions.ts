@@ -1,6 +1,6 @@
 /**
  * Detects when the session of a member times out in a classic group. The group has one timer, which is set for the
- * earliest deadline. After a suspension of the process, all sessions are extended, because the process may not have
+ * earliest deadline. If the broker's process was suspended, all sessions are extended, because the broker may not have
  * read the latest heartbeats yet.
  */
 import type { Clock } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
  * A pool of buffers for reads from the disk. With the pool, reads reach 2.2 GB/s instead of 1.3 GB/s (measured).
- * Without the pool, each read needs new memory, which costs more than the read itself. The system has to map this
- * memory, and the garbage collector has to free it.
+ * Without the pool, each read has to allocate new memory. The allocation costs more than the read itself: the operating
+ * system has to map the memory, and the garbage collector has to free it.
  */
 import type { BufferPool } from '@odradek/ports';
 

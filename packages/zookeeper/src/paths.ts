@@ -1,7 +1,7 @@
 /**
- * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. These clients see the node /app
- * as their root, as do all other applications that use the tree. So they cannot reach the cluster's own state, which is
- * outside /app.
+ * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. For these clients, and for all
+ * other applications that use the tree, the root is the node /app. The cluster's own state is outside /app, so no path
+ * of an application can reach this state.
  */
 const APP_ROOT = '/app';
 const APP_PREFIX = `${APP_ROOT}/`;

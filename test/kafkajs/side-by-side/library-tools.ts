@@ -1,6 +1,6 @@
 /**
- * Functions for the tests that run with both KafkaJS and its replacement `odradek/kafkajs`. They create clients and
- * topics, send records, and read committed offsets.
+ * Functions for the tests that run with both KafkaJS and its replacement `odradek/kafkajs`. The functions create
+ * clients and topics, send records, and read committed offsets.
  */
 import * as theirs from 'kafkajs';
 import * as ours from 'odradek/kafkajs';

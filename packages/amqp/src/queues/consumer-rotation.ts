@@ -1,6 +1,7 @@
 /**
- * Chooses the consumer of each message. The consumers take turns. A consumer is skipped if it has no credit (it may not
- * be sent more messages now), or if its selector does not match the message.
+ * Chooses the consumer of each message. The consumers take turns. A consumer is skipped if it has no credit, or if its
+ * selector (a filter) does not match the message. The credit is the number of messages that the server may still send
+ * to the consumer.
  */
 import type { Message } from '../message/message.ts';
 import type { Receiver } from './delivery.ts';

@@ -1,8 +1,8 @@
 /**
  * Removes expired messages from queues that have no consumers, and moves these messages to the dead-letter exchange.
- * Programs use such queues to delay messages. The server first reads the oldest messages directly from the queue's
- * topic, without locking them. It then acquires (locks) only the expired messages through the queue's share group. As
- * in RabbitMQ, a message expires only when it has reached the head of the queue.
+ * Programs use a queue without consumers to delay messages until they expire. The server first reads the oldest
+ * messages directly from the queue's topic, without locking them. It then acquires (locks) only the expired messages
+ * through the queue's share group. As in RabbitMQ, a message expires only when it has reached the head of the queue.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,7 @@
 /**
- * Reads all records of a topic. The records of each partition arrive in order. A durable subscription stores its
- * offsets in a consumer group. Other readers begin at a position of their choice, and store nothing.
+ * Reads all records of a topic for an AMQP consumer. The records of each partition arrive in order. If the consumer has
+ * a durable subscription, its offsets are stored in a consumer group. Any other consumer begins at a position of its
+ * choice, and its offsets are not stored.
  */
 import { Consumer, type PartitionOffset, type StartingAt } from '@odradek/client';
 import type { TimerHandle } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Sends messages to the client in one AMQP 1.0 session, and keeps them until the client settles them. A large message
- * needs several frames. The client limits how many frames the server may send (AMQP's incoming window). So the server
- * may have to pause partway through a message.
+ * Sends messages to the client in one AMQP 1.0 session, and keeps each message until the client settles it (for
+ * example, accepts or rejects it). A large message needs several frames. The client limits how many frames the server
+ * may send (AMQP's incoming window). So the server may have to pause partway through a message.
  */
 import type { Socket } from '../connection/socket.ts';
 import type { Message } from '../message/message.ts';

@@ -1,8 +1,8 @@
 /**
  * Converts configuration values to text and back, by the rules of Kafka's ConfigDef. Spaces around a value are ignored,
- * booleans may have any case, and commas separate list entries. Kafka writes "no limit" as Long.MAX_VALUE, which a
- * JavaScript number cannot hold exactly. So every long above 2^53 - 1 is read as the constant UNLIMITED, and UNLIMITED
- * is written as Long.MAX_VALUE.
+ * booleans are case-insensitive, and commas separate list entries. Kafka writes "no limit" as Long.MAX_VALUE, which a
+ * JavaScript number cannot hold exactly. So every value of type `long` above 2^53 - 1 is read as the constant
+ * UNLIMITED, and UNLIMITED is written as Long.MAX_VALUE.
  */
 import { INT_MAX, UNLIMITED } from './key.ts';
 import type { ConfigKey, ConfigType, ConfigValue } from './key.ts';

@@ -11,7 +11,7 @@
  * /config/groups/<group id>               {key: value}     the id is encoded; /config/groups is created when needed
  * /ids/producers                          {nextProducerId}
  * /ids/brokers                            {lastBrokerEpoch}
- * /ids/removed-voters/<nodeId>            {}               removed by an operator, and does not rejoin by itself
+ * /ids/removed-voters/<nodeId>            {}               an operator removed this voter; it does not rejoin by itself
  * /deletions/<nodeId>/<topicId>           {topic, partitions}   files that the broker still has to remove
  * /security/acls/<uuid>                   Acl              /security and its children are created when needed
  * /security/scram                         {decoyKey}

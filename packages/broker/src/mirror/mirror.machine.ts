@@ -1,7 +1,7 @@
 /**
  * Defines the state machine that keeps copies of another cluster's topics up to date. The states show whether the other
- * cluster is reachable, and whether it is the expected cluster. The fetchers (feeding.ts) copy the records. Meanwhile,
- * the state machine regularly checks the other cluster for new and deleted topics.
+ * cluster is reachable, and whether it is still the cluster from which the copies were made. The fetchers (feeding.ts)
+ * copy the records. Meanwhile, the state machine regularly checks the other cluster for new and deleted topics.
  */
 import { fromPromise, setup } from 'xstate';
 

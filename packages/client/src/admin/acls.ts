@@ -1,4 +1,7 @@
-/** Lists and changes the ACLs of a cluster. The names of types and operations are Kafka's. */
+/**
+ * Lists and changes the ACLs of a cluster. Resource types, pattern types and operations have the same names as in
+ * Kafka.
+ */
 import {
   createAclsRequest,
   createAclsResponse,

@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs of consumer groups. Many web pages do not need these APIs. They are separate from `api.ts`, so that a
- * bundler can leave them out.
+ * The Kafka APIs of consumer groups. Many web pages do not need these APIs. The APIs are defined here and not in
+ * `api.ts`, so that a bundler can leave them out.
  */
 import {
   consumerGroupHeartbeatRequest,

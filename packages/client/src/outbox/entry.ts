@@ -1,7 +1,7 @@
 /**
  * Converts entries of an outbox to records of a local topic, and back. An entry is a record that waits on the local
- * broker until it is sent to a topic on the server. The local record has the name of this destination topic in a record
- * header.
+ * broker until it is sent to a topic on the server. A header of the local record contains the name of this destination
+ * topic.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';

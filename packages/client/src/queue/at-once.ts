@@ -1,7 +1,7 @@
 /**
  * Opens a queue (a topic that a share group reads, KIP-932) for the simulator and for the AMQP server. This file
- * imports the code for queues directly, because a simulation cannot wait in real time until code is loaded. Other
- * programs call the client's method `Bus.queue`, which loads the code for queues at the first read.
+ * imports the code for queues directly, because loading code on demand takes real time, and a simulation runs in
+ * virtual time. Other programs call the client's method `Bus.queue`, which loads the code for queues at the first read.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests the binary format of the records of share groups. The expected bytes were checked once: Apache Kafka 4.3.1
- * decodes them to the same values.
+ * Tests the binary format of the records that describe share groups in __consumer_offsets. The expected bytes were
+ * checked once: Apache Kafka 4.3.1 decodes them to the same values.
  */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Simulates one run of a program on a machine. When the process ends, its timers, received bytes and disk operations
- * are dropped.
+ * Simulates a process: one run of a program on a machine. When the process ends, the simulator drops the pending events
+ * of the process: timers, incoming bytes and disk operations.
  */
 
 export interface PlannedEvent {

@@ -1,7 +1,7 @@
 /**
- * An open file of a MemoryDisk. Appends and truncates take effect one after another, in the order of the calls. After a
- * failed append, all later appends and syncs fail until the file is truncated. So the file never has a gap, even if the
- * caller does not wait for each append.
+ * An open file of a MemoryDisk. Calls of `append` and `truncate` take effect one after another, in the order in which
+ * they were made. After a failed append, all later appends and syncs fail until the file is truncated. So the file
+ * never has a gap, even if the caller does not wait for each append.
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import { TaskQueues } from '../task-queues.ts';

@@ -1,6 +1,7 @@
 /**
- * A broker's ZooKeeper server forwards writes as calls (calls.ts) to the leader of the metadata quorum. Tests that the
- * leader keeps the order of a session's writes when calls are lost, late or refused.
+ * A broker's ZooKeeper server forwards writes to the leader of the metadata quorum. Each forwarded write is one "call"
+ * (calls.ts). This file tests that the leader keeps the order of a session's writes when calls are lost, late or
+ * refused.
  */
 import type { TreeOp } from '@odradek/quorum';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** The types for requests that a server answers itself, from its own copy of the tree. */
+/**
+ * The types for the requests that a broker's ZooKeeper server answers locally, from the broker's copy of the metadata
+ * tree.
+ */
 import type { Reader } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { ZooKeeperOptions } from '../options.ts';

@@ -1,7 +1,8 @@
 /**
- * Represents a member of a share group that reads through a gateway. The member's partitions can have different
- * leaders. The gateway sends a fetch to each of these leaders, and answers the member as soon as one leader has
- * records. The gateway keeps the responses of the other leaders for the next fetch of the member.
+ * Represents one share group member in a gateway. A gateway forwards the requests of its clients to a Kafka cluster.
+ * The member's partitions can have different leaders. The gateway sends a fetch to each of these leaders, and answers
+ * the member as soon as one leader has records. The gateway keeps the responses of the other leaders for the next fetch
+ * of the member.
  */
 import type { Clock } from '@odradek/ports';
 import {
