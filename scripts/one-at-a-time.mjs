@@ -1,5 +1,5 @@
 // A lock, so that only one process at a time sets up this checkout. Uses only built-in modules of Node, because
-// setup.mjs runs before packages are installed.
+// setup.mjs imports this file before the npm packages are installed.
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

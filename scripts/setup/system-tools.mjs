@@ -1,5 +1,5 @@
 // Installs the Debian packages that the tests need, for example kcat and Chromium. Uses only built-in modules of Node,
-// because setup.mjs runs before the npm packages are installed.
+// because setup.mjs imports this file before the npm packages are installed.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

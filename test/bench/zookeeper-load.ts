@@ -1,8 +1,8 @@
 /**
- * Reads or writes nodes of a server's tree (znodes) over ZooKeeper's protocol, and prints the rate and the 99th
- * percentile of the latency. Each connection has its own session and znode, and keeps a fixed number of requests in
- * flight. Requests are encoded once, and only the headers of responses are read, so this program needs much less CPU
- * time than a server.
+ * Reads or writes znodes on a server that speaks ZooKeeper's protocol. Prints the request rate and the 99th percentile
+ * of the latency. Each connection has its own session and znode, and keeps a fixed number of requests in flight.
+ * Requests are encoded once, and only the headers of responses are read, so this program needs much less CPU time than
+ * a server.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';

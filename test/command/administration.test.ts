@@ -1,6 +1,6 @@
 /**
- * Tests the commands that manage a broker: topics, groups, configuration, metrics and health. Each command runs as a
- * process of its own.
+ * Tests the commands that manage a broker: topics, groups, configuration, metrics and health. Each command runs in a
+ * separate process.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

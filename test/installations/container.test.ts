@@ -1,6 +1,6 @@
 /**
- * Tests the container image of docs/container/Dockerfile. The test builds the image and starts its broker, with the
- * same environment variables as for a Kafka image.
+ * Tests the container image of docs/container/Dockerfile. The test builds the image without Docker (image.ts). Then the
+ * test starts the image's broker with the environment variables that a Kafka image uses.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

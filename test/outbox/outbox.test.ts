@@ -1,5 +1,5 @@
 /**
- * Tests the outbox, which stores records on a local broker until a server has accepted them. If the server is
+ * Tests the outbox, which stores records on a local broker until a remote server has accepted them. If the server is
  * unreachable for some time, the records must still arrive exactly once and in order. The outbox reports the result of
  * each record.
  */

@@ -1,7 +1,7 @@
 /**
  * Tests a web page that publishes records while its servers are unreachable. The page stores the records and sends them
- * later. Two tabs publish, and the test cuts the network at a random moment. Then it kills the browser and all brokers,
- * and starts them again. In the end, each acknowledged record must be in the cluster exactly once, and the records of
+ * later. Two tabs publish, and the test cuts the network at a random moment. Then the test kills and restarts the
+ * browser and all brokers. In the end, each acknowledged record must be in the cluster exactly once, and the records of
  * each tab must be in order.
  */
 import { seeded } from '@odradek/protocol/testing';

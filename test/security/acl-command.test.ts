@@ -1,6 +1,6 @@
 /**
- * Tests the command `odradek acl` as a process of its own. The command does not log in. It is still allowed to change
- * ACLs, because `User:ANONYMOUS` is a super user of the test's broker.
+ * Tests the command `odradek acl`, which runs in a separate process. The command is allowed to change ACLs without a
+ * login, because `User:ANONYMOUS` is a super user of the test's broker.
  */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -5,7 +5,7 @@
  *   recovering          opens the log of every partition on this broker, and repairs the logs after an unclean stop
  *   awaitingListeners   waits until the listeners are open and their addresses are known
  *   registering         registers a standalone broker and its addresses in the metadata log. A broker of a cluster
- *                       has already registered in `recovering`, and is unfenced now.
+ *                       has already registered in `recovering`, and becomes unfenced in `registering`.
  *   running
  *   controlledShutdown  sends outstanding responses, flushes and closes the logs, marks a clean stop
  *   stopped

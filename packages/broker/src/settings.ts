@@ -1,8 +1,8 @@
 /**
  * Contains the current configuration of the broker. A value in the metadata log overrides the value with which the
- * broker was started. If there is neither, the default applies. Settings can change, so code that needs a setting reads
- * it here each time. Each open log and each replica has a copy of its settings. The replica manager updates these
- * copies.
+ * broker was started. If there is neither, the default applies. Settings can change, so other code reads a setting from
+ * this module each time the setting is needed. Open logs and replicas are exceptions: each has a copy of its settings.
+ * The replica manager updates these copies.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
- * Examines the machine for `odradek doctor`: ports, folders, the speed of the disk, and the clock. Tests use a fake
- * machine instead.
+ * Examines the machine for `odradek doctor`: ports, folders, the speed of the disk, and the clock. In tests, a fake
+ * replaces this module's implementation of `Machine`.
  */
 import { constants } from 'node:fs';
 import { access, open, readFile, rm, stat, statfs } from 'node:fs/promises';

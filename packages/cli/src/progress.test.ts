@@ -1,4 +1,4 @@
-/** Tests progress messages and tables. */
+/** Tests when and how a command prints its progress. */
 import { describe, expect, it } from 'vitest';
 import { Progress } from './progress.ts';
 import { createFakeWorld } from './testing/fake-world.ts';

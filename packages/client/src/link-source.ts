@@ -1,6 +1,6 @@
 /**
- * Reads the source cluster of a link. A link copies topics and committed offsets from another cluster to an Odradek
- * broker (docs/links.md).
+ * Reads data from the source cluster of a link. A link copies topics and committed offsets from another cluster to an
+ * Odradek broker (docs/links.md).
  */
 import { listGroups } from './admin/groups.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';

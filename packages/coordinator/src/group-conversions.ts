@@ -1,7 +1,8 @@
 /**
- * Converts a classic group with members into a consumer group, and back. This lets the members switch protocols one
- * after the other, without stopping the group. The functions in this file only return the contents of the records that
- * describe the converted group. The coordinator writes these records to the log and applies them.
+ * Converts a classic group that has members into a group with the consumer protocol (KIP-848), and back. So one member
+ * after another can switch to the other protocol while the group keeps running. The functions in this file only return
+ * the contents of the records that describe the converted group. The coordinator writes these records to the log and
+ * applies them.
  */
 import type { Uuid } from '@odradek/protocol';
 import {

@@ -1,6 +1,6 @@
 /**
- * Defines the types for `startBroker` (start-broker.ts): its options and its result. The command `odradek up` calls
- * this function.
+ * Defines the types of the options and the result of `startBroker` (start-broker.ts). The command `odradek up` calls
+ * `startBroker`.
  */
 import type { ConfigEntry } from '@odradek/broker';
 import type { Endpoint, Logger, Volume } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Contains the functions of a partition replica that follows a leader. They return the next fetch offset, append the
- * leader's records, and find the offset at which the replica's log diverges from the leader's log.
+ * Contains the functions of a follower replica. These functions return the next fetch offset, append the leader's
+ * records, and find the offset at which the replica's log diverges from the leader's log.
  */
 import type { PartitionLog } from '@odradek/log';
 import {

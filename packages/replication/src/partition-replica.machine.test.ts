@@ -1,6 +1,6 @@
 /**
- * Tests the state machine of a partition replica: its role after each change of the metadata, and failures of its log.
- * The test decides when the disk operations finish.
+ * Tests the state machine of a partition replica. The tests check which role the replica has after each change of the
+ * metadata, and what the replica does when its log fails. Each test decides when the disk operations finish.
  */
 import { VolumeError } from '@odradek/ports';
 import { leaderEpoch, nodeId, offset } from '@odradek/protocol';

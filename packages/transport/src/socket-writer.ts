@@ -1,13 +1,13 @@
 /**
- * Writes to a socket, for TCP connections and for the server's end of WebSockets. All writes within one turn of the
- * event loop are sent together, with one system call (writev). For this purpose the socket is corked at the first
- * write, and uncorked when the turn ends. With a hundred small requests in flight, this gives four to six times the
- * throughput. With a single request in flight it costs nothing. The data is not copied.
+ * Writes data to a socket. TCP connections and the server's end of WebSockets use this module. All writes within one
+ * turn of the event loop are sent together, with one system call (writev). For this purpose the socket is corked at the
+ * first write, and uncorked when the turn ends. With a hundred small requests in flight, corking gives four to six
+ * times the throughput. With a single request in flight, corking costs nothing. The data is not copied.
  *
- * A turn of the event loop ends only after all promise callbacks have run. A consumer often requests more records and
- * then processes the previous records in the same turn. If the request waited for the end of the turn, it would be sent
- * only after this work. So client connections use `flushTime: 'microtask'`, which sends the request earlier and gives
- * 1.3 times the throughput.
+ * A turn of the event loop ends only after all promise callbacks have run. A consumer often writes a request for more
+ * records, and then processes the previous records in the same turn. If the request waited for the end of the turn, it
+ * would be sent only after the consumer has processed those records. So client connections use
+ * `flushTime: 'microtask'`, which sends the request earlier and gives 1.3 times the throughput.
  *
  * Backpressure has two thresholds. `write` returns false when `sendHighWaterBytes` or more are unsent. `onDrain` is
  * called when at most half of `sendHighWaterBytes` is unsent. So the socket still has data to send when the caller

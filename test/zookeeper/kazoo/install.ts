@@ -1,4 +1,7 @@
-/** Installs kazoo from PyPI into .cache/, with its tests and the packages that they need. */
+/**
+ * Installs kazoo, a Python client for ZooKeeper, from PyPI into .cache/. Also installs kazoo's tests and the packages
+ * that these tests need.
+ */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../support/run.ts';

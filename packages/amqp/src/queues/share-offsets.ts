@@ -1,4 +1,7 @@
-/** Asks the brokers for a queue's backlog: the messages that its share group has not yet accepted or rejected. */
+/**
+ * Asks the brokers for the size of a queue's backlog. The backlog consists of the messages that the queue's share group
+ * has not yet accepted or rejected.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { ignoring } from '../errors.ts';
 import type { KafkaClient } from '../store/clients.ts';

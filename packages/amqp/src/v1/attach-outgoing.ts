@@ -1,6 +1,6 @@
 /**
  * Attaches an AMQP 1.0 link on which the client receives messages. The link's `source` field determines whether the
- * client consumes from a queue, browses a queue, reads a topic, or uses a subscription of JMS.
+ * client consumes from a queue, browses a queue, reads a topic, or uses a JMS subscription.
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';

@@ -1,8 +1,8 @@
 /**
- * Some client requests may be answered only by the controller. This module forwards them to the controller (KIP-590).
- * Before this broker sends the response to the client, it waits until its own metadata contains the requested change.
- * So the client's next request to this broker finds the change. While the cluster has no controller, the request waits
- * for an election, at most until the client's timeout.
+ * Only the controller can answer certain client requests. This module forwards these requests to the controller
+ * (KIP-590). Before this broker sends the response to the client, it waits until its own metadata contains the
+ * requested change. So the client's next request to this broker finds the change. While the cluster has no controller,
+ * the request waits for an election, at most until the client's timeout.
  */
 import { ApiKey, ErrorCode } from '@odradek/protocol';
 import type { Body, Input, Message } from '@odradek/protocol';

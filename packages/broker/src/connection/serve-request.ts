@@ -1,6 +1,6 @@
 /**
- * Passes a client request to the handler of its API. If another broker is responsible for the request, for example the
- * controller, the request is forwarded to that broker.
+ * Passes a client request to the handler of its API. If another broker, such as the controller, is responsible for the
+ * request, the request is forwarded to that broker.
  */
 import type { Handler, RequestContext } from '../handlers/handler.ts';
 import type { BrokerServices } from '../services.ts';

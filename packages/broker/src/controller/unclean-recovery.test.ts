@@ -1,4 +1,6 @@
-/** Tests which replica leads if all in-sync replicas of a partition may have lost the end of their log. */
+/**
+ * Tests which replica becomes the leader when every in-sync replica of a partition may have lost the end of its log.
+ */
 import { nodeId } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,6 +1,6 @@
 /**
  * WriteTree, an API of Odradek: creates, changes, deletes and checks nodes of the coordination tree in one atomic
- * operation. This tree works like ZooKeeper (docs/coordination.md).
+ * operation. The nodes of this tree work like ZooKeeper's znodes (docs/coordination.md).
  */
 import { writeTreeRequest, writeTreeResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * Connects a fetcher with one broker of the mirrored cluster (the source). The source has its own leader epochs. So
- * this module replaces the leader epochs in the fetcher's requests with those of the source.
+ * Connects a replica fetcher to one broker of the source, the cluster from which topics are mirrored. The source has
+ * its own leader epochs. So this module replaces the leader epochs in the fetcher's requests with those of the source.
  */
 import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

@@ -1,4 +1,7 @@
-/** The APIs of the coordination tree, which works like ZooKeeper's. Only Odradek's brokers have these APIs. */
+/**
+ * The APIs of the coordination tree. This is a tree of nodes, as in ZooKeeper, on which locks and elections are built.
+ * Only Odradek's brokers have these APIs.
+ */
 import {
   closeTreeSessionRequest,
   closeTreeSessionResponse,

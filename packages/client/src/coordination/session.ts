@@ -1,7 +1,8 @@
 /**
- * Opens, renews and closes a client's session in the coordination tree. As in ZooKeeper, the client's locks and
- * ephemeral nodes belong to the session and end with it. The client opens the session when the first lock or ephemeral
- * node needs it. Then the client renews the session until `close` is called.
+ * Opens, renews and closes a client's session in the coordination tree, which is Odradek's counterpart of ZooKeeper's
+ * tree of znodes. As in ZooKeeper, the client's locks and ephemeral nodes belong to the session and end with it. The
+ * client opens the session when the first lock or ephemeral node needs it. Then the client renews the session until
+ * `close` is called.
  */
 import { sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';

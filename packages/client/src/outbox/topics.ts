@@ -1,6 +1,6 @@
 /**
- * Creates the three topics of an outbox on the local broker. An outbox stores records until they are sent to a server.
- * The outbox uses topics for this, because topics survive a crash and every browser tab can append to them.
+ * Creates the three topics of an outbox on the local broker. An outbox stores records until they are sent to a remote
+ * server. The records are stored in topics, because topics survive a crash and every browser tab can append to them.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { createTopics } from '../admin/topics.ts';

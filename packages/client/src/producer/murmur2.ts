@@ -1,6 +1,6 @@
 /**
- * Murmur2 with the seed of Kafka's Java client. The hash of a key decides its partition, so every client must compute
- * it in the same way.
+ * Murmur2 with the seed of Kafka's Java client. The hash of a record's key determines the record's partition. So every
+ * client must compute this hash in the same way.
  */
 const SEED = 0x9747b28c;
 const M = 0x5bd1e995;

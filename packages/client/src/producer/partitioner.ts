@@ -1,6 +1,6 @@
 /**
  * Chooses the partition of each record. A record with a key goes to the same partition as in Kafka's Java client.
- * Records without a key go to one partition until a batch is sent, and then to another one.
+ * Records without a key go to one partition until a batch is sent, and then to another partition.
  */
 import type { Random } from '@odradek/ports';
 import { partitionOfKey } from './murmur2.ts';

@@ -1,4 +1,4 @@
-/** A clock that tests control. */
+/** A clock for tests. Its time moves only when the test advances it. */
 import type { Clock, TimerHandle } from '@odradek/ports';
 
 /**

@@ -1,4 +1,4 @@
-/** Tables that are sorted by a click on a column's heading. The sort order is part of the page's URL. */
+/** Lets the user sort a table by clicking on a column's heading. The sort order is part of the page's URL. */
 import { css, html } from 'lit';
 import type { TemplateResult } from 'lit';
 

@@ -2,8 +2,8 @@
  * Searches a topic for records that match a filter. The list of results grows during the search.
  *
  * For a compacted topic, the console uses this search even if the user has set no filter. The ordinary list
- * (log-window.ts) has a row for each offset. Compaction has removed many records of such a topic, so many rows would be
- * empty.
+ * (log-window.ts) has a row for each offset. Many of these rows would be empty, because compaction has removed their
+ * records.
  */
 import type { Bus } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';

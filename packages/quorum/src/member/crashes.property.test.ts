@@ -1,6 +1,7 @@
 /**
- * Tests that a member of the quorum loses no acknowledged change in a power failure. The power fails before each disk
- * operation in turn, and then the member starts again. A normal test run covers only every sixth operation.
+ * Tests that a member of the quorum loses no acknowledged change in a power failure. The test repeats one scenario, and
+ * each time the power fails before a different disk operation. After the failure, the member starts again. By default,
+ * the test tries only every sixth operation.
  */
 import { MemoryDisk, type MemoryOperation } from '@odradek/storage/memory';
 import { everyNth, seededRandom } from '@odradek/ports/testing';

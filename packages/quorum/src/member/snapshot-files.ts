@@ -1,7 +1,7 @@
 /**
- * Stores snapshots of the metadata tree on the disk. A quorum member keeps two snapshots, and the member's log begins
- * where the older snapshot ends. So if the newer snapshot is damaged, the older one and the log still contain
- * everything.
+ * Stores snapshots of the cluster's metadata (the metadata tree) on the disk. A quorum member keeps two snapshots, and
+ * the member's log begins where the older snapshot ends. So if the newer snapshot is damaged, the older one and the log
+ * still contain everything.
  */
 import type { Crc32c, Logger, Volume } from '@odradek/ports';
 import { leaderEpoch, offset, type Offset } from '@odradek/protocol';

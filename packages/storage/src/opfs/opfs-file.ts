@@ -1,5 +1,5 @@
 /**
- * A broker's open file in the browser's origin private file system (OPFS). Appends, truncates and reads are
+ * A broker's open file in the browser's origin private file system (OPFS). Append, truncate and read operations are
  * synchronous, so they take effect in the order of the calls. Requests to flush the file (`sync`) wait for the next
  * turn of the event loop, and then run together (group-flush.ts).
  */

@@ -1,4 +1,4 @@
-/** Sends pings over the WebSocket connections of a server. Connections whose other end is gone are closed. */
+/** Sends pings over the WebSocket connections of a server. Closes a connection if the other end no longer responds. */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { WebSocketServerConnection } from './server-connection.ts';
 

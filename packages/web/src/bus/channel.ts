@@ -1,7 +1,4 @@
-/**
- * A replacement for BroadcastChannel. All tabs share one broker, and the channel stores its messages in a topic of this
- * broker.
- */
+/** A replacement for BroadcastChannel. This channel stores messages in a topic of the broker that all tabs share. */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';

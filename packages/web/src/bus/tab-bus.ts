@@ -1,6 +1,6 @@
 /**
- * The client with which one tab uses the broker that all tabs share. This class extends `Bus`, the general client class
- * of packages/client. The subclass creates topics on first use, and adds functions for the connection to a server.
+ * The client with which one tab uses the broker that all tabs share. `TabBus` extends `Bus`, the general client class
+ * of packages/client. `TabBus` creates topics on first use, and adds functions for the connection to a server.
  */
 import { Bus, toRecord } from '@odradek/client';
 import type {

@@ -1,6 +1,6 @@
 /**
- * The parts of Node's modules that KafkaJS 2.2.4 uses. A bundle for a page contains this file in place of `events`,
- * `util`, `zlib`, `crypto`, `net` and `tls`. KafkaJS uses `net` and `tls` only if the application passes no
+ * The parts of Node's modules that KafkaJS 2.2.4 uses. When KafkaJS is bundled for a web page, this file replaces
+ * `events`, `util`, `zlib`, `crypto`, `net` and `tls`. KafkaJS uses `net` and `tls` only if the application passes no
  * `socketFactory`.
  */
 import { PageBuffer } from './buffer.ts';

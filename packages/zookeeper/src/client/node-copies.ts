@@ -1,4 +1,7 @@
-/** Reads a node from a ZooKeeper, and writes it to Odradek with its versions, times and ACL. */
+/**
+ * Reads a znode from a ZooKeeper server, and writes the znode to Odradek. The copy keeps the versions, timestamps and
+ * ACL of the original.
+ */
 import type { AclEntry } from '@odradek/quorum';
 import { ANY_VERSION, Code, OpCode } from '../wire/codes.ts';
 import { readList, readString, type JuteWriter } from '../wire/jute.ts';

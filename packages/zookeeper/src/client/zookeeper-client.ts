@@ -1,6 +1,6 @@
 /**
- * A small ZooKeeper client. import-tree.ts uses it to copy the nodes of a running ZooKeeper to Odradek. The client uses
- * one connection, and does not reconnect.
+ * A small ZooKeeper client. import-tree.ts uses it to copy the znodes of a running ZooKeeper server to Odradek. The
+ * client uses one connection, and does not reconnect.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { FrameReader, type Reader, utf8Encode } from '@odradek/protocol';

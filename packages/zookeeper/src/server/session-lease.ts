@@ -2,11 +2,11 @@
  * Asks the leader of the metadata quorum to renew the session of a ZooKeeper client. Also tracks how long the session
  * is certain to exist.
  *
- * A renewal keeps the session alive for one session timeout. After each response, the client assumes that its session
- * stays alive for another two thirds of the timeout. These two thirds must end before the session can expire. So the
- * server responds only during the first third of the timeout after a renewal. The server counts from the moment when it
- * sent the renewal, and uses the last renewal that the leader has confirmed. As a result, the client notices a lost
- * connection before the leader can give the client's locks to other clients.
+ * A renewal keeps the session alive for one session timeout. Whenever the client receives a response from this server,
+ * the client assumes that its session stays alive for another two thirds of the timeout. These two thirds must end
+ * before the session can expire. So the server responds to the client only during the first third of the timeout. This
+ * third begins at the moment when the server sent the last renewal that the leader has confirmed. As a result, the
+ * client notices a lost connection before the leader can give the client's locks to other clients.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';

@@ -1,7 +1,7 @@
 /**
  * Checks the access rights for OffsetFetch. The client needs the DESCRIBE permission on each group and each topic. A
  * request has a list of groups, each with a list of topics. The response contains an error for each group and each
- * topic that the client may not describe.
+ * topic on which the client lacks this permission.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { Operation, ResourceType } from '../acl.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements groups of processes that can see each other. These are not consumer groups. Each member creates an
- * ephemeral node in the coordination tree. The node has the member's name. The node is deleted when the member's
- * session ends.
+ * Implements groups of processes. Each process can find out which other processes are members of its group. These
+ * groups are not consumer groups. Each member creates an ephemeral node in the coordination tree, a tree of nodes as in
+ * ZooKeeper. The node has the member's name. The node is deleted when the member's session ends.
  */
 import { asyncDispose } from '@odradek/ports';
 import { OutcomeUnknown } from '../tree-errors.ts';
