@@ -1,8 +1,8 @@
 /**
  * Compares the speed of client libraries: Odradek's client, KafkaJS, @platformatic/kafka, and kcat, which uses
  * librdkafka. All of them use the same broker. The broker stores its logs in memory, so that the disk does not limit
- * the clients. kcat is a separate program, so its measured time includes the start and exit of its process. These take
- * about 5% of the measured time.
+ * the clients. kcat is a separate program, so its measured time includes the start and exit of its process. Starting
+ * and exiting take about 5% of that time.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync, writeSync } from 'node:fs';

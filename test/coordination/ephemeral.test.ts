@@ -1,6 +1,6 @@
 /**
  * Tests ephemeral nodes of the coordination tree, which is like ZooKeeper's tree. An ephemeral node belongs to the
- * session of a client. It must exist until this session ends, even if a broker fails in the meantime.
+ * session of a client. The node must exist until this session ends, even if a broker fails in the meantime.
  */
 import { Bus } from '@odradek/client';
 import { describe, expect, it } from 'vitest';

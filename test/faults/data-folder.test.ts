@@ -1,6 +1,6 @@
 /**
- * Tests that only one broker can use a data folder, and only one process can use a port. A second broker exits with a
- * clear message.
+ * Tests that a broker cannot use a data folder or a port that is already in use. The broker must exit with a clear
+ * message.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, utimes, writeFile } from 'node:fs/promises';

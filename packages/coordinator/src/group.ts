@@ -1,7 +1,7 @@
 /**
  * Manages one group whose members use the classic protocol (JoinGroup and SyncGroup). Each request is first checked.
- * Then the list of members changes, and the state machine receives an event. The actions of the state machine send
- * responses and write records.
+ * Then the list of members changes, and the group's state machine (group.machine.ts) receives an event. The actions of
+ * the state machine send responses and write records.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { readClassicAssignment, withoutTopics } from './consumer-groups/consumer-protocol.ts';

@@ -1,5 +1,6 @@
 /**
- * Restores the producer state when a log is opened, from the newest usable producer snapshot and the batches after it.
+ * Restores the producer state when a log is opened. The state is built from the newest usable producer snapshot and the
+ * batches after this snapshot.
  */
 import { offset, parseEndTxnMarker, recordsIn } from '@odradek/protocol';
 import type { BatchView, Decompress, EndTxnMarker, Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Contains the produce requests that wait until their records are flushed (acks=1) or committed (acks=all). The queue
- * of these requests is sorted by offset, so the requests that can be acknowledged first are at its head.
+ * A queue of produce requests. Each request waits until its records are flushed (acks=1) or committed (acks=all). The
+ * queue is sorted by offset, so the requests that can be acknowledged first are at its head.
  */
 import { ErrorCode, type Offset } from '@odradek/protocol';
 

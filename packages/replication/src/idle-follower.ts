@@ -1,6 +1,6 @@
 /**
- * Decides whether a leader may skip a partition in the fetches of a follower. The leader may skip the partition if a
- * read would have no effect except to record the time of the fetch. Such a read would return nothing new.
+ * Decides whether a leader may skip a partition when it answers a follower's fetch request. The leader may skip the
+ * partition if reading it would return nothing new, and would only update the time of the follower's last fetch.
  */
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';

@@ -1,6 +1,6 @@
 /**
  * Formats the result of a simulation run that has broken a rule. The text contains the rule, the timeline of faults,
- * and the last trace lines of each source, such as a broker.
+ * and the last lines that each part of the simulation, such as a broker, wrote to the trace.
  */
 import type { SimulationResult } from './simulation-options.ts';
 import type { TraceLine } from './trace.ts';

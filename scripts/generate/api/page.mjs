@@ -1,5 +1,5 @@
-// Creates a page of the API reference. The page documents one entry point of the package: functions, classes with their
-// methods, errors, and types.
+// Creates a page of the API reference. The page documents one entry point of the package: its functions, its classes
+// (with their methods), its errors, and its types.
 import { GENERATED, table } from '../markdown.mjs';
 
 const SECTIONS = [

@@ -1,4 +1,7 @@
-/** All configuration keys of a broker. They have Kafka's names. Keys that Kafka does not have begin with `odradek.`. */
+/**
+ * All configuration keys of a broker. Keys that also exist in Kafka have the same names as in Kafka. The other keys
+ * begin with `odradek.`.
+ */
 import type { ValueOf } from './key.ts';
 import { amqpKeys } from './keys/amqp.ts';
 import { authorizationKeys } from './keys/authorization.ts';

@@ -1,6 +1,7 @@
 /**
  * Limits the number and the total size of the requests that are in progress on all connections. When a limit is
- * reached, the connections stop reading their sockets (backpressure). They continue when there is room again.
+ * reached, the connections stop reading their sockets (backpressure). Reading continues when the requests in progress
+ * are below the limits again.
  */
 export interface BudgetLimits {
   /** The bytes of the requests in progress, without parked requests. */

@@ -1,8 +1,9 @@
 /**
- * Splits the bytes of one connection into requests, and passes the requests on. When a limit is reached, the class
- * stops reading the socket (backpressure). Each connection has limits for its requests in progress and for its unsent
- * responses. Further limits apply to all connections together (request-budget.ts). If the requests of a connection have
- * taken much processing time, the connection pauses, so that other connections get their turn.
+ * Splits the bytes of one connection into requests, and passes the requests on. Each connection has limits for its
+ * requests in progress and for its unsent responses. Further limits apply to all connections together
+ * (request-budget.ts). When one of these limits is reached, this class stops reading the socket (backpressure). If the
+ * requests of a connection have taken much processing time, the connection pauses, so that other connections get their
+ * turn.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { FrameReader } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Stores one incremental fetch session (KIP-227): the partitions that a client reads, and their offsets. A request in
- * the session contains only the partitions that the client adds, changes or removes. A response contains only
- * partitions with new records, offsets or errors.
+ * the session contains only the partitions that the client adds, changes or removes. A response contains only the
+ * partitions that have something to report, such as new records, a changed high watermark, or an error.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import type { FetchTarget, SessionPartition } from './fetch-target.ts';

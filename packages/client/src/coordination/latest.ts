@@ -1,6 +1,7 @@
 /**
- * Creates async iterables from sources that report a new value after each change. If the reader is slow, the values
- * have to wait, and a `join` function decides which of them to keep. For example, `latest` keeps only the newest value.
+ * Creates async iterables from sources that report a new value after each change. Values that arrive while the reader
+ * is busy wait in a queue. The caller passes a function (`join`) that decides which values stay in the queue. One such
+ * function is `latest`, which keeps only the newest value.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 

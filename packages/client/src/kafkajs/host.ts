@@ -1,6 +1,6 @@
 /**
  * Defines what `odradek/kafkajs`, the replacement for KafkaJS, needs from Node.js or the browser. `KafkaJSHost` extends
- * `ClientHost`, which contains all that Odradek's own client needs.
+ * `ClientHost`, which defines what Odradek's own client needs.
  */
 import type { Dial } from '@odradek/ports';
 import type { ClientHost } from '../host.ts';

@@ -1,6 +1,6 @@
 /**
  * Connects one producer, consumer or admin of the KafkaJS API to the cluster. Each of them has its own connections, as
- * in KafkaJS. `connect` creates a `Cluster`, and `disconnect` closes it.
+ * in KafkaJS. `connect` creates a `Cluster` object, which holds these connections. `disconnect` closes this object.
  */
 import type { Dial, Endpoint } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

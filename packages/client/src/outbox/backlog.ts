@@ -1,5 +1,5 @@
 /**
- * Counts the records of an outbox that are pending, sent or refused. An outbox keeps records on a local broker until a
+ * Counts how many records of an outbox are pending, sent or refused. An outbox keeps records on a local broker until a
  * sender has delivered them to the server. Each browser tab has its own `Backlog`. A `Backlog` reads both the outbox's
  * records and the journal. The journal is the topic in which the sender stores the results of its deliveries.
  */

@@ -1,7 +1,7 @@
 /**
- * Implements a member of a share group. The keys and values of its records are bytes. membership/group-member.ts sends
- * the heartbeats and receives the assigned partitions. queue-fetcher.ts fetches the records from the leaders of these
- * partitions.
+ * Implements a member of a share group. This class returns the keys and values of records as bytes, without decoding
+ * them. membership/group-member.ts sends the heartbeats and receives the assigned partitions. queue-fetcher.ts fetches
+ * the records from the leaders of these partitions.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { AcknowledgeType } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
  * Lists the views of the console. To add a view:
  *
- * 1. Write an element that extends `View` (shell/view.ts), in its own folder. `this.route` holds the view's path within
- *    the console and the query parameters. The path contains, for example, the name of a topic.
+ * 1. Write an element that extends `View` (shell/view.ts), in its own folder. `this.route` holds the query parameters
+ *    and the view's path within the console. The path contains, for example, the name of a topic.
  * 2. Use `Loaded` (shell/loaded.ts) for data from the cluster. Use look/ for tables, buttons, fields and colours. Use
  *    elements/ for notices, for dialogs, and for commands that the user can copy.
  * 3. Add an entry here.

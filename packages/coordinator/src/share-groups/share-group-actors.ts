@@ -1,4 +1,7 @@
-/** Creates an XState actor for each share group in memory. To save memory, all actors share one state machine. */
+/**
+ * Creates an XState actor for each share group when the group gets its first member. To save memory, all actors share
+ * one state machine.
+ */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import { createActor } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * Keeps a table up to date with its topic: each key has one row, which comes from the latest record. Also writes the
- * application's changes of rows to the topic.
+ * Keeps a table up to date with its topic: each key has one row, which comes from the latest record. When the
+ * application changes a row, this module writes the change to the topic.
  */
 import type { Message, OutgoingMessage, Topic } from '@odradek/client';
 import { LayeredTopic } from '../layered-topic.ts';

@@ -1,5 +1,6 @@
 /**
- * Converts errors of IndexedDB to `VolumeError`, which every kind of storage uses. The message also says what to do.
+ * Converts errors of IndexedDB to `VolumeError`, the error class that every kind of storage uses. The message of the
+ * `VolumeError` contains the original error and says what to do.
  */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 

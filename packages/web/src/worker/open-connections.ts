@@ -1,7 +1,6 @@
 /**
- * Stores the open connections, and which broker or worker is at the other end of each connection. In some browsers, a
- * MessagePort does not notice that its other end is gone. So when a broker or worker has ended, this class closes the
- * connections to it.
+ * Stores each open connection together with the broker or worker at its other end. In some browsers, a MessagePort does
+ * not notice that its other end is gone. So when a broker or worker has ended, this class closes the connections to it.
  */
 import type { Connection } from '@odradek/ports';
 

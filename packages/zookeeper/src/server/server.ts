@@ -1,7 +1,7 @@
 /**
- * Each broker can run this server for ZooKeeper clients. The server answers reads and watches from the broker's copy of
- * the metadata tree. It forwards writes and session requests to the server on the broker that leads the metadata
- * quorum.
+ * Each broker can run this server for ZooKeeper clients. The server uses the broker's copy of the metadata tree to
+ * answer read requests and to trigger watches. The server forwards writes and session requests to the server on the
+ * broker that leads the metadata quorum.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Replaces the metadata quorum in tests. A proposed change of the metadata is refused if a node of the metadata tree
- * does not have the expected version. Otherwise the change is committed immediately. All brokers see the commits in the
- * same order.
+ * Replaces the metadata quorum in tests. The metadata is a tree in which each node has a version, as in ZooKeeper. A
+ * proposed change is refused if a node does not have the version that the change expects. Otherwise the change is
+ * committed immediately. All brokers see the commits in the same order.
  */
 import { offset, type Offset } from '@odradek/protocol';
 import type { Proposal, TreeOp } from '@odradek/quorum';

@@ -1,6 +1,7 @@
 /**
- * Distributes each topic separately: each member gets a range of consecutive partitions. If the partitions cannot be
- * shared equally, each of the first members gets one more partition. The Java client uses this assignor by default.
+ * Assigns the partitions of each topic separately: each member that subscribes to the topic gets a range of consecutive
+ * partitions. If the partitions cannot be shared equally, each of the first members gets one more partition. The Java
+ * client uses this assignor by default.
  */
 import { compareMembers, noAssignment, withoutUserData } from './assignor.ts';
 import type { Assignor } from './assignor.ts';
