@@ -1,6 +1,6 @@
 // `npm run generate` writes the documentation that is generated from the code. This includes many pages in docs/ and
-// the figures in README.md. With --check, the script writes nothing, and fails if a page is missing, outdated or no
-// longer needed.
+// the table of benchmark results in README.md. With --check, the script writes nothing, and fails if a page is missing,
+// outdated or no longer needed.
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { apiCoverage } from './generate/api-coverage.mjs';

@@ -1,5 +1,5 @@
-// Loads TypeScript sources as modules. They are bundled first, because Node 20 cannot run TypeScript. Use this module
-// only for sources that do nothing when they are imported.
+// Loads TypeScript sources as modules. The sources are bundled first, because Node 20 cannot run TypeScript. Use this
+// module only for sources that do nothing when they are imported.
 import { build } from 'esbuild';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 // Prepares the package `odradek`. npm runs this script after `npm install` and after `npm pack`. In a checkout, the
-// script makes the package refer to the source files, so programs always run the current code. If npm installs the
-// package from a git address, the script builds the package.
+// script makes the package's entry points re-export the source files. So a program that imports the package always runs
+// the current code. If npm installs the package from a git address, the script builds the package.
 import { relative } from 'node:path';
 import { root } from '../tree.mjs';
 import { referToSources } from './checkout.mjs';

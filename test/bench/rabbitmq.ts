@@ -1,4 +1,7 @@
-/** Starts RabbitMQ from Debian's package rabbitmq-server, with its default settings, in the folder of the benchmark. */
+/**
+ * Starts RabbitMQ from Debian's package rabbitmq-server, with its default settings. RabbitMQ stores its files in the
+ * benchmark's working folder.
+ */
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Context } from './measurement.ts';

@@ -1,13 +1,13 @@
 /**
- * Minimal servers that show the limits of the machine. A broker is slower, because it also has to validate and store
- * requests. The first argument selects the mode:
+ * Minimal servers that show the best performance that is possible on the machine. A broker is slower, because it also
+ * has to validate and store requests. The first argument selects the mode:
  *
  *     drop      Answers each frame with a small frame.
  *     append    Appends the received bytes to a file, without a flush, and then answers like `drop`.
  *     flush     Like `append`, but answers only after a flush.
  *     send      Answers each frame with a large frame from memory.
  *     bare      Sends a small response whenever data arrives, and does not look for frames. This mode measures the
- *               start and the memory of a plain Node server.
+ *               startup time and the memory use of a plain Node server.
  */
 import { fdatasync, open, readFileSync, writev } from 'node:fs';
 import { createServer, type Socket } from 'node:net';

@@ -1,7 +1,7 @@
 /**
  * Tests a leader that is cut off from the other brokers while clients can still reach it. The rest of the cluster
- * elects a new leader. Meanwhile the old leader must not acknowledge records with acks=all, because it will truncate
- * them when the network is back. In the end, all replicas must have the same bytes.
+ * elects a new leader. Meanwhile the old leader must not acknowledge records that were produced with acks=all, because
+ * it will truncate these records when the network is back. In the end, all replicas must have the same bytes.
  */
 import { Admin } from '@odradek/client';
 import { describe, expect, it } from 'vitest';

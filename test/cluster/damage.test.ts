@@ -1,7 +1,7 @@
 /**
  * Tests how a broker repairs its files when it starts again in a cluster. The broker replaces or repairs damaged logs
- * with the help of the other brokers. If a replica was moved to another broker in the meantime, the restarted broker
- * deletes its own copy of that replica.
+ * with the help of the other brokers. A replica may have been moved away while the broker was down. In that case, the
+ * broker deletes its own copy of the replica.
  */
 import {
   closeSync,

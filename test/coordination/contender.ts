@@ -9,8 +9,8 @@
  *   failed     it could not acquire the lock
  *   gone       it exits
  *
- * `at` is the time of the event, and `fence` is the fencing token: a number that grows each time a process acquires the
- * lock.
+ * In the JSON, the field `at` is the time of the event. The field `fence` is the fencing token: a number that grows
+ * each time a process acquires the lock.
  *
  *   node contender.mjs BROKERS PATH NAME SESSION_TIMEOUT_MS
  */

@@ -1,6 +1,7 @@
 /**
- * Tests clients that send invalid requests or open too many connections. The broker must close the connection of such a
- * client, log the reason, and serve the other clients as before. This file also tests brokers that cannot start.
+ * Tests how a broker handles clients that send invalid requests or open too many connections. The broker must close the
+ * connection of such a client, log the reason, and serve the other clients as before. This file also tests brokers that
+ * cannot start.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * Tests that `odradek/kafkajs`, the replacement for KafkaJS, has all exports of KafkaJS, and compatible types. The
- * assignments in this file compile only if the types are compatible.
+ * Tests that `odradek/kafkajs`, the replacement for KafkaJS, exports everything that KafkaJS exports, and that the
+ * types of both are compatible. The variable assignments in this file compile only if the types are compatible.
  */
 import type * as theirs from 'kafkajs';
 import * as kafkajs from 'kafkajs';

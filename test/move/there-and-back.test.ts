@@ -1,8 +1,8 @@
 /**
- * Tests that a topic can move to another cluster and back while a producer and three consumer groups use it. The
- * programs use the same address during the whole test. First, the old broker listens at this address. Then a gateway
- * takes over the address and forwards requests to the other cluster. At the end, a new broker takes over the address.
- * Each group must get each record once and in order.
+ * Tests that a topic can move to another cluster and back while a producer and three consumer groups use it. These
+ * clients connect to the same address during the whole test. First, the broker that originally has the topic listens at
+ * this address. Then a gateway (a proxy) takes over the address and forwards requests to the other cluster. At the end,
+ * a new broker takes over the address. Each group must get each record once and in order.
  */
 import { Admin } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

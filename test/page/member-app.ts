@@ -1,6 +1,6 @@
 /**
- * Declares the functions of the test page in member-application.ts. The page runs a broker, which joins a cluster of
- * servers.
+ * Declares the functions that tests can call in a test page. member-application.ts implements these functions. The page
+ * runs a broker, which joins a cluster of servers.
  */
 export interface JoinOptions {
   /** Whether to connect to the servers with TLS. By default this depends on the page. */

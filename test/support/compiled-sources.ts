@@ -1,7 +1,7 @@
 /**
- * A Vite plugin that makes the tests in Node faster. It compiles every module that is not a test file to JavaScript, in
- * the folder .cache/compiled. Node then imports these files itself. Without the plugin, Vitest transforms two thousand
- * modules in each run, and reads each imported name through a getter.
+ * A Vite plugin that makes the tests in Node faster. It compiles all modules except test files, and writes the
+ * JavaScript to the folder .cache/compiled. Node then imports the compiled files directly. Without the plugin, Vitest
+ * transforms two thousand modules in each run, and reads each imported name through a getter.
  */
 import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `odradek acl list`, `add` and `remove`. */
+/** Implements the commands `odradek acl list`, `odradek acl add` and `odradek acl remove`. */
 import { createAcls, deleteAcls, listAcls, type Acl } from '@odradek/client/acls';
 import {
   aclsOf,

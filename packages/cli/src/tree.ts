@@ -1,4 +1,7 @@
-/** `odradek tree`: reads, changes and watches nodes of the coordination tree, which works like ZooKeeper's. */
+/**
+ * `odradek tree`: reads, changes and watches nodes of the coordination tree. This tree works like the tree of znodes in
+ * ZooKeeper.
+ */
 import { Coordination, TreeRefused, parentOf, ROOT } from '@odradek/client/coordination';
 import type { TreeNode } from '@odradek/client/coordination';
 import type { ClientOptions } from './connect-options.ts';

@@ -1,7 +1,7 @@
 /**
- * The errors of the metadata quorum for which Kafka's protocol has no error code. Each message says what to do. A
- * refused change of the metadata tree is not one of these errors: it is returned as a `TreeError`, and nothing is
- * thrown.
+ * The errors of the metadata quorum for which Kafka's protocol has no error code. Each message says what to do. If the
+ * quorum refuses a change to the metadata (a ZooKeeper-like tree), none of these errors is thrown. The caller gets a
+ * `TreeError` as the result instead.
  */
 export type QuorumErrorKind =
   /**

@@ -1,7 +1,8 @@
 /**
- * Stores snapshots in the browser's IndexedDB. A snapshot contains the state that a web page has computed from a topic,
- * for a table or a view. With a snapshot, the page need not read the whole topic again on each visit. If a snapshot is
- * missing, damaged or from another version, the state is computed from the topic again.
+ * Stores snapshots in the browser's IndexedDB. A snapshot contains the state of a table or a view. A web page computes
+ * this state from the records of a topic. With a snapshot, the page need not read the whole topic again on each visit.
+ * The state is computed from the topic again if the snapshot is missing or damaged, has another format, or belongs to
+ * another version of the view.
  */
 import { openDB } from 'idb';
 import type { DBSchema, IDBPDatabase } from 'idb';

@@ -1,7 +1,7 @@
 /**
- * Counts the nodes and bytes of the whole tree, and of each subtree that has a quota. As in ZooKeeper, the quota of
- * /shop is the value of the node /zookeeper/quota/shop/zookeeper_limits. The command `setquota` of zkCli writes this
- * value.
+ * Counts the nodes and bytes of the whole ZooKeeper tree, and of each subtree that has a quota. Quotas are stored as in
+ * ZooKeeper. For example, the quota of /shop is the value of the node /zookeeper/quota/shop/zookeeper_limits. The
+ * command `setquota` of zkCli writes this value.
  */
 import { utf8Decode } from '@odradek/protocol';
 import { parentOf, type ReadonlyTree, type TreeChange, type TreeNode } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
- * One channel of AMQP 0-9-1. It reassembles published messages from their frames, and runs the channel's methods in
- * order.
+ * One channel of AMQP 0-9-1. It reassembles published messages from their frames, and runs the client's commands in
+ * order. AMQP calls these commands "methods".
  */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';

@@ -1,8 +1,8 @@
 /**
  * Reports offline replicas to the controller. A replica is offline if its log has failed or is damaged. The broker also
- * reports when a replica is available again. The broker repeats each report until the metadata contains the change. The
- * reports use Kafka's request AssignReplicasToDirs (KIP-858), with special directory ids
- * (controller/replica-directories.ts).
+ * reports when a replica is available again. The broker repeats each report until the metadata contains the change.
+ * Each report is an AssignReplicasToDirs request (KIP-858). The directory id in the request tells the controller the
+ * state of the replica's log (controller/replica-directories.ts).
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * A gateway forwards the requests of clients to a Kafka cluster. With `odradek.gateway.forward.logins`, the gateway
- * uses each client's own credentials to log in to the cluster. So the cluster checks the access rules of each client.
- * Clients with the same login share connections.
+ * uses each client's own credentials to log in to the cluster. So the cluster itself checks what each client is allowed
+ * to do. Clients with the same login share connections.
  */
 import type { Clock } from '@odradek/ports';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Sends the requests of a gateway's clients to the cluster: to any broker, to all brokers, or to coordinators. If a
- * broker does not respond, the client gets a retriable error.
+ * A gateway is a proxy between Kafka clients and a cluster. This file forwards the clients' requests to any one broker,
+ * to all brokers, or to coordinators. If a broker does not respond, the client gets a retriable error.
  */
 import { ApiKey, ErrorCode, type Message } from '@odradek/protocol';
 import type { Handler, RequestContext } from '../handlers/handler.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests consumer groups whose partitions the broker assigns (KIP-848). The tests send requests to a whole broker. The
- * package `coordinator` has more tests for the coordinator alone.
+ * Tests consumer groups whose partitions the broker assigns (KIP-848). The tests start a broker and send requests to
+ * it. The package `coordinator` has more tests, which run the coordinator without a broker.
  */
 import {
   consumerGroupDescribeRequest,

@@ -1,6 +1,6 @@
 /**
- * ShareFetch: a member of a share group acknowledges records of earlier responses and gets new records. The response is
- * sent when the acknowledgements are stored.
+ * ShareFetch: a member of a share group acknowledges records of earlier responses and gets new records. The broker
+ * responds only after the acknowledgements have been stored.
  */
 import {
   AcknowledgeType,

@@ -1,6 +1,7 @@
 /**
  * Stops a broker: with a controlled shutdown (`shutDown`), or after a failure (`giveUp`, then `abandon`). Both ways
- * also work after an incomplete start, because only the parts that exist are closed.
+ * also work if the broker has not finished starting, because they close only the components that have already been
+ * created.
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from '../clean-shutdown.ts';

@@ -1,7 +1,7 @@
 /**
- * Copies the committed offsets of consumer groups for a link. A link copies topics from another cluster to this one.
- * Copied records keep their offsets, so the committed offsets need no translation. If a group has members in this
- * cluster, its offsets are not copied.
+ * A cluster link copies topics from another cluster to this one. This file copies the offsets that consumer groups have
+ * committed in the other cluster. Copied records keep their offsets, so the committed offsets need no translation. If a
+ * group has members in this cluster, its offsets are not copied.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { byTopic } from '../handlers/by-topic.ts';

@@ -1,6 +1,6 @@
 /**
  * Reopens partitions that are offline because of a full disk or too many open files. To find out whether the shortage
- * is over, the broker writes a test file. The broker does not rely on the reported free space, which ignores disk
+ * is over, the broker tries to write a file. The broker does not rely on the reported free space, which ignores disk
  * quotas and the limit of open files.
  */
 import type { Clock, Logger, Random, TimerHandle, Volume } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Decides whether a broker in a browser page may join the cluster. A page has no certificate, so the page sends a token
- * of its user. The token is checked like a token for the SASL mechanism OAUTHBEARER. The user needs the permission
- * CLUSTER_ACTION, which Kafka also requires of brokers.
+ * Decides whether a broker in a browser page may join the cluster. A page has no certificate, so the page sends its
+ * user's login token instead. The token is checked like a token for the SASL mechanism OAUTHBEARER. The user needs the
+ * permission CLUSTER_ACTION, which Kafka also requires of brokers.
  */
 import type { Clock } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Contains the state machine of a client's session in the coordination tree, which works like ZooKeeper's. The client's
- * locks belong to the session. The client renews the session regularly. Each renewal begins a lease, during which the
- * client may rely on its locks.
+ * Contains the state machine of a client's session in the coordination tree. This tree and its sessions work like those
+ * of ZooKeeper. The client's locks belong to the session. The client renews the session regularly. Each renewal begins
+ * a lease, during which the client may rely on its locks.
  */
 import { assign, fromPromise } from 'xstate';
 import { setup } from '../machine.ts';

@@ -1,7 +1,7 @@
 /**
- * Moves topics and consumer groups to another cluster while programs use them. First, all existing records of the
- * topics are copied to the target cluster. Then new records are copied as they arrive, until the user switches the
- * programs to the target (switch-over.ts).
+ * Moves topics and consumer groups to another cluster while clients use them. First, all existing records of the topics
+ * are copied to the target cluster. Then new records are copied as they arrive, until the user switches the clients to
+ * the target cluster (switch-over.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends the records of an outbox (a local store of unsent records) to a server. This file carries out the steps. The
- * state machine in outbox-sender.machine.ts decides which step is next.
+ * Sends the records of an outbox (a local store of unsent records) to a server. The state machine in
+ * outbox-sender.machine.ts decides what the sender does next, and this file does the work.
  */
 import { asyncDispose, sharingStates } from '@odradek/ports';
 import { createActor, fromPromise } from 'xstate';

@@ -1,8 +1,8 @@
 /**
  * Decides which records of an outbox are uploaded next, and in which batches. An outbox is a local store of unsent
- * records, and its sender uploads them to a server. Before each decision, the planner compares the server's cluster id,
- * topics and end offsets with the state of the sender (ledger.ts). The planner returns its decisions as events, which
- * the sender writes to its journal topic.
+ * records. The outbox has a sender, which uploads these records to a server. Before each decision, the planner compares
+ * the server's cluster id, topics and end offsets with the state of the sender (ledger.ts). The planner returns its
+ * decisions as events, which the sender writes to its journal topic.
  */
 import { ErrorCode, errorName } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';

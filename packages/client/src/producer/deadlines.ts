@@ -1,6 +1,7 @@
 /**
- * Extends the timeouts of a producer's waiting records after the computer slept or the browser froze the page.
- * Otherwise the producer would fail records whose responses arrive a moment after such a pause.
+ * Extends the timeouts of a producer's waiting records after a long pause. Such a pause occurs when the computer sleeps
+ * or the browser freezes the page. Without the extension, records would time out although their responses arrive a
+ * moment after the pause.
  */
 export interface Wait {
   deadlineMs: number;

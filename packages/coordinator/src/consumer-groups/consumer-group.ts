@@ -1,7 +1,7 @@
 /**
  * Manages one consumer group: its state, the deadlines of its members, and its uncommitted changes. A request that
- * changes the group takes effect in memory at once. The response is sent when the records of the change are committed.
- * A heartbeat that changes nothing is answered at once.
+ * changes the group takes effect in memory at once. The change is also written to __consumer_offsets, and the response
+ * is sent only after this write is committed. A heartbeat that changes nothing is answered at once.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,10 +1,10 @@
 /**
- * Brings the partitions of a member closer to its target assignment. A partition moves to another member in three
- * steps, so that it never has two owners:
+ * Brings a member's current assignment closer to the member's target assignment. A partition moves to another member in
+ * three steps, so that it never has two owners:
  *
  * 1. The coordinator tells the owner to give up the partition.
  * 2. The owner reports that it no longer has the partition.
- * 3. The next member gets the partition.
+ * 3. The new owner gets the partition.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { ConsumerGroupRecord, MemberAssignment } from './group-records.ts';

@@ -1,6 +1,7 @@
 /**
- * Prepares new partitions for the members of a share group. Each partition needs a delivery state, which says how far
- * the group has read the partition. The share coordinator stores the delivery states. There are three steps:
+ * Prepares partitions that a share group subscribes to but has not used yet. Each partition needs a delivery state,
+ * which says how far the group has read the partition. The share coordinator stores the delivery states. There are
+ * three steps:
  *
  * 1. The group lists the partitions that will get a delivery state, and writes this list to __consumer_offsets.
  * 2. The share coordinator creates the delivery states.

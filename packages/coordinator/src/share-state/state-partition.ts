@@ -1,7 +1,8 @@
 /**
- * Finds the partition of __share_group_state that stores the state of a share partition. As in Kafka, the choice
- * depends on the hash of the share partition's name. This name has the form "group:topic id:partition", with the topic
- * id in base64. FindCoordinator requests contain the same name.
+ * Finds the partition of __share_group_state that stores the state of a share partition. A share partition is a topic
+ * partition as one share group consumes it. As in Kafka, the hash of the share partition's name selects the partition
+ * of __share_group_state. The name has the form "group:topic id:partition", with the topic id in base64.
+ * FindCoordinator requests contain the same name.
  */
 import { uuidFromBase64, uuidToBase64 } from '@odradek/protocol';
 import { partitionFor } from '../partition-for.ts';

@@ -1,4 +1,7 @@
-/** Tests the encoder and the decoder with frames that were written by hand from the rules of Kafka's protocol. */
+/**
+ * Tests the encoder and the decoder with frames that are spelled out in hex. The bytes are derived from the rules of
+ * Kafka's protocol.
+ */
 import { describe, expect, it } from 'vitest';
 import { decodeResponse, encodeRequest, encodeResponse, type RequestIdentity } from '../headers.ts';
 import { decodeRequestHeader } from '../request-header.ts';

@@ -1,7 +1,7 @@
 /**
  * Makes the metadata log of a follower match the leader's log. If the logs differ, the follower finds the first offset
- * with a difference, and deletes its own records from there on. Then it appends the leader's batches. If the leader
- * does not have all of these batches any more, the follower replaces its whole log with a snapshot.
+ * with a difference, and deletes its own records from there on. Then the follower appends the leader's batches. If the
+ * leader has already deleted batches that the follower needs, the follower replaces its whole log with a snapshot.
  */
 import {
   batchesIn,

@@ -1,7 +1,7 @@
 /**
- * Fetches a snapshot of the metadata from the quorum's leader, one part at a time. A member needs the snapshot when the
- * leader's log no longer contains the member's next records. The snapshot stays in memory until it is complete, because
- * its checksum covers all of it.
+ * Fetches a snapshot of the metadata from the quorum's leader, one part at a time. A member of the quorum needs the
+ * snapshot if the leader has already deleted records that the member has not fetched yet. The parts stay in memory
+ * until all have arrived, because the checksum covers the whole snapshot.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Collects changes of the metadata tree that are not committed yet. The tree itself stays the same. But code that reads
- * the draft sees the tree as if these changes were committed.
+ * A draft collects uncommitted changes to the cluster's metadata, which is a ZooKeeper-like tree. The tree itself stays
+ * the same. But code that reads the draft sees the tree as if these changes were committed.
  */
 import type { Session, SessionId, TreeNode, TreeStore, TreeView } from './node.ts';
 

@@ -1,7 +1,8 @@
 /**
  * Checks the state of the cluster at the end of a simulation:
  *
- * - The committed offsets of the group and the list of topics agree with the acknowledged operations.
+ * - The list of topics and the consumer group's committed offsets agree with the operations that the cluster has
+ *   acknowledged.
  * - No reassignment is in progress.
  * - All replicas are in sync.
  */

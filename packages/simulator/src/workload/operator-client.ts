@@ -1,7 +1,7 @@
 /**
- * Simulates an operator that creates and deletes topics with unique names. If the cluster has several brokers, the
- * operator also starts and cancels reassignments, elects preferred leaders and changes topic settings. Other clients
- * produce and read at the same time.
+ * Simulates an operator (a person who administers the cluster). The operator creates and deletes topics with unique
+ * names. If the cluster has several brokers, the operator also starts and cancels reassignments, elects preferred
+ * leaders and changes topic settings. Other clients produce and read at the same time.
  */
 import { Admin, BrokerError } from '@odradek/client';
 import type { TopicsCheck } from '../checkers/topics.ts';

@@ -1,8 +1,8 @@
 /**
  * Stores the files of a broker in the browser's origin private file system (OPFS). The broker's file names are not used
- * in OPFS. Instead, the bytes of each file are in an OPFS file whose name is a number (a data file). The catalog
- * (catalog.ts) maps the broker's file names to these numbers. Small files that are always replaced as a whole are
- * stored in the catalog itself.
+ * in OPFS. Instead, the bytes of each file are stored in a data file, which is an OPFS file with a number as its name.
+ * The catalog (catalog.ts) maps the broker's file names to these numbers. Small files that are always replaced as a
+ * whole are stored in the catalog itself.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -4,7 +4,7 @@
  *
  * - `waiting`: the worker is in the queue of the lock.
  * - `suspecting`: the leader has sent no heartbeats for some time. One of the waiting workers asks the leader for a
- *   heartbeat. If the leader does not answer, this worker may take the lock away.
+ *   heartbeat. If the leader does not answer, the worker that asked may take the lock away.
  * - `stealing`: the worker takes the lock away.
  * - `starting`: the worker holds the lock, and its broker starts.
  * - `leading`: the broker runs.

@@ -1,6 +1,6 @@
 /**
- * Tests how the workers of several tabs elect a leader. When the leader ends or hangs, another worker soon leads, and
- * all tabs find it.
+ * Tests how the workers of several tabs elect a leader, which runs the broker for all tabs. If the leader stops or
+ * hangs, another worker must soon take over, and all tabs must find the new leader.
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { createBrowserClock } from '../host.ts';

@@ -1,8 +1,8 @@
 /**
  * Each time a broker starts in a browser, it gets a number, the epoch. The epoch is stored with the data of the broker.
- * Each start with the same data gets a higher epoch than all earlier starts. If several workers have started the
- * broker, the worker with the highest epoch started it last. If the stored epoch is lower than an epoch that the tabs
- * have already seen, the data was deleted.
+ * Each start with the same data gets a higher epoch than all earlier starts. All tabs of a site share the broker, and
+ * the worker of any tab can start it. The highest epoch identifies the worker that started the broker last. If a tab
+ * has already seen a higher epoch than the stored one, the broker's data was deleted.
  */
 import type { Volume } from '@odradek/ports';
 

@@ -1,4 +1,4 @@
-/** Answers the requests that read nodes. */
+/** Answers the ZooKeeper requests that read nodes of the tree (znodes). */
 import { utf8Encode } from '@odradek/protocol';
 import { NodePermission, type SessionId, type TreeNode } from '@odradek/quorum';
 import { allows, OPEN_ACL, withoutHashes } from '../access/acls.ts';

@@ -1,6 +1,7 @@
 /**
- * Defines a chunk: the record batches that the gateway has received from its cluster in one fetch response. The gateway
- * keeps chunks in memory, so that several clients can read the same batches.
+ * A gateway is a proxy between Kafka clients and a cluster. This file defines a chunk: the record batches that the
+ * gateway has received from the cluster in one fetch response. The gateway keeps chunks in memory, so that several
+ * clients can read the same batches.
  */
 import { batchesIn, offset, producerId, type Body, type fetchResponse } from '@odradek/protocol';
 import type { PartitionRead } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
  * Finds or creates the `SharedPartition` for each partition that a client of the gateway fetches. So all clients that
- * read a partition use the same object.
+ * read a partition use the same object. The gateway is a proxy between Kafka clients and a cluster.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { unavailableRead } from '@odradek/replication';
