@@ -1,5 +1,6 @@
 // Builds the files of the package `odradek` that run in browsers. Bundlers often fail to copy WebAssembly files and
-// worker scripts into an application. So both are embedded in JavaScript modules.
+// worker scripts into an application. So this script embeds the WebAssembly and the worker scripts in JavaScript
+// modules.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 /**
- * Measures how the machine's cores and a broker's main thread spend their time. It needs Linux, because it reads /proc.
+ * Measures how the machine's cores and a broker's main thread spend their time. This module reads /proc, so it works
+ * only on Linux.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';

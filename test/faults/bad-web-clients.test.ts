@@ -1,6 +1,6 @@
 /**
  * Tests that the WebSocket listener refuses invalid messages. The listener must also refuse connections from web pages
- * whose origin is not allowed. It answers with the status codes of HTTP and WebSocket.
+ * whose origin is not allowed. The listener reports a refusal with an HTTP status code or a WebSocket close code.
  */
 import {
   FrameReader,

@@ -1,6 +1,6 @@
 /**
  * Collects the last log lines of the brokers for the report of a failed test (failure-report.ts). In tests of Odradek's
- * web console and of the demo, it also collects the errors and the content of the pages.
+ * web console and of the demo, this module also collects each web page's errors and content.
  */
 import type { LogFields, Logger } from '@odradek/ports';
 

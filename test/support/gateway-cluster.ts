@@ -1,7 +1,8 @@
 /**
- * Starts three Apache Kafka brokers and two gateways, which are proxies for Kafka clients. The class has the same
- * functions as a cluster of three Odradek brokers (cluster-processes.ts), so the same tests can use it. A test selects
- * a server by its number: 1 and 2 are the gateways, and 3 is one of the Kafka brokers.
+ * Starts three Apache Kafka brokers and two gateways, which are proxies for Kafka clients. `GatewayCluster` has the
+ * same methods as the class for a cluster of three Odradek brokers (cluster-processes.ts). So the same tests can run
+ * with either class. A test selects a server by its number: 1 and 2 are the gateways, and 3 is one of the Kafka
+ * brokers.
  */
 import { Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

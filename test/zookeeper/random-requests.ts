@@ -1,7 +1,7 @@
 /**
  * Generates random requests from a seed, and lets two clients send them to a server. Returns all results and watch
- * events as text. The text leaves out zxids (ZooKeeper's transaction ids), times and session ids. So servers with the
- * same behaviour give the same text.
+ * events as text. The text leaves out zxids (ZooKeeper's transaction ids), times and session ids. So the text is the
+ * same for all servers that behave in the same way.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { check, create, Mode, remove, setAcl, setData } from '@odradek/zookeeper/testing';

@@ -1,6 +1,6 @@
 /**
  * Lists the latest changes of the demo's board: new, edited, moved and deleted cards. The list also contains changes
- * that the brokers do not have yet, and changes that they have refused.
+ * that have not reached the brokers yet, and changes that the brokers have refused.
  */
 import type { Message } from '@odradek/client';
 import { view } from '@odradek/state';

@@ -1,6 +1,7 @@
 /**
- * The addresses and folders of a development cluster on one machine. The layout is stored in the data folder. So a
- * restarted broker keeps the addresses that the other brokers know.
+ * Defines the layout of a development cluster on one machine: the addresses and folders of the brokers. The layout is
+ * stored in the data folder. So a broker has the same addresses after a restart, and the other brokers can still reach
+ * it.
  */
 import { join, resolve } from 'node:path';
 import type { UpOptions } from './up-options.ts';

@@ -1,6 +1,7 @@
 /**
- * Contains the checks of `odradek doctor` for the connection to the brokers: the given addresses, the advertised
- * addresses, WebSocket, and the difference between the clocks of this machine and the broker.
+ * Contains the checks of `odradek doctor` for the connection to the brokers. The checks try the addresses that the user
+ * has given, the addresses that the brokers advertise, and a connection over WebSocket. They also compare this
+ * machine's clock with the broker's clock.
  */
 import { Admin, UnsupportedApi } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Defines the command line of `odradek` with the library commander. Each command is defined in a file of commands/. The
- * code that executes a command is loaded only when the command runs.
+ * Defines the command line of `odradek` with the npm package `commander`. Each command is defined in a file of
+ * commands/. The code that executes a command is loaded only when the command runs.
  */
 import { Command } from 'commander';
 import type { OutputConfiguration } from 'commander';

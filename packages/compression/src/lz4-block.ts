@@ -1,6 +1,6 @@
 /**
  * Compresses and decompresses LZ4 blocks (github.com/lz4/lz4, doc/lz4_Block_format.md). A block is a list of sequences.
- * Each sequence consists of literal bytes and a match. A match is a copy of earlier bytes. It is stored as a distance
+ * Each sequence consists of literal bytes and a match. A match is a copy of earlier bytes, and is stored as a distance
  * and a length.
  */
 import { corrupt } from './errors.ts';

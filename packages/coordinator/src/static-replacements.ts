@@ -1,6 +1,7 @@
 /**
  * Handles static members that return to a stable group (KIP-345). A returning member gets a new member id, and the
- * group does not rebalance. The group uses the new id only after the id is in the log.
+ * group does not rebalance. The group uses the new id only after the coordinator has written the id to
+ * __consumer_offsets.
  */
 import type { JoinGroupReply, JoinGroupRequest, RequestContext } from './messages.ts';
 import type { GroupMetadata } from './records/records.ts';

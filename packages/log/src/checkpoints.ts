@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes Kafka's checkpoint files, and partition.metadata, which contains the topic id. The decode
+ * Encodes and decodes Kafka's checkpoint files and the file with the topic id (partition.metadata). The decode
  * functions return undefined if a file is damaged. Each write replaces a whole file atomically (`Volume.replace`).
  *
  * A checkpoint file has a line with the version, a line with the number of entries, and one line for each entry. The

@@ -1,6 +1,6 @@
 /**
- * Restores the leader epochs when a log is opened. They come from the file leader-epoch-checkpoint or, if this file is
- * missing or damaged, from the batches.
+ * Restores the leader epochs when a log is opened. The epochs are read from the file leader-epoch-checkpoint. If this
+ * file is missing or damaged, they are read from the log's batches.
  */
 import { decodeLeaderEpochs } from './checkpoints.ts';
 import { LogCorruptError } from './errors.ts';

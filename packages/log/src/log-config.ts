@@ -1,5 +1,6 @@
 /**
- * Kafka's topic-level settings that affect a log. The fields have Kafka's names in camelCase, with the unit at the end.
+ * Kafka's topic-level settings that affect a log. The fields have Kafka's names in camelCase. If a name contains a
+ * unit, such as `Ms` or `Bytes`, the unit comes last.
  */
 import type { CompressionName } from '@odradek/ports';
 

@@ -1,7 +1,8 @@
 /**
- * A faster replacement for XState's `provide`, which gives a machine its implementations, such as actions. XState's
- * version creates all state nodes again. In a simulation, this took 10 % of the running time. `sharingStates` copies
- * only the machine object and reuses the state nodes.
+ * `sharingStates` is a faster replacement for XState's method `provide`. That method gives a state machine its
+ * implementations, such as actions. But it also creates the objects for all states (the state nodes) again. In a
+ * simulation, creating these nodes took 10 % of the running time. `sharingStates` copies only the machine object and
+ * reuses the state nodes.
  */
 interface Machine {
   provide(effects: never): unknown;

@@ -1,6 +1,7 @@
 /**
  * Calculates CRC-32C with WebAssembly, or with JavaScript if the page forbids WebAssembly. For chunks of 16 KiB in
- * Chromium, WebAssembly reaches 2.4 GB/s, and JavaScript 1.1 GB/s. Below 200 bytes, WebAssembly is not faster.
+ * Chromium, WebAssembly reaches 2.4 GB/s, and JavaScript 1.1 GB/s. For chunks of less than 200 bytes, WebAssembly is
+ * not faster than JavaScript.
  */
 import type { Crc32c } from '@odradek/ports';
 import { crc32cJs, createWasmCrc32c } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** A broker can run a server for ZooKeeper clients. The broker passes these settings and services to that server. */
+/**
+ * A broker can run a server for ZooKeeper clients. This file declares the settings and services that the broker passes
+ * to that server.
+ */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 

@@ -1,5 +1,5 @@
-// Tests the package in Node, Bun and Deno. The program starts a broker within its own process, connects to it, and
-// prints whether the broker and the client work.
+// Tests the package in Node, Bun and Deno. The program starts a broker within its own process, connects a client to the
+// broker, and prints whether the broker and the client work.
 import { connect } from 'odradek';
 import { startBroker } from 'odradek/broker';
 import { Kafka } from 'odradek/kafkajs';

@@ -1,4 +1,7 @@
-/** Holds the connection state that both AMQP versions share: the user, the timers and the shutdown. */
+/**
+ * Holds the state that a connection has in both AMQP versions: the user, the timers, and whether the connection is
+ * closing.
+ */
 import type { Logger, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
 import { CLOSE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';

@@ -1,6 +1,6 @@
 /**
- * Tells a client of AMQP 1.0 the outcomes of its messages. Consecutive deliveries with the same outcome share one
- * disposition frame.
+ * Tells an AMQP 1.0 client the outcome of each message that the client has sent, for example "accepted". Consecutive
+ * deliveries with the same outcome share one disposition frame.
  */
 import { uint, type Value } from '../values/value.ts';
 import { composite } from './frames.ts';

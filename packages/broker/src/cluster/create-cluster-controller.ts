@@ -1,6 +1,6 @@
 /**
- * Creates the `ClusterController`, which fences brokers, elects leaders and changes replicas. Its settings come from
- * the broker's configuration.
+ * Creates the `ClusterController`, which fences brokers, elects leaders and changes the replicas of partitions. Its
+ * settings come from the broker's configuration.
  */
 import type { Clock } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';

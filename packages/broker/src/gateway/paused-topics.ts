@@ -1,7 +1,7 @@
 /**
- * Makes a gateway's clients stop using topics that are being moved to another cluster
- * (`odradek.gateway.paused.topics`). Producers get a retriable error. Members of consumer groups get new assignments
- * without these topics, so they commit their offsets and stop reading the topics.
+ * Makes a gateway's clients stop using topics that are being moved to another cluster. The setting
+ * `odradek.gateway.paused.topics` selects these topics. Producers get a retriable error. Members of consumer groups get
+ * new assignments without these topics, so they commit their offsets and stop reading the topics.
  */
 import { withoutTopics } from '@odradek/coordinator';
 import {

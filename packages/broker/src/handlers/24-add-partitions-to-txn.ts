@@ -1,7 +1,7 @@
 /**
  * AddPartitionsToTxn: adds partitions to a producer's transaction. Since version 4, a request can cover several
- * producers. It can also verify that a transaction contains certain partitions, without adding them. The use of this
- * request depends on the version of the producer (KIP-890):
+ * producers. It can also verify that a transaction contains certain partitions, without adding them. Older and newer
+ * producers add partitions in different ways (KIP-890):
  *
  * - An older producer sends this request itself. When the partition leader receives records, it asks the coordinator
  *   whether the transaction contains the partition.

@@ -1,6 +1,6 @@
 /**
  * Runs the links of this broker. A link copies topics from or to another cluster. When a link is created or deleted,
- * the manager starts or stops it. The cluster's metadata contains the configuration of the links, so the links
+ * the manager starts or stops that link. The cluster's metadata contains the configuration of the links, so the links
  * continue after a restart of the broker.
  */
 import { ErrorCode } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Creates the services that the handlers of client requests use. */
+/** Creates the services that the broker's handlers need to answer requests from clients. */
 import type { QuorumMember } from '@odradek/quorum';
 import type { LiveActors } from '../actors/live-actor.ts';
 import { controllerHandlers } from '../cluster/controller-role.ts';

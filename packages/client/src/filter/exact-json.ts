@@ -1,7 +1,7 @@
 /**
  * Parses and writes JSON without changing its numbers. JSON.parse rounds integers beyond 2^53, and JSON.stringify
- * writes 1.0 as 1. With this module, a record does not change when it is shown or copied. A filter for 9007199254740993
- * finds this number, and not 9007199254740992.
+ * writes 1.0 as 1. With this module, the numbers in a record stay the same when the record is shown or copied. Filters
+ * are exact, too: a filter for 9007199254740993 does not match 9007199254740992.
  */
 
 /** A number that JavaScript cannot represent, or would write differently. */

@@ -1,8 +1,8 @@
 /**
  * Maps the source offsets of copied records to their target offsets, when a topic moves to another cluster
  * (docs/move.md). A range contains the records that one transaction has copied to one partition. The target offsets of
- * these records are consecutive. Their source offsets may have gaps, because transaction markers, aborted records and
- * compacted records are not copied.
+ * these records are consecutive. Their source offsets may have gaps, because transaction markers and aborted records
+ * are not copied, and because compaction may have removed records.
  */
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Decides when a member of a share group fetches records, acknowledges records and renews locks. The number of records
- * that the member holds is limited, and fetches stay within this limit.
+ * Decides when a member of a share group fetches records, acknowledges them, and renews their acquisition locks. The
+ * member may hold only a limited number of records at a time. Its fetches stay within this limit.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

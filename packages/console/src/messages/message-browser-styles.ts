@@ -1,4 +1,4 @@
-/** Styles of the message browser. */
+/** Styles of the console element that shows the records of a topic (message-browser.ts). */
 import { css } from 'lit';
 
 export const messageBrowserStyles = css`

@@ -1,6 +1,6 @@
 /**
- * The controls that the console shows above the list of records: live mode, partition, position and filters. The user's
- * choices are stored in the page's URL.
+ * The controls above the console's list of records. The user can choose a partition and a position in the topic, set
+ * filters, or watch new records as they arrive (live mode). The user's choices are stored in the page's URL.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

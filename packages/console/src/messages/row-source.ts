@@ -1,6 +1,6 @@
 /**
- * Supplies the rows for the console's list of records. The records come from the log, from a search, or from a live
- * tail (new records as they arrive).
+ * Supplies the rows for the console's list of records. The records come from the topic's log, from a search, or from a
+ * live tail (new records as they arrive).
  */
 import type { RecordRow } from './record-row.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Loads the cluster data that a Lit element shows, once or at regular intervals. The regular requests stop while the
- * page is hidden.
+ * Loads data about the cluster for a Lit element. The data is requested either once or at regular intervals. The
+ * repeated requests stop while the page is hidden.
  */
 import type { ReactiveController, ReactiveControllerHost } from 'lit';
 

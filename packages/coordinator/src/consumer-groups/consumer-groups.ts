@@ -1,7 +1,7 @@
 /**
- * Manages the consumer groups of one partition of __consumer_offsets. A group with members has a state machine,
- * deadlines and uncommitted changes (consumer-group.ts). For an empty group, the coordinator keeps only the state that
- * results from the group's records (group-state.ts).
+ * Manages the consumer groups of one partition of __consumer_offsets. For a group with members, the coordinator keeps a
+ * state machine, deadlines, and the changes that are not yet committed in this partition (consumer-group.ts). For an
+ * empty group, the coordinator keeps only the state that is recorded in the partition (group-state.ts).
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';

@@ -7,7 +7,7 @@
  *
  * - There are no gaps between the ranges.
  * - The records of the first range are not finished.
- * - A record keeps its lock while its final state is being written, because the write may fail.
+ * - A record keeps its acquisition lock while its final state is being written, because the write may fail.
  */
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';

@@ -1,5 +1,5 @@
 /**
- * Defines the request and response of FetchSnapshot (API key 59) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of FetchSnapshot (API key 59) in versions 0 and 1. Both versions are flexible.
  *
  * New in version 1: directory ids (KIP-853).
  */

@@ -1,5 +1,6 @@
 /**
- * Defines the request and response of ConsumerGroupDescribe (API key 69) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of ConsumerGroupDescribe (API key 69) in versions 0 and 1. Both versions are
+ * flexible.
  *
  * New in version 1: whether a member uses the classic or the consumer protocol (KIP-1099).
  */

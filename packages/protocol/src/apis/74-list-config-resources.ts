@@ -1,7 +1,8 @@
 /**
- * Defines the request and response of ListConfigResources (API key 74) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of ListConfigResources (API key 74) in versions 0 and 1. Both versions are flexible.
  *
- * Version 0 returns only client metrics (KIP-714). Version 1 returns all types of resources (KIP-1142).
+ * The response lists resources that have a configuration. Version 0 returns only the subscriptions to client metrics
+ * (KIP-714). Version 1 returns all types of resources (KIP-1142).
  */
 import { array, errorCode, int8, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

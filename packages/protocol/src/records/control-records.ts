@@ -4,8 +4,8 @@
  *     key:   version int16, type int16 (0 for abort, 1 for commit)
  *     value: version int16, coordinatorEpoch int32
  *
- * A marker is the only record in its batch. The batch has the control bit, and the producer id and epoch of the
- * transaction.
+ * A marker is the only record in its batch. In this batch, the control bit is set. The batch carries the transaction's
+ * producer id and producer epoch.
  */
 import type { RecordInput } from './build-batch.ts';
 import { readInt16, readInt32, writeInt16, writeInt32 } from './layout.ts';

@@ -1,7 +1,7 @@
 /**
- * Sends Vote, BeginQuorumEpoch and EndQuorumEpoch requests to all other voters at once. The responses become events of
- * the member's state machine. No request is repeated here. If responses are missing, the state machine continues after
- * a timeout.
+ * Sends the election requests of a member of the metadata quorum: Vote, BeginQuorumEpoch and EndQuorumEpoch. Each
+ * request goes to all other voters at once. The responses become events of the member's state machine. This module does
+ * not retry requests. If responses are missing, the state machine continues after a timeout.
  */
 import { leaderEpoch, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import { END_EPOCH_TIMEOUT_MS } from '../limits.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests that metadata records and a snapshot in format 2 can be read. The test data was written by the first version of
- * the code with this format (git commit cc168460).
+ * Tests that the code can read format 2 of metadata records and snapshots. The test data comes from the first version
+ * of Odradek that wrote this format (git commit cc168460).
  */
 import { offset } from '@odradek/protocol';
 import { expect, it } from 'vitest';

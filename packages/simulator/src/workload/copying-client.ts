@@ -1,7 +1,7 @@
 /**
- * Simulates an application that reads a topic in a consumer group and copies each record to every partition of another
- * topic. The copies and the commit of the offset are one transaction. Sometimes the copying fails in the middle of a
- * transaction.
+ * Simulates an application that copies each record of one topic to every partition of another topic. The application
+ * reads as a member of a consumer group. It writes the copies and commits the group's offset in one transaction.
+ * Sometimes the copying fails in the middle of a transaction.
  */
 import { topic } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';

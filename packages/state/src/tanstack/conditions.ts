@@ -1,7 +1,7 @@
 /**
- * Decides which rows of a table match the `where` of a TanStack DB query. If this module does not know a condition, it
- * treats the condition as true for every row. So it may select too many rows, but never too few. The query itself
- * checks all conditions again.
+ * Decides which rows of a table match the `where` of a TanStack DB query. If this module cannot evaluate a condition,
+ * it treats the condition as true for every row. So the module may select too many rows, but never too few. Extra rows
+ * do no harm, because the query itself checks all conditions again.
  */
 import type { LoadSubsetOptions } from '@tanstack/db';
 

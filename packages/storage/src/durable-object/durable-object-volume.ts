@@ -1,7 +1,7 @@
 /**
  * Implements `Volume`, the interface for the files of a broker, in the storage of a Cloudflare Durable Object.
- * Cloudflare never runs two Durable Objects with the same name, so the files have only one owner. An attempt to open a
- * second volume in the same Durable Object fails.
+ * Cloudflare never runs two instances of the same Durable Object at once, so the files have only one owner. An attempt
+ * to open a second volume in the same Durable Object fails.
  */
 import {
   SMALL_FILE_BYTES_MAX,

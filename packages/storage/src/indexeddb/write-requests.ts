@@ -1,6 +1,6 @@
 /**
- * Declares the types of write requests, such as appends and truncates. These requests wait in a queue until
- * group-writer.ts writes them to IndexedDB.
+ * Declares the types of write requests, for example to append to a file or to truncate it. These requests wait in a
+ * queue until group-writer.ts writes them to IndexedDB.
  */
 import type { VolumeError } from '@odradek/ports';
 import type { WriteTransaction } from './schema.ts';

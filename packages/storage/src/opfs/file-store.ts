@@ -1,6 +1,7 @@
 /**
  * Stores a broker's files by name in the browser's origin private file system (OPFS). Small files that are always
- * replaced as a whole are stored in the catalog (catalog.ts). All other files are stored in data files (data-files.ts).
+ * replaced as a whole are stored directly in the catalog, which lists all files (catalog.ts). All other files are
+ * stored in data files (data-files.ts).
  */
 import { SMALL_FILE_BYTES_MAX, type FileEntry } from '@odradek/ports';
 import { tooLargeError } from '../volume-errors.ts';

@@ -1,6 +1,6 @@
 /**
- * share-broker.ts starts this worker in each tab that shares a broker. One worker at a time is the leader and runs the
- * broker for all tabs. The other workers wait until they can become the leader.
+ * Several browser tabs can share one broker. share-broker.ts starts this worker in each of these tabs. Only one of the
+ * workers, called the leader, runs the broker for all tabs. The other workers wait until they can take over.
  */
 import { VolumeError } from '@odradek/ports';
 import { expose } from 'comlink';

@@ -1,4 +1,4 @@
-/** Settings of a cluster: the metadata quorum, failure detection, replication between brokers and leader election. */
+/** Settings of a cluster: the metadata quorum, failure detection, leader election, and replication between brokers. */
 import { UNLIMITED, atLeast, boolean, int, list, listOf, long, string } from '../key.ts';
 import type { Validator } from '../key.ts';
 

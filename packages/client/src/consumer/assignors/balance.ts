@@ -2,7 +2,7 @@
  * Distributes partitions among members as evenly as the subscriptions allow. If several assignments are equally even,
  * the algorithm chooses the one that moves the fewest partitions. There are two steps:
  *
- * 1. Single partitions move from members with many partitions to members with few.
+ * 1. Partitions move one at a time from members with many partitions to members with few.
  * 2. If the members have subscribed to different topics, partitions also move in chains. For example, A gives a
  *    partition to B, and B gives another partition to C.
  */
