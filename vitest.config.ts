@@ -81,7 +81,7 @@ export default defineConfig({
           name: 'unit',
           server,
           include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
-          exclude: ['packages/web/**', ...browserTests],
+          exclude: ['packages/web/**', ...browserTests, ...otherParts],
           environment: 'node',
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.

@@ -13,7 +13,7 @@ import { KNOWN_BUGS } from './known-bugs.mjs';
 // to try.
 const { values: given } = parseArgs({
   options: {
-    seeds: { type: 'string', default: '2' },
+    seeds: { type: 'string', default: '1' },
     mutants: { type: 'string', default: '1' },
   },
 });

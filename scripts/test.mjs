@@ -45,8 +45,16 @@ const stages = [
       ...['build.mjs', 'build-web.mjs', 'build-console.mjs'].map((name) => script(name)),
     ],
   ],
-  // The package contains the console.
-  ['simulation, package', [script('simulate-stage.mjs'), script('package.mjs', '--trial')]],
+  // The package contains the console. Listing one test compiles the sources for all tests in Node
+  // (test/support/compiled-sources.ts). Without this step, two runs of Vitest would compile them at the same time.
+  [
+    'simulation, package, compiled sources',
+    [
+      script('simulate-stage.mjs'),
+      script('package.mjs', '--trial'),
+      tool('vitest/vitest.mjs', 'list', '--project', 'system', 'test/bench/frame-counter'),
+    ],
+  ],
   // The system tests mostly wait. The other tests use the processor in the meantime.
   [
     'tests',

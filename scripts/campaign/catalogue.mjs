@@ -234,7 +234,7 @@ export const CAMPAIGNS = [
     name: `long-tests-${at + 1}`,
     what: `part ${at + 1} of the tests that are too long for every commit`,
     test: files,
-    project: ['system', 'browser'],
+    project: ['unit', 'system', 'browser'],
   })),
   {
     name: 'moves',

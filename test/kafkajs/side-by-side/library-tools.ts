@@ -2,7 +2,7 @@
  * Functions for the tests that run with both KafkaJS and its replacement `odradek/kafkajs`. The functions create
  * clients and topics, send records, and read committed offsets.
  */
-import * as theirs from 'kafkajs';
+import theirs from 'kafkajs';
 import * as ours from 'odradek/kafkajs';
 
 export const RETRY = { initialRetryTime: 20, maxRetryTime: 100, retries: 4 };

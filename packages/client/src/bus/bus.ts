@@ -1,6 +1,6 @@
 /**
- * The entry point for applications. A bus combines the connection to a cluster, a producer and consumers, and closes
- * all of them together. Topics can have typed keys and values (topic.ts).
+ * The entry point for applications. A bus is connected to one cluster. It has a producer and any number of consumers.
+ * Closing the bus closes all of them. Topics can have typed keys and values (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';
