@@ -1,5 +1,6 @@
-// Tests the check for JavaScript bundles that have grown too much. The check compares the size of each bundle with its
-// last recorded size. If the project promises a maximum size for a bundle, the check also enforces this maximum.
+// Tests the size check of the JavaScript bundles. The check compares the size of each bundle with the last recorded
+// size, and fails if the bundle has grown too much. If the project promises a maximum size for a bundle, the check also
+// enforces this maximum.
 import { expect, it } from 'vitest';
 import { findGrownBundles } from './bundle-size/growth.mjs';
 

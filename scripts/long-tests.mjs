@@ -1,7 +1,8 @@
 // Lists the long tests: the test files that need the most processor time. Running all of them for every commit would
-// take too long, so the list is divided into parts of about equal cost. `npm test` runs one part, and all tests that
-// are not in the list. The hash of the current git commit determines the part. `npm test -- --part all` runs every
-// part. In `npm run campaign`, the campaign `long-tests-N` runs part N.
+// take too long, so the list is divided into parts of about equal cost. `npm test` runs all tests that are not in the
+// list, plus one part of the list. The hash of the current git commit determines which part runs. To run every part,
+// use `npm test -- --part all`. `npm run campaign` repeats tests to search for bugs; there, part N has the name
+// `long-tests-N`.
 export const LONG_TESTS = [
   [
     'packages/simulator/src/simulation.test.ts',

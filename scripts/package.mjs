@@ -1,6 +1,6 @@
-// Builds the package `odradek` into dist/. npm runs this script for `npm pack` and `npm publish`, and when it installs
-// the package from a git address. With `--trial` the package goes to .cache/reader/node_modules, where the tests use it
-// like an installed package.
+// Builds the package `odradek` into dist/. npm runs this script for `npm pack` and `npm publish`, and when a user
+// installs the package from a git URL. With the option `--trial`, the script builds the package into
+// .cache/reader/node_modules. The tests use that build like an installed package.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,6 +1,6 @@
-// Prepares a fresh checkout for `npm start` (--product), `npm run demo` (--demo) or `npm test`. Uses only built-in
-// modules of Node, because this script runs before packages are installed. If there is nothing to do, the script is
-// fast and prints nothing. Progress of long steps is printed to stderr.
+// Prepares a fresh checkout for `npm start` (with the flag --product), for `npm run demo` (with the flag --demo), or
+// for `npm test`. Uses only built-in modules of Node, because this script runs before packages are installed. If there
+// is nothing to do, the script is fast and prints nothing. Progress of long steps is printed to stderr.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

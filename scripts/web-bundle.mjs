@@ -1,5 +1,5 @@
-// Bundles the client for web pages (packages/web/dist). The code that a page needs immediately is in one file. Code
-// for special cases (groups, codecs) is in other files, which are loaded on demand.
+// Bundles the client for web pages (packages/web/dist). The code that a page needs immediately is in one file. Code for
+// special cases (such as consumer groups and compression) is in other files, which are loaded on demand.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Stores the results of the campaigns in docs/campaign.jsonl. A campaign is a test or simulation that is repeated with
-// new seeds. Each repetition is called a turn. Each line of the file contains the totals of one campaign.
+// Writes campaign results to the file docs/campaign.jsonl. A campaign is a test or simulation that is repeated with new
+// seeds. Each repetition is called a turn. Each line of the file contains the totals of one campaign.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';

@@ -1,4 +1,5 @@
-// Creates docs/zookeeper-tests.md from the saved results of the test suites of kazoo and Curator.
+// Creates docs/zookeeper-tests.md from saved test results. The tests are those of two ZooKeeper client libraries, kazoo
+// and Curator.
 import { table } from './markdown.mjs';
 
 /** Why tests of kazoo fail with Odradek, by the name of their class. */

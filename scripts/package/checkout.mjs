@@ -1,6 +1,6 @@
 // Creates the entry points of the package `odradek`. Each entry point only re-exports a source file of this checkout.
-// So programs in the checkout that import `odradek` always get the current code. `npm install` runs this module, and
-// scripts/setup.mjs imports it before any package is installed. So this module uses only built-in modules of Node.
+// So programs in the checkout that import `odradek` always get the current code. `npm install` runs this file. The file
+// uses only Node's built-in modules, because scripts/setup.mjs imports it before any package is installed.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../tree.mjs';

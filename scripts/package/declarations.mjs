@@ -1,6 +1,6 @@
-// Bundles the type declarations of the package `odradek`, with one file for each entry point. The input is the folder
-// .cache/types, to which the type check writes declarations. Types that several entry points use are in shared files.
-// Types that no entry point uses are left out.
+// Bundles the type declarations of the package `odradek`, with one file for each entry point. The input is in the
+// folder .cache/types, where the TypeScript compiler writes the declarations. Types that several entry points use are
+// in shared files. Types that no entry point uses are left out.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';

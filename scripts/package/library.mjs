@@ -1,6 +1,6 @@
-// Builds a library as ES modules and as CommonJS. Code that several entry points share is in separate files (chunks),
-// so that each class exists only once. However, esbuild can create chunks only for ES modules. So this script first
-// builds the ES modules, and then converts each file to CommonJS.
+// Builds a library as ES modules and as CommonJS. If several entry points use the same code, the build puts this code
+// in separate files (chunks), so that each class exists only once. However, esbuild can create chunks only for ES
+// modules. So this script first builds the ES modules, and then converts each file to CommonJS.
 import { decode, encode } from '@jridgewell/sourcemap-codec';
 import { build, transform } from 'esbuild';
 import { basename, extname, join } from 'node:path';

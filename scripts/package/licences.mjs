@@ -1,4 +1,5 @@
-// Collects the licences of the libraries in the bundle. The licences must accompany every copy of the bundle.
+// Collects the licences of the libraries that are bundled into Odradek's npm package. The licences must accompany every
+// copy of the bundled code.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';

@@ -1,5 +1,6 @@
 /**
- * Tests exchanges with amqplib, an AMQP 0-9-1 client. Also tests that amqplib and Kafka clients can use the same topic.
+ * Tests AMQP exchanges, which route messages to queues. The tests use amqplib, an AMQP 0-9-1 client. They also check
+ * that amqplib and a Kafka client can use the same topic.
  */
 import { once } from 'node:events';
 import type { ConfirmChannel } from 'amqplib';

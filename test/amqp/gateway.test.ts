@@ -1,6 +1,6 @@
 /**
- * Tests the command `odradek amqp`, a gateway through which AMQP clients use a separate broker. With TEST_KAFKA=1, that
- * broker is Apache Kafka.
+ * Tests the command `odradek amqp`. The command starts a gateway between AMQP clients and a broker that runs in another
+ * process. With TEST_KAFKA=1, that broker is Apache Kafka.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,7 @@
 /**
- * Measures how much throughput a producer loses through TLS. The scenario measures several servers, and their speeds
- * differ even without TLS. So compare the loss in percent, and not the throughput itself.
+ * Measures how much TLS reduces the throughput of a producer. The scenario measures several servers, and their speeds
+ * differ even without TLS. So compare the servers by the percentage of throughput that they lose, and not by the
+ * throughput itself.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

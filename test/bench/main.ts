@@ -6,8 +6,8 @@
  *   failover,scale,amqp,zookeeper,profiles]
  *
  * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios also measure a
- * program that does only the minimum of work, to show the best result that this machine allows. The results are the
- * medians of all rounds, and ratios that compare the servers or clients.
+ * program that does only the minimum of work, to show the best result that this machine allows. For each server or
+ * client, the output shows the median of all rounds. It also shows ratios that compare the servers or clients.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir, totalmem } from 'node:os';

@@ -1,6 +1,7 @@
 /**
- * Compares the performance of two or more systems, for example Odradek and Apache Kafka. Each round measures all
- * systems, one after the other. The results are medians and ratios.
+ * Compares the performance of two or more systems, for example Odradek and Apache Kafka. A comparison has several
+ * rounds, and each round measures all systems, one after the other. The result for a system is the median of its
+ * measurements. For each system except the first, the result also contains the median ratio to the first system.
  */
 import type { Core } from './processes.ts';
 import { median, round } from './statistics.ts';

@@ -1,6 +1,6 @@
 /**
- * Makes only the file system calls that a broker needs to create partitions, or to open the partitions after kill -9.
- * The time for these calls is a lower bound for the time that a broker needs on this machine.
+ * Imitates how a broker creates partitions, and how it opens them after kill -9. This code only calls the file system,
+ * and does none of a broker's other work. So its running time is a lower bound for a broker's time on this machine.
  */
 import fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
  * Minimal servers that show the best performance that is possible on the machine. A broker is slower, because it also
- * has to validate and store requests. The first argument selects the mode:
+ * has to validate and store requests. A frame is one request or response with its length prefix. The first argument
+ * selects the mode:
  *
  *     drop      Answers each frame with a small frame.
  *     append    Appends the received bytes to a file, without a flush, and then answers like `drop`.

@@ -1,6 +1,6 @@
 /**
- * Tests mirrors. A mirror is a browser's copy of a topic on a server. A page can read the mirror while the server is
- * down. The mirror is updated when the server is running again.
+ * Tests mirrors. A mirror is a copy of a server's topic, and is stored in the browser. A page can read the mirror while
+ * the server is down. The mirror is updated when the server is running again.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

@@ -1,7 +1,7 @@
 /**
- * Tests `@odradek/state` in a web page that is connected to a server. The tests cover collections, which store rows in
- * a topic, and views, which compute state from a topic's records. Changes are visible at once, even while the page is
- * offline. If the server refuses a change, the page undoes it.
+ * Tests `@odradek/state` in a web page that is connected to a server. The tests cover collections and views. A
+ * collection stores rows in a topic. A view computes state from the records of a topic. Changes are visible at once,
+ * even while the page is offline. If the server refuses a change, the page undoes it.
  */
 import { topic } from '@odradek/client';
 import { view } from '@odradek/state';

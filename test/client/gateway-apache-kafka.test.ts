@@ -1,6 +1,6 @@
 /**
- * Runs the tests of the client through a gateway in front of a real Apache Kafka. Like apache-kafka.test.ts, these
- * tests need Java.
+ * Runs the client's test suite through Odradek's gateway, which forwards the requests to a real Apache Kafka. Like
+ * apache-kafka.test.ts, these tests need Java.
  */
 import { describe, vi } from 'vitest';
 import { kafkaToCompare } from '../support/java.ts';

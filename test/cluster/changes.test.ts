@@ -1,6 +1,6 @@
 /**
- * Tests metadata changes that a client requests from a broker that is not the controller. The broker forwards the
- * request to the controller, and answers the client only after the broker's own metadata contains the change.
+ * Tests what happens when a client asks a broker other than the controller to change the metadata. The broker forwards
+ * the request to the controller, and answers the client only after the broker's own metadata contains the change.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import { ErrorCode, utf8Encode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Tests how a broker repairs its files when it starts again in a cluster. The broker replaces or repairs damaged logs
- * with the help of the other brokers. A replica may have been moved away while the broker was down. In that case, the
- * broker deletes its own copy of the replica.
+ * Tests how a broker in a cluster repairs its files after a restart. The broker replaces or repairs damaged logs with
+ * the help of the other brokers. If one of its replicas was reassigned while the broker was down, the broker deletes
+ * the files of that replica.
  */
 import {
   closeSync,

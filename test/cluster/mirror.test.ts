@@ -1,7 +1,7 @@
 /**
- * Tests a mirror, which is a copy of a topic from another cluster. The mirror must continue when the original topic
- * gets a new leader. If the original topic loses records in an unclean election, the mirror must delete these records,
- * too.
+ * Tests a mirror, which is a copy of a topic from another cluster. When the original topic gets a new leader, the
+ * mirror must still receive new records. If the original topic loses records in an unclean election, the mirror must
+ * delete these records, too.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Tests that clients fetch from the replica in their own rack (KIP-392), with Odradek's client and with librdkafka. The
- * leader redirects a client to this replica. If the replica stops, the client reads from the leader again.
+ * Tests that a client fetches from the replica in the client's own rack (KIP-392). The tests use Odradek's client and
+ * librdkafka. The leader redirects the client to the replica in that rack. If the replica stops, the client reads from
+ * the leader again.
  */
 import { spawnSync } from 'node:child_process';
 import { Admin, Consumer, Producer, type Cluster } from '@odradek/client';

@@ -1,4 +1,6 @@
-/** Tests a cluster with separate roles: three nodes are only controllers, and two are only brokers. */
+/**
+ * Tests a cluster with separate roles: three nodes have only the controller role, and two have only the broker role.
+ */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Admin } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Changes the voters of the metadata quorum with the `odradek` command while clients write. Two brokers become voters,
- * and one of the original voters is removed. The removed broker continues to run, but must not become a voter again by
- * itself.
+ * Changes the voters of the metadata quorum with the `odradek` command while clients write. The test adds two brokers
+ * to the voters, and then removes one of the original voters. The former voter continues to run as a broker, but must
+ * not become a voter again automatically.
  */
 import { fileURLToPath } from 'node:url';
 import { Admin } from '@odradek/client';

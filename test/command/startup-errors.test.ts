@@ -1,6 +1,6 @@
 /**
- * Tests mistakes in the configuration or the environment that prevent a broker or a cluster from starting. The
- * `odradek` command must report the reason.
+ * Tests that the `odradek` command reports why a broker or a cluster cannot start. The causes are mistakes in the
+ * configuration or in the environment.
  */
 import { symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';

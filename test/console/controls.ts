@@ -1,6 +1,6 @@
 /**
- * Lists the controls of a page, such as buttons and input fields, and remembers which of them were used. So a test can
- * find the controls that no test uses.
+ * Lists the controls of a page, such as buttons and input fields, and remembers which of them were used. The result
+ * shows which controls the tests never use.
  */
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

@@ -1,10 +1,10 @@
-// Writes a data folder with groups and committed offsets. earlier-data.test.ts opens such a folder with a later version
-// of the broker.
+// Runs a broker to create a data folder that contains consumer groups and their committed offsets. earlier-data.test.ts
+// opens such a folder with a later version of the broker.
 //
 // node test/consumer-groups/make-data-folder.mjs CHECKOUT FOLDER
 //
-// CHECKOUT is a built checkout of the version that writes the folder. At the end, the script kills the broker while one
-// group still has a member.
+// CHECKOUT is the path of the Odradek version that writes the folder. This checkout must already be built. At the end,
+// the script kills the broker while one group still has a member.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

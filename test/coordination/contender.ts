@@ -1,6 +1,7 @@
 /**
- * A process that acquires a lock in the cluster's coordination tree again and again. lock.test.ts starts several of
- * these processes, so that they compete for the lock. For each event, the process prints a line of JSON:
+ * A process that acquires a lock again and again. The lock is in the cluster's coordination tree, which is like
+ * ZooKeeper's tree of znodes (docs/coordination.md). lock.test.ts starts several of these processes, so that they
+ * compete for the lock. For each event, the process prints a line of JSON:
  *
  *   acquired   it has acquired the lock
  *   held       it has checked that it holds the lock

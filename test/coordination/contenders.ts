@@ -1,5 +1,6 @@
 /**
- * Starts processes that compete for a lock (contender.ts). A test can freeze and resume them, and read their events.
+ * Starts processes that compete for a lock (contender.ts). A test can freeze and resume the processes. It can also read
+ * the events that they report, for example that a process has acquired the lock.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Writes and reads the values of test records. A value contains the number of its producer and the sequence number of
- * the record. The rest of the value is filled with a byte that depends on both numbers, so that a test detects damage.
+ * Writes and reads the values of test records. A value begins with two numbers: a tag that identifies the producer, and
+ * the record's sequence number. The rest of the value is filled with a byte that depends on both numbers, so that a
+ * test can detect a damaged value.
  */
 
 export interface Value {

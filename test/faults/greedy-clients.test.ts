@@ -1,7 +1,7 @@
 /**
  * Tests clients that follow the protocol but use too many resources. These clients leave their responses unread, send
  * requests without pause, or keep idle connections open. The broker must limit the memory and the time that it spends
- * on these clients. It must serve other clients as before.
+ * on these clients. The broker must also serve other clients without delay.
  */
 import {
   FrameReader,

@@ -1,4 +1,4 @@
-/** Tests a broker that has more partitions than the number of files that its process may open. */
+/** Tests a broker whose number of partitions exceeds the limit on open files (`ulimit -n`). */
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { batchOf, valuesIn } from '../support/batches.ts';

@@ -1,7 +1,7 @@
 /**
  * Sends damaged record batches with correct checksums to a broker. The broker must either refuse a batch with an error
- * code, or store the batch so that a consumer can read it. Another test sends small batches that decompress to very
- * large ones.
+ * code, or store the batch so that a consumer can read it. This file also tests that the broker refuses small batches
+ * that would be very large after decompression.
  */
 import { createNodeCompression } from '@odradek/compression/node';
 import { createNodeCrc32c } from '@odradek/node';

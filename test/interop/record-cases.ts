@@ -1,6 +1,6 @@
 /**
- * Lists the test records for records.test.ts. Every client must write and read them in the same way. Each case is a
- * list of records. kcat can write a case only if all of its records have the same headers.
+ * Defines the test cases for records.test.ts. Each case is a list of records. All clients must write and read these
+ * records in the same way. kcat can write a case only if all of its records have the same headers.
  */
 
 export interface Sample {

@@ -1,7 +1,8 @@
 /**
- * Tests that every Kafka client can read what every other client writes. The clients write all cases of record-cases.ts
- * with each codec. The broker stores the batches unchanged, so the test shows whether the clients agree on the format.
- * The files in clients/ list the codecs and records that a client does not support.
+ * Tests that every Kafka client can read what every other client writes. The clients write all test cases in
+ * record-cases.ts with each compression codec. The broker stores the batches unchanged, so the test shows whether the
+ * clients agree on the format. Each client has a file in clients/. That file lists the codecs that the client supports
+ * and the test cases that the client cannot write.
  */
 import { spawnSync } from 'node:child_process';
 import { batchesIn } from '@odradek/protocol';

@@ -1,8 +1,9 @@
 /**
- * Compares Odradek's client with Apache Kafka's own classes. Both get the same cases, and golden/ contains Kafka's
- * results. The comparison covers the hashes of keys, the subscriptions of group members, and the assignments. The
- * `range` and `roundrobin` assignors must give the same assignments as in Kafka. For the sticky assignors, only the
- * guarantees are compared, because the exact result depends on the order of Java's hash tables.
+ * Compares Odradek's client with Apache Kafka's own classes. The client and these Java classes get the same inputs. The
+ * folder golden/ contains Kafka's results. The comparison covers the hashes of keys, the subscriptions of group
+ * members, and the assignments. The `range` and `roundrobin` assignors must give the same assignments as in Kafka. The
+ * exact result of Kafka's sticky assignors depends on the order of entries in Java's hash tables. So for these
+ * assignors, the tests compare only properties of the result, such as how evenly the partitions are distributed.
  */
 import { readFileSync } from 'node:fs';
 import { murmur2, partitionOfKey } from '@odradek/client';

@@ -1,7 +1,6 @@
 /**
- * Tests a mirror of a topic of Apache Kafka. A mirror is a copy of a topic from another cluster, and the test compares
- * the copy with the original. The test needs Java, so `npm test` skips it. Run it with
- * `npm run campaign -- --only apache-kafka`.
+ * Tests that Odradek can mirror (copy) a topic from an Apache Kafka cluster. The test compares the copy with the
+ * original. The test needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
  */
 import { Admin, Bus, Cluster, topic } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

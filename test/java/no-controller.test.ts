@@ -1,6 +1,6 @@
 /**
- * Tests requests to create or delete topics while the cluster has no controller. The broker must wait until the timeout
- * of the request has passed, and then return REQUEST_TIMED_OUT, as Apache Kafka does.
+ * Tests how a broker answers CreateTopics and DeleteTopics requests while the cluster has no controller. The broker
+ * must wait until the timeout of the request has passed, and then return REQUEST_TIMED_OUT, as Apache Kafka does.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { expect, it } from 'vitest';

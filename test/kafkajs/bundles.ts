@@ -1,6 +1,7 @@
 /**
- * Bundles the test application (application.ts) for Node or for a page. A bundle contains either KafkaJS or Odradek's
- * replacement, `odradek/kafkajs`. To use the replacement, the bundler changes only the import of `kafkajs`.
+ * Bundles the test application (application.ts) for Node or for a page. A bundle contains either KafkaJS or
+ * `odradek/kafkajs`, which is a replacement for KafkaJS. To use the replacement, the bundler changes only the import of
+ * `kafkajs`.
  */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';

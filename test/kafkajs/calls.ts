@@ -1,7 +1,7 @@
 /**
- * Lists calls to the API of KafkaJS, many of them with mistakes. For example, one call passes a number as the key of a
- * message. For each call, KafkaJS and its replacement `odradek/kafkajs` must give the same result, or an error with the
- * same class and fields (side-by-side.test.ts).
+ * Contains a list of test calls to the API of KafkaJS. Many of the calls are wrong on purpose. For example, one call
+ * passes a number as the key of a message. For each call, KafkaJS and its replacement `odradek/kafkajs` must give the
+ * same result, or an error with the same class and fields (side-by-side.test.ts).
  */
 import type { EachMessagePayload, Kafka, KafkaConfig, Message } from 'kafkajs';
 import type * as kafkajs from 'kafkajs';

@@ -1,6 +1,6 @@
 /**
  * Runs the test application (application.ts) in a page, with the unmodified KafkaJS over WebSocket. This file is
- * JavaScript, because the types of KafkaJS need the types of Node, which are not available to the code of a page.
+ * JavaScript, because KafkaJS's type declarations depend on Node's types, and code for a page cannot use Node's types.
  */
 import { webSocketSocketFactory } from '@odradek/web/kafkajs-socket';
 import { runOrderBook } from './application.ts';

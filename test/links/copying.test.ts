@@ -1,4 +1,7 @@
-/** Tests how a link copies topics and the offsets of consumer groups from another cluster. */
+/**
+ * Tests how a link copies data from another cluster. A link is a part of the broker. The copied data consists of topics
+ * and of the offsets that consumer groups have committed.
+ */
 import { createLink, deleteLink, describeLinks } from '@odradek/client/links';
 import { inlineFiles } from '@odradek/node';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Tests the promotion of a link. A link copies topics from another cluster. When the link is promoted, it stops
- * copying. The clients of the other cluster then use the copied topics instead of the originals.
+ * Tests the promotion of a cluster link. A link copies topics from a source cluster to a target cluster. When the link
+ * is promoted, it stops copying. Clients then switch from the original topics to the copies in the target cluster.
  */
 import { topic } from '@odradek/client';
 import type { Bus } from '@odradek/client';

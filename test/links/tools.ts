@@ -1,6 +1,7 @@
 /**
  * Helpers for the tests of links. A link copies topics from one cluster to another. The helpers start brokers and
- * clients, and stop them when the test ends. A TCP proxy can move a connected client to another broker.
+ * clients, and stop them when the test ends. This file also contains a TCP proxy, with which a test can break a
+ * client's connections and redirect the client to another broker.
  */
 import { connect as connectSocket, createServer, type Server, type Socket } from 'node:net';
 import { connect } from '@odradek/client';

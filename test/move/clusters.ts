@@ -1,6 +1,6 @@
 /**
- * Starts clusters and connects clients for the tests of `odradek move`, which copies topics to another cluster.
- * Everything stops after the test.
+ * Starts clusters and connects clients for the tests of `odradek move`, which copies topics to another cluster. After
+ * each test, this module closes the clients and stops the clusters.
  */
 import { Cluster, Consumer } from '@odradek/client';
 import type { ConsumerRecord } from '@odradek/client';

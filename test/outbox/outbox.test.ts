@@ -1,7 +1,7 @@
 /**
  * Tests the outbox, which stores records on a local broker until a remote server has accepted them. If the server is
- * unreachable for some time, the records must still arrive exactly once and in order. The outbox reports the result of
- * each record.
+ * unreachable for some time, the records must still arrive exactly once and in order. For each record, the outbox
+ * reports whether the server accepted it.
  */
 import { cp, rm } from 'node:fs/promises';
 import { Admin, Producer } from '@odradek/client';

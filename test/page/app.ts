@@ -1,4 +1,7 @@
-/** Declares the functions of a test page (application.ts). Tests call them from outside the page. */
+/**
+ * Declares the functions that a web page for tests (application.ts) provides. The tests call these functions from
+ * outside the page.
+ */
 import type { CompressionName, Endpoint } from '@odradek/ports';
 
 export interface App {

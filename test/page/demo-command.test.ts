@@ -1,4 +1,4 @@
-/** Tests `npm run demo`, which starts the demo, a broker and the web console with one command. */
+/** Tests `npm run demo`. This command serves the demo page, and also starts a broker and the web console. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Tests the demo without a server. The demo is a board with cards, and several tabs share this board. The demo's three
- * brokers run in one of the tabs. The page suggests things for visitors to try, and the test performs these actions.
+ * Tests the demo when all its brokers run in the browser. The demo is a board with cards, and several tabs share this
+ * board. The demo's three brokers run in one of the tabs. The page suggests things for visitors to try, and the test
+ * performs these actions.
  */
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';

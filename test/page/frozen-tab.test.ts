@@ -1,6 +1,6 @@
 /**
- * Tests frozen tabs. Browsers freeze hidden tabs to save energy. All tabs of a site share a broker, which runs in one
- * of them. If the browser freezes this tab, another tab has to take over.
+ * Tests frozen tabs. Browsers freeze hidden tabs to save energy. All tabs of a site share one broker, and one tab runs
+ * it. If the browser freezes the tab with the broker, another tab has to take over.
  */
 import { describe, it } from 'vitest';
 import { storages } from '../support/storages.ts';

@@ -1,6 +1,6 @@
 /**
- * A test page with a broker that joins a cluster of servers. Tests call the functions of the page from outside, for
- * example to send a record.
+ * The script of a web page for tests. The page runs a broker, which joins a cluster of servers. The tests run outside
+ * the browser and call the page's functions, for example to send a record.
  */
 import { BrokerConnection, connect } from '@odradek/client';
 import { batchesIn, fetchRequest, fetchResponse } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Opens a test page in Chromium. The page is bundled with esbuild and served with a Content-Security-Policy. Use this
  * module to test HTTP response headers or offline pages. The tests in test/browser run inside a page, so they cannot
- * check either.
+ * check headers or offline behaviour.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,7 +1,7 @@
 /**
- * This worker tests the browser's storage for storage.test.ts. In one mode, the worker writes records and reports which
- * ones were synced. In the other mode, it checks the stored records after the test has killed an earlier worker or the
- * browser.
+ * This worker tests the browser's storage for storage.test.ts. In one mode, the worker writes records, and it reports
+ * which records were synced. In the other mode, the worker checks the stored records after the test has killed the
+ * browser or an earlier worker.
  */
 import type { AppendFile, Volume } from '@odradek/ports';
 import { openIndexedDbVolume } from '@odradek/storage/indexeddb';

@@ -1,6 +1,6 @@
 /**
- * Tests the command `odradek` with brokers that require TLS or a login. The command reads its security settings from a
- * properties file, as Kafka's tools do, or gets them from options such as --user.
+ * Tests the command `odradek` with brokers that require TLS or a login. Like Kafka's tools, the command can read its
+ * security settings from a properties file. The settings can also come from options such as --user.
  */
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,6 +1,6 @@
 /**
- * Tests a share group (KIP-932) whose members crash while they work. Each record must be accepted once, and no record
- * may be left over. `npm run campaign -- --only queues` repeats this test with new seeds.
+ * Tests a share group (KIP-932) whose members crash while they work. The members must accept every record exactly once.
+ * `npm run campaign -- --only queues` repeats this test with new seeds.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';

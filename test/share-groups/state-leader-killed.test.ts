@@ -1,7 +1,8 @@
 /**
  * Tests that share groups lose no state when a broker is killed. The topic __share_group_state stores which records a
- * group has finished. The test kills the leader of this topic. The next leader must continue with the same offsets. A
- * record that a consumer has accepted must not be delivered again.
+ * group has finished. Here, this topic has only one partition, and the test kills the leader of this partition. Under
+ * the new leader, the group must have the same offsets as before. A record that a consumer has accepted must not be
+ * delivered again.
  */
 import { Bus, type Admin } from '@odradek/client';
 import { expect, it } from 'vitest';

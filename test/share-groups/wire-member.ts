@@ -1,7 +1,7 @@
 /**
- * A member of a share group for tests and benchmarks. It sends the requests of KIP-932 itself instead of using a client
- * library. So it needs little processor time, and a test can run many members. A member can also stop without leaving
- * the group, like a killed process.
+ * Implements a member of a share group, for use in tests and benchmarks. The member sends the requests of KIP-932
+ * directly, without a client library. So each member needs little processor time, and a test can run many members. A
+ * member can also stop without leaving the group, like a killed process.
  */
 import type { Endpoint } from '@odradek/ports';
 import {

@@ -1,7 +1,8 @@
 /**
  * A Vite plugin that makes the tests in Node faster. It compiles all modules except test files, and writes the
  * JavaScript to the folder .cache/compiled. Node then imports the compiled files directly. Without the plugin, Vitest
- * transforms two thousand modules in each run, and reads each imported name through a getter.
+ * transforms two thousand modules in each run. The transformed code is also slower, because it calls a getter each time
+ * it uses an imported name.
  */
 import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Node's file system, with calls that fail when a test requests it. For example, after
+ * Wraps Node's file system, so that a test can make selected calls fail. For example, after
  * `fail('writev', /\.log$/, 'ENOSPC', 2)` the next two writes to log files return the error of a full disk.
  */
 import * as nodeFs from 'node:fs';

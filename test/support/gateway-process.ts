@@ -1,6 +1,6 @@
 /**
  * Runs the command `odradek gateway` as a process of its own. A gateway is a proxy between Kafka clients and the
- * brokers of a cluster. The process is killed when the test process exits.
+ * brokers of a cluster. The gateway process is killed when the test process exits.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

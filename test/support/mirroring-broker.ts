@@ -1,6 +1,6 @@
 /**
- * Starts a broker that mirrors topics of another cluster: it keeps copies of them and follows their changes. The broker
- * runs in the process of the test, and stores its data in memory.
+ * Starts a broker that mirrors topics of another cluster. The broker copies these topics and keeps the copies up to
+ * date. The broker runs in the process of the test, and stores its data in memory.
  */
 import { Mirror } from '@odradek/broker/mirror';
 import { Cluster } from '@odradek/client';

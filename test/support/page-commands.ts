@@ -1,6 +1,6 @@
 /**
- * These functions run in Node. Tests in a browser call them, for example to start brokers. At the end of the test run,
- * the brokers that a page has not stopped are killed.
+ * These functions run in Node. Tests in a browser call them, for example to start brokers. If a test does not stop its
+ * broker, the broker is killed at the end of the test run.
  */
 import { build } from 'esbuild';
 import type { BrowserCommand } from 'vitest/node';

@@ -1,4 +1,4 @@
-/** A TCP connection for tests. It can send any bytes, also invalid ones. */
+/** A TCP connection for tests. It can send any bytes, including invalid ones. */
 import { connect, type Socket } from 'node:net';
 import type { Endpoint } from '@odradek/ports';
 

@@ -1,4 +1,4 @@
-/** Functions for requests that many tests send with `WireClient`, such as creating a topic. */
+/** Functions for steps that many tests need, such as creating a topic. They send their requests with `WireClient`. */
 import { ErrorCode, ZERO_UUID, errorInfo } from '@odradek/protocol';
 import { api } from './wire-api.ts';
 import type { WireClient } from './wire-client.ts';

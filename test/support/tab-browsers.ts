@@ -1,6 +1,7 @@
 /**
- * Starts Chromium or Firefox for tests that need several tabs with the same storage, or a frozen tab. If a test needs
- * other browser features, it uses persistent-browser.ts and runs only in Chromium.
+ * Starts Chromium or Firefox for tests that share storage between several tabs, and for tests that freeze a tab. In a
+ * frozen tab, the page and its workers are paused. If a test needs other browser features, it uses
+ * persistent-browser.ts and runs only in Chromium.
  */
 import type { Page } from 'playwright-core';
 import { findWholeChromium } from './chromium.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks that an operation was fast enough. In a usual test run, other programs run at the same time, so `expectWithin`
- * only prints the time. With `npm run campaign -- --only timings`, nothing else runs, and the test fails if the time is
- * above the limit. On a slower machine the limit is higher.
+ * Checks that an operation was fast enough. In a usual test run, other programs can slow the operation down, so
+ * `expectWithin` only prints the duration. With `npm run campaign -- --only timings`, nothing else runs, and the test
+ * fails if the duration is above the limit. The limit is raised if this machine is slower than the machine for which
+ * the limit was set.
  */
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';

@@ -1,4 +1,4 @@
-/** How long a test waits at most for a condition to become true. This time is long enough for a busy machine. */
+/** The maximum time that a test waits for a condition to become true. This time is long enough for a busy machine. */
 export const WAIT_MS_MAX = 120_000;
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 100;

@@ -1,4 +1,4 @@
-/** The schemas of the requests and responses that tests use with the client in wire-client.ts. */
+/** Lists request and response schemas. Tests pass these schemas to the client in wire-client.ts. */
 import * as wire from '@odradek/protocol';
 
 export const api = {

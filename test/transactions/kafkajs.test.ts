@@ -1,7 +1,7 @@
 /**
  * Tests transactions with KafkaJS, and with `odradek/kafkajs`, which is Odradek's replacement for KafkaJS. KafkaJS does
- * not support KIP-890. So it sends AddPartitionsToTxn before it writes to a partition, and its producer epoch does not
- * change after a transaction.
+ * not support the newer transaction protocol (KIP-890). So a KafkaJS producer sends AddPartitionsToTxn before it writes
+ * to a partition, and the producer epoch does not change after a transaction.
  */
 import * as theirs from 'kafkajs';
 import * as ours from 'odradek/kafkajs';

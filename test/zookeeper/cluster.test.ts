@@ -1,4 +1,7 @@
-/** Tests ZooKeeper's guarantees in a cluster of three brokers, while brokers are killed and paused. */
+/**
+ * Brokers can serve ZooKeeper's protocol. This file tests that a cluster of three brokers gives ZooKeeper's guarantees,
+ * even while brokers are killed and paused.
+ */
 import { seededRandom } from '@odradek/ports/testing';
 import { create, Mode, setData, type TestClient } from '@odradek/zookeeper/testing';
 import { expect, it } from 'vitest';

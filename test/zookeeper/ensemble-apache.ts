@@ -1,6 +1,6 @@
 /**
  * Starts three servers of Apache ZooKeeper, to compare Odradek with them. Maven downloads the jars once into .cache/.
- * The servers have the settings of ZooKeeper's sample file, but listen only on the loopback address.
+ * The servers have the settings of ZooKeeper's sample configuration file, but listen only on the loopback address.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Checks the histories of clients that contend for one lock (locks_client.py). All clients run on one machine and read
- * its monotonic clock, so their times can be compared.
+ * Checks the histories of clients that contend for one lock (locks_client.py). A history lists the events of one
+ * client, such as acquiring and releasing the lock. All clients run on one machine and read its monotonic clock, so the
+ * timestamps of different clients can be compared.
  */
 
 export type LockEvent = { readonly atMs: number } & (

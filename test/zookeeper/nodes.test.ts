@@ -1,6 +1,6 @@
 /**
- * Tests what ZooKeeper's clients can do with nodes. The tests cover the kinds of nodes (ZooKeeper's CreateMode),
- * versions, multi-operations, the order in which requests take effect, and quotas.
+ * Tests what ZooKeeper's clients can do with znodes. The tests cover znode types (ZooKeeper's CreateMode), znode
+ * versions, multi-operations, quotas, and the order in which requests take effect.
  */
 import { check, create, Mode, OpCode, remove, setData } from '@odradek/zookeeper/testing';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Starts brokers with a ZooKeeper port, and connects test clients to them. The brokers and the clients are stopped when
- * the test ends.
+ * Starts brokers that serve ZooKeeper's protocol, and connects test clients to these brokers. The brokers and the
+ * clients are stopped when the test ends.
  */
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';

@@ -1,4 +1,4 @@
-/** Tests watches, which notify a ZooKeeper client when a node changes. */
+/** Tests for ZooKeeper watches. A watch notifies a client when a znode changes. */
 import { create, remove, setData } from '@odradek/zookeeper/testing';
 import { expect, it } from 'vitest';
 import { aclOf, startServer } from './setup.ts';

@@ -1,7 +1,7 @@
 /**
- * Sends the name and the pointer position of this page's user to the other users of the demo's board. Each page sends
- * the position up to 20 times a second. If a message fails, it is not sent again, because a newer position follows
- * soon.
+ * The demo is a board with cards that several users edit together. This module sends the local user's name and pointer
+ * position to the other users. Each page sends the position up to 20 times a second. If a message fails, it is not sent
+ * again, because a newer position follows soon.
  */
 import { BrokerError } from '@odradek/client';
 import type { Bus } from '@odradek/client';

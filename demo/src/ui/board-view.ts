@@ -1,6 +1,6 @@
 /**
- * Shows the demo's board with its columns and cards. People can add, edit and delete cards. They can move cards with a
- * pointer or with the keyboard.
+ * Shows the demo's board with its columns and cards. The user can add, edit and delete cards. The user can also move
+ * cards with a pointer or with the keyboard.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Moves cards with a mouse, pen or finger. A finger can move a card only by its handle. A finger on the rest of the
- * card scrolls the page.
+ * Lets the user drag the cards on the demo's board with a mouse, pen or finger. To drag a card with a finger, the user
+ * must touch the card's handle. A finger on the rest of the card scrolls the page.
  */
 import type { ColumnId } from '../board/columns.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Draws the brokers of the demo, the open tabs, and the records that are being replicated. One partition stores the
- * demo's data, a board with cards. The picture shows which broker leads this partition, and which followers are in
- * sync.
+ * Draws the brokers of the demo, the open browser tabs, and the records that are being replicated. The demo shows a
+ * board with cards, and stores this board in one partition. The picture shows which broker leads this partition, and
+ * which followers are in sync.
  */
 import { html, nothing, svg } from 'lit';
 import type { SVGTemplateResult, TemplateResult } from 'lit';

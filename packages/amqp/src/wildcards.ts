@@ -1,6 +1,7 @@
 /**
  * Matches wildcard patterns, for JMS selectors and for topic exchanges. The LIKE operator of a JMS selector compares a
- * text with a pattern character by character. A topic exchange compares a routing key with a pattern word by word.
+ * text with a pattern, one character at a time. A topic exchange compares a routing key with a pattern, one word at a
+ * time.
  */
 
 /** 'one' stands for one item, and 'any' for any number of items. */

@@ -3,7 +3,7 @@
  * when valid batches follow a damaged part near the end of a log. There are two cases:
  *
  * - The machine has restarted, for example after a power loss. Then unflushed data may be missing in the middle of the
- *   log. Recovery may truncate the log there.
+ *   log. Recovery is allowed to truncate the log at the damaged part.
  * - Only the process was killed. Then the operating system has kept everything that the process had written. So the
  *   damage is corruption, and recovery truncates nothing.
  */

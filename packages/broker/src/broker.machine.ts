@@ -7,7 +7,7 @@
  *   registering         registers a standalone broker and its addresses in the metadata log. A broker of a cluster
  *                       has already registered in `recovering`, and becomes unfenced in `registering`.
  *   running
- *   controlledShutdown  sends outstanding responses, flushes and closes the logs, marks a clean stop
+ *   controlledShutdown  sends outstanding responses, flushes and closes the logs, writes .kafka_cleanshutdown
  *   stopped
  *   givingUp            after a failure: acknowledges nothing more, closes the connections, releases files and timers
  *   failed

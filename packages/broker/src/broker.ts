@@ -1,7 +1,7 @@
 /**
  * Runs a broker inside another program, the host. The host passes in a clock, random numbers and storage. The host also
  * opens the listeners and passes each accepted connection to `accept`. The state machine in broker.machine.ts runs the
- * steps of the start and the shutdown (folder `lifecycle`).
+ * steps of the start and the shutdown. These steps are implemented in the folder lifecycle/.
  *
  *   const broker = new Broker(options)
  *   await broker.recover()                    // starting -> recovering -> awaitingListeners

@@ -1,4 +1,4 @@
-/** Tests the limit for the bytes that the broker decompresses for one request. */
+/** Tests the limit on how many bytes the broker decompresses for one request. */
 import { CompressionError, type Compression } from '@odradek/ports';
 import { describe, expect, it } from 'vitest';
 import { DecompressionLimit } from './decompression-limit.ts';

@@ -1,5 +1,5 @@
 /**
- * Limits of the broker that have no configuration key in Kafka. All other limits are configuration keys
+ * Defines the broker's limits for which Kafka has no configuration key. All other limits are configuration keys
  * (config/broker-keys.ts).
  */
 

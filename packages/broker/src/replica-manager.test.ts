@@ -1,6 +1,6 @@
 /**
- * Tests the replicas of a broker: their checkpoints, damaged logs, deleted topics and moved partitions. Some deleted
- * topics are created again, and some partitions are moved away from the broker and then back.
+ * Tests how a broker manages its replicas. The tests cover checkpoints, damaged logs, deleted topics and moved
+ * partitions. Some deleted topics are created again, and some partitions are moved away from the broker and then back.
  */
 import type { PartitionLog } from '@odradek/log';
 import { VolumeError, silentLogger } from '@odradek/ports';

@@ -1,8 +1,8 @@
 /**
  * Contains the current configuration of the broker. A value in the metadata log overrides the value with which the
  * broker was started. If there is neither, the default applies. Settings can change, so other code reads a setting from
- * this module each time the setting is needed. Open logs and replicas are exceptions: each has a copy of its settings.
- * The replica manager updates these copies.
+ * this module each time the setting is needed. There are two exceptions: each replica and each open log has its own
+ * copy of the settings that it uses. The replica manager updates these copies.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
- * Contains the code that all benchmarks share. It creates the temporary topic, distributes the records over the
- * clients, and prints the report.
+ * Contains the code that all benchmarks share. If the user names no topic, this code creates a temporary one. The code
+ * also divides the records among the clients and prints the report.
  */
 import { Admin } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Runs the processes of a development cluster: starts the brokers, forwards their logs, reports when a broker exits,
- * and stops all brokers at the end.
+ * Runs the processes of a development cluster: starts the brokers, forwards their log messages to stderr, reports when
+ * a broker exits, and stops all brokers at the end.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterBanner, describeCluster } from './cluster-banner.ts';

@@ -1,6 +1,7 @@
 /**
- * `odradek complete -- WORDS` prints suggestions for the last word. The completion scripts of the shells call this
- * command. The package @bomb.sh/tab suggests commands and options. The names of topics and groups come from the broker.
+ * `odradek complete -- WORDS` prints the possible completions for the last word of a command line. A shell's script for
+ * tab completion calls `odradek complete`. The package @bomb.sh/tab suggests commands and options. The names of topics
+ * and groups come from the broker.
  */
 import createTab from '@bomb.sh/tab/commander';
 import { Admin } from '@odradek/client';

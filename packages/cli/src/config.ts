@@ -1,6 +1,7 @@
 /**
- * `odradek config` shows and changes the configuration of topics, brokers and groups. Without a topic, broker or group,
- * `odradek config print` shows the settings of the `odradek` command itself, such as the addresses of the brokers.
+ * `odradek config` shows and changes the configuration of topics, brokers and groups. If the user names no topic,
+ * broker or group, `odradek config print` shows the settings of the `odradek` command itself, such as the addresses of
+ * the brokers.
  */
 import { Admin } from '@odradek/client';
 import type { ConfigChange, ConfigEntry, ConfigResource } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Examines the machine for `odradek doctor`: ports, folders, the speed of the disk, and the clock. In tests, a fake
- * replaces this module's implementation of `Machine`.
+ * Examines the machine for `odradek doctor`: ports, folders, the speed of the disk, and the clock. The interface
+ * `Machine` describes these checks. Tests use a fake `Machine` instead of the one in this module.
  */
 import { constants } from 'node:fs';
 import { access, open, readFile, rm, stat, statfs } from 'node:fs/promises';

@@ -1,7 +1,7 @@
 /**
- * Tests calculations of the command `odradek`: latency percentiles, the number of records that each client of a
- * benchmark sends, the new offsets of a group after a reset, and the rates in `odradek top`. Also tests the parser for
- * options that select partitions.
+ * Tests how the `odradek` command calculates these numbers: latency percentiles, the number of records that each client
+ * of a benchmark sends, the new offsets of a group after a reset, and the rates in `odradek top`. Also tests the parser
+ * for options that select partitions.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

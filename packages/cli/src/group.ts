@@ -1,4 +1,4 @@
-/** `odradek group list`, `offsets` and `delete`. */
+/** Implements the commands `odradek group list`, `odradek group offsets` and `odradek group delete`. */
 import { Admin } from '@odradek/client';
 import type { GroupType, TopicPartition } from '@odradek/client';
 import type { ClientOptions } from './connect-options.ts';

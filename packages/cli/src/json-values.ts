@@ -4,7 +4,7 @@
  *
  * - one value per line, as `odradek tail --json` prints them
  * - values that extend over several lines
- * - one JSON array that contains all values, with any line breaks
+ * - one JSON array that contains all values, on one line or on several lines
  */
 export interface JsonText {
   readonly text: string;

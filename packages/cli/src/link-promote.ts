@@ -1,6 +1,6 @@
 /**
- * A link copies topics from another cluster. `odradek link promote` makes these copies writable. The command waits
- * until the broker has copied all records and clients may write to the topics.
+ * The command `odradek link promote` makes the topics of a cluster link writable. These topics are copies of topics in
+ * another cluster. The command waits until the broker has copied all records and the topics are writable.
  */
 import { describeLinks, promoteLink } from '@odradek/client/links';
 import type { ClientOptions } from './connect-options.ts';

@@ -1,7 +1,7 @@
 /**
  * Labels the log lines of several brokers with their node ids. On a terminal, a JSON line is shown as text after the
- * node id. Otherwise a JSON line remains JSON and gets the additional field `broker`. Other lines, such as a fatal
- * error of Node, always start with the node id.
+ * node id. If the output is not a terminal, a JSON line remains JSON and gets the node id in the additional field
+ * `broker`. A line that is not JSON, such as a fatal error of Node.js, always gets the node id as a prefix.
  */
 import { styleFor } from './style.ts';
 import type { World } from './world.ts';

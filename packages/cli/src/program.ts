@@ -1,5 +1,5 @@
 /**
- * Defines the command line of `odradek` with the npm package `commander`. Each command is defined in a file of
+ * Defines the command line of `odradek` with the npm package `commander`. The commands are defined in the folder
  * commands/. The code that executes a command is loaded only when the command runs.
  */
 import { Command } from 'commander';

@@ -1,4 +1,4 @@
-/** `odradek quota list`, `set` and `remove`. */
+/** Implements the command `odradek quota` with its subcommands `list`, `set` and `remove`. */
 import { alterQuotas, listQuotas, type QuotaEntity, type Quotas } from '@odradek/client/quotas';
 import type { ClientOptions } from './connect-options.ts';
 import { withCluster } from './connect.ts';

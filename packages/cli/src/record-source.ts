@@ -1,7 +1,7 @@
 /**
- * Creates the records that `odradek produce` sends. Each line of the input becomes a record. If the input is JSON, each
- * JSON value becomes a record. With `--tombstone`, the command reads no input, and sends a single record without a
- * value.
+ * Creates the records that `odradek produce` sends. If the input format is JSON, each JSON value becomes a record.
+ * Otherwise each line of the input becomes a record. With `--tombstone`, the command reads no input, and sends a single
+ * record without a value.
  */
 import type { ProducerRecord } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

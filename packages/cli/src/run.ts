@@ -1,6 +1,6 @@
 /**
  * Runs a command, and returns its exit code: 0 for success, 1 for failure, and 2 for invalid arguments. If a signal
- * interrupts the command, the exit code is 130 or 143.
+ * interrupts the command, the exit code is 130 for SIGINT and 143 for SIGTERM.
  */
 import { CommanderError } from 'commander';
 import { createProgram, isCommand } from './program.ts';

@@ -1,7 +1,7 @@
 /**
- * Determines the TLS and login settings of a connection. Options such as `--tls` override environment variables, which
- * override the user's configuration file. The file contains settings of Kafka's clients, such as `security.protocol`,
- * so Kafka's tools can read the same file.
+ * Determines the TLS and login settings of a connection. Options such as `--tls` have the highest precedence, then
+ * environment variables, then the user's configuration file. That file uses the same keys as Kafka's clients, such as
+ * `security.protocol`, so Kafka's tools can read it too.
  */
 import type { ConnectOptions, Setting, Settings } from './setting.ts';
 import type { World } from './world.ts';

@@ -1,4 +1,7 @@
-/** Types for the settings with which `odradek` connects to brokers, and for the command-line options that set them. */
+/**
+ * The command `odradek` needs settings to connect to brokers. This file defines the types of these settings and of the
+ * corresponding command-line options.
+ */
 export interface ConnectOptions {
   readonly brokers?: string;
   /** In seconds. */

@@ -1,8 +1,8 @@
 /**
  * `odradek group describe --deliveries` lists the stored delivery states of a share group's records. In each partition,
- * the list begins at the start offset of the group, because all earlier records are finished. A record is available (it
- * will be delivered again), acknowledged or archived. The list does not show which records are locked by members,
- * because locks are not stored.
+ * the list begins at the start offset of the group, because all earlier records are finished. The state of a record is
+ * "available", "acknowledged" or "archived". An available record will be delivered again. The list does not show which
+ * records are locked by members, because locks are not stored.
  */
 import type { Cluster, GroupDescription } from '@odradek/client';
 import { listStoredDeliveries } from '@odradek/client/share-state';

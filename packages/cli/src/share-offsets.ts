@@ -1,6 +1,6 @@
 /**
- * Prints and deletes the offsets of share groups, for `odradek group`. The table has the same columns as the output of
- * Kafka's tool kafka-share-groups.
+ * Prints and deletes the offsets of share groups, for `odradek group`. The offsets are printed as a table with the same
+ * columns as the output of Kafka's tool kafka-share-groups.
  */
 import type { Admin, GroupDescription, GroupLag, ShareGroupOffset } from '@odradek/client';
 import { plural, printMessage } from './messages.ts';

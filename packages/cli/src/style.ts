@@ -1,4 +1,7 @@
-/** Colours for terminals. NO_COLOR (https://no-color.org), --no-color and TERM=dumb disable them. */
+/**
+ * Provides the colours for output to a terminal. The colours are off if NO_COLOR (https://no-color.org), --no-color or
+ * TERM=dumb is set.
+ */
 import pc from 'picocolors';
 import type { Output, World } from './world.ts';
 

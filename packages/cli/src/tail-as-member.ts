@@ -1,7 +1,8 @@
 /**
- * `odradek tail --group` reads a topic as a member of a consumer group. The command commits the offsets of records that
- * were printed or did not match the filter. When the command ends, it may have fetched more records than it has
- * processed. The next member that reads the partitions gets the unprocessed records.
+ * `odradek tail --group` reads a topic as a member of a consumer group. The command commits the offsets of the records
+ * that it has processed. A record counts as processed when the command has printed it, or has skipped it because it
+ * does not match the user's filter. When the command ends, it may have fetched more records than it has processed. The
+ * next member that reads the partitions gets the unprocessed records.
  */
 import { Consumer } from '@odradek/client';
 import { startingPointOf } from './positions.ts';

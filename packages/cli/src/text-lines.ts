@@ -1,6 +1,6 @@
 /**
  * Splits the input of `odradek produce` into lines of UTF-8 text. UTF-16 with a byte order mark is converted to UTF-8.
- * Other encodings are rejected with an error that contains the line number.
+ * Any other input that is not UTF-8 is rejected with an error that contains the line number.
  */
 import { isUtf8 } from 'node:buffer';
 import {

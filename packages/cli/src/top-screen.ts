@@ -1,6 +1,6 @@
 /**
- * Formats the rates that `odradek top` shows, such as records per second. The output consists of tables for a terminal,
- * or of lines for a file.
+ * Formats the rates that `odradek top` shows, such as records per second. For a terminal, the output consists of
+ * tables. For a file, the output has one line for each topic, group or broker.
  */
 import { formatBytes, plural } from './messages.ts';
 import type { Style } from './style.ts';

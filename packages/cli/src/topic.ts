@@ -1,4 +1,4 @@
-/** `odradek topic create`, `list`, `alter` and `delete`. */
+/** Implements the subcommands `create`, `list`, `alter` and `delete` of `odradek topic`. */
 import { Admin, BrokerError } from '@odradek/client';
 import type { Cluster } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';

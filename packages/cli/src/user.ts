@@ -1,4 +1,4 @@
-/** `odradek user list`, `add`, `password` and `remove`. */
+/** Implements the command `odradek user`, with the subcommands `list`, `add`, `password` and `remove`. */
 import type { Cluster } from '@odradek/client';
 import { listUsers, removeUser, setPassword } from '@odradek/client/users';
 import type { PasswordOptions, ScramMechanismName } from '@odradek/client/users';

@@ -1,4 +1,4 @@
-/** Replaces `AbortController` in packages that must not use the globals of Node or browsers. */
+/** Defines a substitute for `AbortController`. It is for packages that must not use the globals of Node or browsers. */
 import type { AbortSignalLike } from '@odradek/ports';
 
 export class AbortSource implements AbortSignalLike {

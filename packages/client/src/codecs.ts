@@ -1,6 +1,6 @@
 /**
- * Loads a compression codec before the client compresses or decompresses a batch with it. In a browser, a codec may
- * have to be downloaded first. Compression and decompression are synchronous, so they cannot wait for the download.
+ * Loads a compression codec before the client needs the codec to compress or decompress a batch. In a browser, a codec
+ * may have to be downloaded first. Compression and decompression are synchronous, so they cannot wait for the download.
  */
 import { batchesIn } from '@odradek/protocol/core';
 import type { CompressionName, FetchResponse } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Stores the leaders of partitions. The client learns them from Metadata responses, and from former leaders, which name
- * the new leader in their responses (KIP-951). A leader with an older epoch than the known one is ignored (KIP-320).
+ * Stores the leaders of partitions. The client learns the leaders from Metadata responses. A former leader can also
+ * name the new leader in a response (KIP-951). The client ignores a reported leader whose epoch is older than the
+ * latest known epoch of the partition (KIP-320).
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol/core';
 import type { MetadataResponse } from '@odradek/protocol';

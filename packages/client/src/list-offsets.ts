@@ -1,4 +1,4 @@
-/** Looks up offsets without a consumer. */
+/** Looks up offsets in partitions by timestamp. The caller does not need a consumer. */
 import type { Cluster } from './cluster.ts';
 import { lookUpOffsets } from './consumer/offset-lookup.ts';
 import { partitionKey } from './consumer/topic-partition.ts';

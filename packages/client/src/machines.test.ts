@@ -1,5 +1,5 @@
 /**
- * Tests the state machines for the membership in a group and for the heartbeat. Classic groups and groups with a newer
+ * Tests the client's state machines for group membership and for heartbeats. Classic groups and groups with a newer
  * protocol (KIP-848, KIP-932) have different state machines. The tests send every event in every state, and compare the
  * next states with a table. If the table has no entry for an event, the state must ignore the event.
  */

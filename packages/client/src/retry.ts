@@ -1,4 +1,7 @@
-/** Repeats failed calls after growing pauses. An AbortSignal can end the waiting. */
+/**
+ * Retries a call that has failed. The pause between attempts grows with each failure, up to a limit. The caller can
+ * stop waiting with an AbortSignal.
+ */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ClientClosed, isRetriable } from './errors.ts';
 import type { ClientHost } from './host.ts';

@@ -1,4 +1,4 @@
-/** Adds defaults to options. An option that is undefined or null does not replace its default. */
+/** Fills in default values for options that are missing, undefined or null. */
 export const withDefaults = <Defaults extends object, Options extends object>(
   defaults: Defaults,
   options: Options,

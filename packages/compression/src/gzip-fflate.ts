@@ -1,6 +1,7 @@
 /**
- * Compresses and decompresses gzip with the library fflate. This module adds what fflate does not have: a limit for the
- * size of the output, and checks of the CRC-32 and the length.
+ * Compresses and decompresses gzip with the library fflate. During decompression, this module does two things that
+ * fflate does not do. It limits the size of the output. It also checks the output against the CRC-32 and the length in
+ * the gzip trailer.
  */
 import { CompressionError } from '@odradek/ports';
 import { Gunzip, gzipSync } from 'fflate';

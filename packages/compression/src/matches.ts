@@ -1,7 +1,8 @@
 /**
- * Contains the code that LZ4 and snappy share. Both formats store data as literal bytes and matches, in different
- * encodings. A match repeats earlier bytes. These bytes begin at most 64 KiB before the match. This module finds
- * matches. It also has the functions that copy literal bytes and matches.
+ * Contains the code that LZ4 and snappy share. Both formats split data into two kinds of pieces, but encode the pieces
+ * differently. A literal contains bytes as they are. A match repeats earlier bytes, which begin at most 64 KiB before
+ * the match. This module searches the data for matches. It also has the functions that copy the bytes of a literal or
+ * of a match.
  */
 
 /** In both formats a shorter match would save nothing. */

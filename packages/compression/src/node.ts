@@ -1,6 +1,6 @@
 /**
- * Provides Kafka's four codecs in Node. gzip comes from Node. zstd comes from Node, too, or from WebAssembly if Node
- * does not have it. This package itself implements snappy and LZ4.
+ * Provides Kafka's four codecs in Node. Node itself implements gzip and zstd. If the Node version lacks zstd, a
+ * WebAssembly implementation is used. This package implements snappy and LZ4.
  */
 import type { Compression } from '@odradek/ports';
 import { gzipCompress, gzipDecompress } from './gzip.ts';

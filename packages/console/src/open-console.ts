@@ -1,5 +1,5 @@
 /**
- * The console as one module for pages without a build step:
+ * Provides Odradek's web console as a single module. A web page can import this module without a build step:
  *
  *     <script type="module">
  *       import { openConsole } from './console.js';

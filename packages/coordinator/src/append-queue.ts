@@ -1,7 +1,7 @@
 /**
- * Queues the appends of a coordinator to one partition, in log order. An append stays in the queue until its outcome is
- * known. If the records are committed, the queue first applies them to the coordinator's state in memory. Then the
- * queue notifies the caller.
+ * A queue of the records that a coordinator is appending to one partition, in log order. The records stay in the queue
+ * until they are committed or the append operation has failed. If the records are committed, the queue first applies
+ * them to the coordinator's state in memory. Then the queue notifies the caller.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Clock } from '@odradek/ports';

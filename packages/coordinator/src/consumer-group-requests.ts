@@ -1,7 +1,7 @@
 /**
- * Handles the requests for consumer groups, which use the new group protocol (KIP-848). A member with this protocol can
- * also join a classic group if `group.consumer.migration.policy` allows it. The classic group then becomes a consumer
- * group.
+ * Handles the requests for consumer groups. Here, a "consumer group" is a group that uses the new group protocol
+ * (KIP-848). A consumer that uses this protocol can also join a classic group if `group.consumer.migration.policy`
+ * allows it. The classic group then becomes a consumer group.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { ClassicMembers } from './consumer-groups/classic-members.ts';

@@ -1,6 +1,7 @@
 /**
- * Watches the deadlines of many members with a single timer, which is set for the earliest deadline. A heartbeat
- * changes only the deadline of its member, and not the timer. So heartbeats are cheap.
+ * Uses a single timer to watch the deadlines of many group members. The timer is set for the earliest deadline. When a
+ * member sends a heartbeat, only the deadline of this member changes, and the timer stays as it is. So heartbeats are
+ * cheap.
  */
 import type { Clock } from '@odradek/ports';
 import { STANDSTILL_MS, TIMER_DELAY_MS_MAX } from './config.ts';

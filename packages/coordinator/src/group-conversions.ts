@@ -1,8 +1,8 @@
 /**
- * Converts a classic group that has members into a group with the consumer protocol (KIP-848), and back. So one member
- * after another can switch to the other protocol while the group keeps running. The functions in this file only return
- * the contents of the records that describe the converted group. The coordinator writes these records to the log and
- * applies them.
+ * Converts a non-empty group from the classic protocol to the consumer protocol (KIP-848), or the other way round. So
+ * one member after another can switch to the other protocol while the group keeps running. The functions in this file
+ * only return the contents of the records that describe the converted group. The coordinator writes these records to
+ * the log and applies them.
  */
 import type { Uuid } from '@odradek/protocol';
 import {

@@ -1,7 +1,7 @@
 /**
- * Coordinates classic groups, consumer groups with the new protocol (KIP-848) and share groups (KIP-932). The
- * coordinator manages the members, assignments and committed offsets of the groups. A group belongs to the broker that
- * leads the group's partition of __consumer_offsets.
+ * Coordinates three types of groups: classic groups, consumer groups that use the new protocol (KIP-848), and share
+ * groups (KIP-932). The coordinator manages the members, assignments and committed offsets of the groups. A group
+ * belongs to the broker that leads the group's partition of __consumer_offsets.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { AnyActor } from 'xstate';

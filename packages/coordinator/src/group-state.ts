@@ -1,6 +1,7 @@
 /**
- * The state of one classic group: its members and their sessions, its state machine, and the pending writes. Group,
- * GroupJoins and GroupMachineEffects share this state.
+ * The state of one classic group: its members and their sessions, its state machine, and the number of write operations
+ * that are in progress on __consumer_offsets. The classes `Group`, `GroupJoins` and `GroupMachineEffects` share this
+ * state.
  */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';

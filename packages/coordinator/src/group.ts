@@ -1,7 +1,7 @@
 /**
- * Manages one group whose members use the classic protocol (JoinGroup and SyncGroup). Each request is first checked.
- * Then the list of members changes, and the group's state machine (group.machine.ts) receives an event. The actions of
- * the state machine send responses and write records.
+ * Manages one group whose members use the classic protocol (JoinGroup and SyncGroup). The group first checks each
+ * request. Then it updates its list of members, and sends an event to its state machine (group.machine.ts). The state
+ * machine runs actions that send the responses and write records to the log.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { readClassicAssignment, withoutTopics } from './consumer-groups/consumer-protocol.ts';

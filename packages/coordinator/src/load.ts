@@ -1,6 +1,6 @@
 /**
  * Reads one partition of a coordinator's topic, such as __consumer_offsets, from its beginning. Records of unknown
- * types are skipped and counted. They can come from a newer version of Kafka.
+ * types are skipped and counted. Such records can come from a newer version of Kafka.
  */
 import { batchesIn, MalformedFrame, parseEndTxnMarker, recordsIn } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker } from '@odradek/protocol';

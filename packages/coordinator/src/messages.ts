@@ -1,6 +1,7 @@
 /**
- * Types for the requests and responses of the group coordinator. They are derived from the messages in the protocol
- * package. The types of responses allow the coordinator to leave out fields that have their default value.
+ * Types for the requests and responses of the group coordinator. These types are derived from the message definitions
+ * in the protocol package. The types of responses allow the coordinator to leave out fields that have their default
+ * value.
  */
 import type {
   consumerGroupDescribeResponse,

@@ -1,8 +1,8 @@
 /**
- * Holds the committed state of one partition of __consumer_offsets. For each group, the state contains the last stored
- * generation and the offsets. The state changes only after a record is committed in the log (replicated). So clients
- * never see an offset that could still be lost. A new leader of the partition reads the records again and gets the same
- * state.
+ * Holds the state that results from the records in one partition of __consumer_offsets. For each group, the state
+ * contains the committed offsets and the last stored generation. A record changes the state only after the record has
+ * been replicated. So clients never see an offset that could still be lost. A new leader of the partition reads the
+ * records again and gets the same state.
  */
 import { PendingOffsets } from './pending-offsets.ts';
 import type {

@@ -1,6 +1,6 @@
 /**
- * Returns the partition of __consumer_offsets that stores a group. The result is the same as in Kafka. So Odradek finds
- * the groups in logs that Kafka has written, and Kafka's tools find Odradek's groups.
+ * Returns the partition of __consumer_offsets that stores the offsets and metadata of a group. The result is the same
+ * as in Kafka. So Odradek finds the groups in logs that Kafka has written, and Kafka's tools find Odradek's groups.
  */
 export function partitionFor(groupId: string, partitionCount: number): number {
   const hash = javaHashCode(groupId);

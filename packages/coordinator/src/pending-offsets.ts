@@ -1,7 +1,7 @@
 /**
- * Stores the offsets that producers have sent with TxnOffsetCommit (KIP-98). These offsets take effect when the
- * transaction is committed. If the group commits a newer offset of the same partition before that, the pending offset
- * is dropped.
+ * Stores the offsets that producers have sent with TxnOffsetCommit (KIP-98). Such an offset is pending, and takes
+ * effect only when its transaction is committed. A pending offset is dropped if the consumer group commits a newer
+ * offset for the same partition in the meantime.
  */
 import type { OffsetCommitRecord } from './records/records.ts';
 import type { ProducerIdentity } from './transactions/metadata.ts';

@@ -1,6 +1,7 @@
 /**
- * One partition of __consumer_offsets that this broker leads. A `Shard` has the committed state from the log, the
- * groups in memory, and the pending appends.
+ * A `Shard` manages one partition of __consumer_offsets that this broker leads. The `Shard` holds the groups in memory,
+ * and queues the records that must be appended to the partition. It also holds the state that results from the records
+ * that have already been replicated.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from './append-queue.ts';

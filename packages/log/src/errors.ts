@@ -1,4 +1,7 @@
-/** The errors of this package. Messages about damaged files and wrong topic ids say what an operator can do. */
+/**
+ * The errors of this package. If a file is damaged or a topic id is wrong, the error message says what an operator can
+ * do.
+ */
 
 export interface LogEnd {
   /** -1 if the log has no records. */

@@ -1,6 +1,6 @@
 /**
  * Tests a log with failing disks, damaged files, and callers that ignore backpressure. Each failure must cause a clear
- * error and lose no acknowledged record.
+ * error, and the log must not lose any acknowledged record.
  */
 import { describe, expect, it } from 'vitest';
 import {

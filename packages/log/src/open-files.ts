@@ -5,7 +5,7 @@
  *
  * Invariants:
  *
- * - A file has at most one handle, and is closed only while it has no users.
+ * - A file has at most one handle, and is closed only while no operation is using the file.
  * - Written bytes are synced on the handle that wrote them. Otherwise a write error could be missed. So a file with
  *   unsynced bytes is synced before it is closed.
  */

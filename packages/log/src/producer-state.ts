@@ -1,6 +1,6 @@
 /**
- * The state of the producers of a partition (KIP-98). For each producer, the state records the producer epoch, the last
- * five batches, the open transaction and the coordinator epoch. The last batches show whether a new batch is a
+ * The state of the producers of a partition (KIP-98). For each producer, the state contains the producer epoch, the
+ * last five batches, the open transaction and the coordinator epoch. These five batches show whether a new batch is a
  * duplicate, or whether batches are missing.
  */
 import { offset, ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * When a consumer reads a log sequentially, this class reads the next part of the file while the consumer still
- * processes the current part. So the disk and the network are busy at the same time. The memory for parts that were
- * read ahead is limited. When the limit is reached, the oldest parts are dropped.
+ * Reads ahead for a consumer that reads a log sequentially. While the consumer still processes one part of a segment
+ * file, `ReadAhead` loads the next part. So the disk and the network are busy at the same time. The memory for parts
+ * that were read ahead is limited. When the limit is reached, the oldest parts are dropped.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { READ_AHEAD_BYTES_MAX } from './limits.ts';

@@ -1,8 +1,8 @@
 /**
- * Deletes whole segments at the start of the log, oldest first. A segment is deleted when it is below the log start
- * offset or older than retention.ms. A segment is also deleted if the size of the log without this segment is still at
- * least retention.bytes. DeleteRecords moves the log start offset. Segments with records above the high watermark are
- * not deleted.
+ * Deletes whole segments at the start of the log, oldest first. A segment is deleted when it is older than
+ * retention.ms, or when it is below the log start offset (which a DeleteRecords request can raise). A segment is also
+ * deleted if the size of the log without this segment is still at least retention.bytes. Segments with records above
+ * the high watermark are not deleted.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Adds accepted batches to the tail (tail.ts), and queues them for writing to disk. The tail is the newest part of the
- * log, and is kept in memory.
+ * After the log has accepted a batch, this module adds the batch to the tail (tail.ts) and queues it for writing to
+ * disk. The tail is the newest part of the log, and is kept in memory.
  */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';

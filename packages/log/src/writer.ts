@@ -1,7 +1,7 @@
 /**
- * Writes appended batches to disk, several at a time ("group commit" in databases). Appends that arrive during a write
- * are combined into the next write. The setting flush.messages decides whether an append is acknowledged as soon as it
- * is written, or only after the file is synced to disk. The writer stops after the first failure.
+ * Writes the log's new batches to disk, several at a time. Databases call this "group commit". Appends that arrive
+ * during a write are combined into the next write. The setting flush.messages decides whether an append is acknowledged
+ * as soon as it is written, or only after the file is synced to disk. The writer stops after the first failure.
  */
 import type { Offset } from '@odradek/protocol';
 import type { Clock, FullVolumeRetry, TimerHandle } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Creates the logger of a broker in Node. It writes JSON, or text for a terminal. */
+/** Creates the logger of a broker in Node. The logger writes either JSON for programs or text for a terminal. */
 import { pino } from 'pino';
 import type { LogFields, Logger } from '@odradek/ports';
 import { formatForPeople } from './log-format.ts';

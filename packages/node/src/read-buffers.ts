@@ -1,5 +1,5 @@
 /**
- * A pool of buffers for reads from the disk. With the pool, reads reach 2.2 GB/s instead of 1.3 GB/s (measured).
+ * A pool of buffers for reading from the disk. The pool raises the measured throughput from 1.3 GB/s to 2.2 GB/s.
  * Without the pool, each read has to allocate new memory. The allocation costs more than the read itself: the operating
  * system has to map the memory, and the garbage collector has to free it.
  */

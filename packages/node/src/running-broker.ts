@@ -1,5 +1,5 @@
 /**
- * Defines the types of the options and the result of `startBroker` (start-broker.ts). The command `odradek up` calls
+ * Defines the types that `startBroker` (start-broker.ts) takes and returns. The command `odradek up` calls
  * `startBroker`.
  */
 import type { ConfigEntry } from '@odradek/broker';

@@ -1,6 +1,7 @@
 /**
- * Hashes and derived keys for authentication: the interface, and its implementation with `crypto.subtle`. In a browser
- * `crypto.subtle` exists only in pages that were loaded over https or from localhost.
+ * Defines the interface through which authentication code computes hashes and derives keys. This file also implements
+ * the interface with `crypto.subtle`. In a browser, `crypto.subtle` exists only in pages that were loaded over https or
+ * from localhost.
  */
 export type HashName = 'SHA-256' | 'SHA-512';
 

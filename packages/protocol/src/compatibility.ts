@@ -1,4 +1,7 @@
-/** Contains old exports for existing programs. This repository does not use them any more. */
+/**
+ * Contains old functions and constants that are still exported because existing programs may import them. This
+ * repository does not need these exports any more.
+ */
 import { ApiKey } from './api-key.ts';
 import { requestHeaderVersion } from './request-header.ts';
 import { batchesIn } from './records/batches.ts';

@@ -1,7 +1,7 @@
 /**
  * Kafka's error codes from -1 to 133, their names, and which of them are retriable. An error code is a value in a
- * response, not an exception. The error messages are in the separate module errors.ts, because they would make the
- * client for web pages too large.
+ * response, not an exception. The error messages are in the separate module errors.ts. If the messages were in this
+ * file, the client's bundle for web pages would be too large.
  */
 
 export const ErrorCode = {

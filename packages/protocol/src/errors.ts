@@ -1,6 +1,6 @@
 /**
- * Contains a general message for each Kafka error code, for logs and users. If a response has a field for an error
- * message, the request handler writes a more specific message.
+ * Contains a general message for each Kafka error code. These messages are logged or shown to users. If a response has
+ * a field for an error message, the request handler writes a more specific message.
  */
 import { ErrorCode, errorName, isRetriableCode } from './error-codes.ts';
 import type { ErrorName } from './error-codes.ts';

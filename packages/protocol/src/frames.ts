@@ -1,6 +1,7 @@
 /**
- * Splits a byte stream into frames, and adds the length to frames that are sent. A frame is a length (int32) followed
- * by that number of bytes. The stream arrives in chunks, and a frame can start and end anywhere in a chunk.
+ * Splits an incoming byte stream into frames, and writes the length field of outgoing frames. A frame is a length
+ * (int32) followed by that number of bytes. The stream arrives in chunks, and a frame can start and end anywhere in a
+ * chunk.
  */
 import { MalformedFrame } from './bytes/malformed-frame.ts';
 import type { Writer } from './bytes/writer.ts';

@@ -1,5 +1,5 @@
 /**
- * The errors of the metadata quorum for which Kafka's protocol has no error code. Each message says what to do. If the
+ * The metadata quorum's errors that have no error code in Kafka's protocol. Each error message says what to do. If the
  * quorum refuses a change to the metadata (a ZooKeeper-like tree), none of these errors is thrown. The caller gets a
  * `TreeError` as the result instead.
  */

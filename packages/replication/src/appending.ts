@@ -1,7 +1,7 @@
 /**
- * Appends the records of clients and coordinators to the log of a partition, and acknowledges them. With acks=all, the
- * acknowledgement waits until the records are committed. With acks=1, it waits until the leader has flushed them. This
- * differs from Apache Kafka, where acks=1 does not wait for the disk.
+ * Appends records to the log of a partition, and acknowledges them. The records come from clients or from coordinators.
+ * With acks=all, the acknowledgement waits until the records are committed. With acks=1, the acknowledgement waits
+ * until the leader has flushed the records. This differs from Apache Kafka, where acks=1 does not wait for the disk.
  */
 import type { AppendOutcome } from '@odradek/log';
 import { ErrorCode, type Offset } from '@odradek/protocol';

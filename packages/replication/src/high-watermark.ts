@@ -1,7 +1,7 @@
 /**
  * Computes the high watermark: the smallest log end offset of the in-sync replicas. The high watermark never moves back
- * (docs/simulator.md, replication rule 2). In the leader's own log, only the flushed records count. Otherwise consumers
- * could read a record that is not on any disk yet.
+ * (docs/simulator.md, replication rule 2). For the leader's own log, the computation includes only records that have
+ * been flushed. Otherwise consumers could read a record that is not on any disk yet.
  */
 import { offset, type NodeId, type Offset } from '@odradek/protocol';
 

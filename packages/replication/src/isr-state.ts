@@ -1,7 +1,8 @@
 /**
- * Contains a leader's view of the ISR: the committed ISR, and at most one proposed change. Until the controller
- * answers, the leader does not know whether the change is committed. So the high watermark waits for all replicas that
- * might be in the ISR. The field `maximal` lists these replicas.
+ * Contains a leader's view of the ISR: the committed ISR, and at most one proposed change. The leader sends the
+ * proposed change to the controller. Until the controller answers, the leader does not know whether the change is
+ * committed. So the leader advances the high watermark only over records that are on all replicas that might be in the
+ * ISR. The field `maximal` lists these replicas.
  */
 import type { NodeId } from '@odradek/protocol';
 

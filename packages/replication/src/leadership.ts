@@ -1,6 +1,6 @@
 /**
  * Contains the state that the leader of a partition keeps during one leader epoch: the progress of the followers, the
- * ISR, and a proposed change of the ISR. Calculates the high watermark from this state. This class does no I/O. The
+ * ISR, and a proposed change of the ISR. `Leadership` calculates the high watermark from this state, and does no I/O.
  * `ReplicaCluster` (cluster-view.ts) sends the proposed changes to the controller.
  */
 import type { PartitionLog } from '@odradek/log';

@@ -1,6 +1,6 @@
 /**
- * Answers the reads of clients and followers. The code first checks whether the reader may read, and up to which
- * offset. The fetches of followers also advance the high watermark.
+ * Reads the log of a partition for clients and followers. The code first checks whether the client or follower may read
+ * from this replica, and up to which offset. A fetch request from a follower can also advance the high watermark.
  */
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, leaderEpoch, type Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Contains the callbacks of fetches that wait for records. All callbacks are called when the high watermark or the log
- * start offset advances, or the role of the replica changes. If a fetch comes from a follower, its callback is also
- * called after each append, because followers read uncommitted records.
+ * start offset advances, or the role of the replica changes. The callback of a follower's fetch is also called after
+ * each append, because followers also read records above the high watermark.
  */
 export type ReadWatcher = () => void;
 

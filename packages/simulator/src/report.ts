@@ -1,6 +1,7 @@
 /**
- * Formats the result of a simulation run that has broken a rule. The text contains the rule, the timeline of faults,
- * and the last lines that each part of the simulation, such as a broker, wrote to the trace.
+ * Formats the result of a simulation run that has broken a rule. A rule is a condition that must hold in every run. The
+ * report contains the broken rule and the timeline of faults. For each part of the simulation, such as a broker, the
+ * report also shows the last lines that this part wrote to the trace.
  */
 import type { SimulationResult } from './simulation-options.ts';
 import type { TraceLine } from './trace.ts';

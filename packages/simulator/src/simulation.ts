@@ -1,6 +1,7 @@
 /**
- * Runs one simulation. First the brokers and clients run with faults, and no rule may be broken (safety). Then all
- * faults end, and every operation must complete within a time limit (liveness). At the end the whole state is checked.
+ * Runs one simulation. First the simulator injects faults while the brokers and clients run, and checks that no
+ * invariant is violated (safety). Then all faults end, and every operation must complete within a time limit
+ * (liveness). At the end the whole state is checked.
  */
 import { restartIfUnhealthy } from './faults/disk-faults.ts';
 import type { BrokerNode } from './nodes/broker-node.ts';

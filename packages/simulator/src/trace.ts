@@ -1,6 +1,7 @@
 /**
- * Records the trace of a simulation run: a hash of all events, and readable lines. The hash shows whether two runs with
- * the same seed were equal. To save memory, only recent lines and lines about important events (milestones) are kept.
+ * Keeps the trace of a simulation run. The trace consists of readable lines of text and a hash of all events. The hash
+ * shows whether two runs with the same seed were equal. To save memory, only recent lines and lines about important
+ * events (milestones) are kept.
  */
 import type { Process } from './time/process.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Decodes the keys and values of records. The result is a promise only if a decoder of the topic is asynchronous, for
- * example because it checks a schema.
+ * Decodes the keys and values of records. The result is a promise only if the topic's decoder for keys or for values is
+ * asynchronous. For example, a decoder that checks a schema can be asynchronous.
  */
 import type { Message, Topic } from '@odradek/client';
 

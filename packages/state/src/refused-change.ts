@@ -1,6 +1,6 @@
 /**
- * Notifies an application when the server refuses a change that the application has made. The application can then
- * discard the change or send it again.
+ * An application changes its state by sending records to the server. This module notifies the application when the
+ * server refuses such a change. The application can then discard the change or send it again.
  */
 import type { Message } from '@odradek/client';
 import { BrokerError, asError } from '@odradek/client/errors';

@@ -1,8 +1,8 @@
 /**
- * Stores snapshots in the browser's IndexedDB. A snapshot contains the state of a table or a view. A web page computes
- * this state from the records of a topic. With a snapshot, the page need not read the whole topic again on each visit.
- * The state is computed from the topic again if the snapshot is missing or damaged, has another format, or belongs to
- * another version of the view.
+ * Stores snapshots in the browser's IndexedDB. A snapshot contains state that a web page has computed from the records
+ * of a topic: the rows of a table, or the value of a view (for example a sum). With a snapshot, the page need not read
+ * the whole topic again on each visit. The page computes the state from the topic again if the snapshot is missing, is
+ * damaged, has a different storage format, or belongs to a different version of the view.
  */
 import { openDB } from 'idb';
 import type { DBSchema, IDBPDatabase } from 'idb';

@@ -1,7 +1,7 @@
 /**
- * Receives the records of a topic for one table (the latest record of each key) or one view (state computed from all
- * records). Remembers how far this table or view has read. All tables and views of a topic share one consumer
- * (topic-reader.ts).
+ * Receives the records of a topic for one table or one view, and remembers how far this table or view has read. A table
+ * holds the latest record of each key. A view holds state that is computed from all records. All tables and views of a
+ * topic share one consumer (topic-reader.ts).
  */
 import type { ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import type { StateBus } from './state-bus.ts';

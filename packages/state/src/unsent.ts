@@ -1,6 +1,7 @@
 /**
- * Holds the changes that the application has made, until they appear in the topic. The web page computes its state from
- * the topic, and then applies these changes in the order in which they were made.
+ * An application in a web page computes its state from a topic, and writes its changes to that topic. This class holds
+ * each change until the change appears in the topic. Meanwhile, these changes are applied on top of the computed state,
+ * oldest first.
  */
 import type { Message } from '@odradek/client';
 

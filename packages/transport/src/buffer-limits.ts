@@ -1,4 +1,4 @@
-/** Limits for the buffers of unsent bytes. All kinds of connections use them. */
+/** Defines limits for the buffers of unsent bytes. All kinds of connections use these limits. */
 
 /** The high-water mark of unsent bytes: `send` returns false from here on. `onDrain` is called at half of it. */
 export const sendHighWaterBytes = 1024 * 1024;

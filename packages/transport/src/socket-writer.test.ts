@@ -1,4 +1,4 @@
-/** Tests when SocketWriter passes data to its socket, and when it calls `onDrain`. */
+/** Tests that SocketWriter passes data to its socket at the right time, and calls `onDrain` at the right time. */
 import { Duplex } from 'node:stream';
 import { expect, it } from 'vitest';
 import { SocketWriter, type FlushTime } from './socket-writer.ts';

@@ -1,6 +1,6 @@
 /**
- * Writes data to a socket. TCP connections and the server's end of WebSockets use this module. All writes within one
- * turn of the event loop are sent together, with one system call (writev). For this purpose the socket is corked at the
+ * Writes data to a socket. TCP connections and the server's end of WebSockets use this module. All data that is written
+ * during one turn of the event loop is sent with one system call (writev). For this purpose the socket is corked at the
  * first write, and uncorked when the turn ends. With a hundred small requests in flight, corking gives four to six
  * times the throughput. With a single request in flight, corking costs nothing. The data is not copied.
  *
@@ -9,9 +9,9 @@
  * would be sent only after the consumer has processed those records. So client connections use
  * `flushTime: 'microtask'`, which sends the request earlier and gives 1.3 times the throughput.
  *
- * Backpressure has two thresholds. `write` returns false when `sendHighWaterBytes` or more are unsent. `onDrain` is
- * called when at most half of `sendHighWaterBytes` is unsent. So the socket still has data to send when the caller
- * continues.
+ * Backpressure has two thresholds. `write` returns false when the amount of unsent data is at least
+ * `sendHighWaterBytes`. `onDrain` is called when the amount has fallen to half of `sendHighWaterBytes` or less. So the
+ * socket still has data to send when the caller continues.
  */
 import type { Duplex } from 'node:stream';
 import { sendHighWaterBytes, reportedBytesMin } from './buffer-limits.ts';

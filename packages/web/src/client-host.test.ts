@@ -1,6 +1,6 @@
 /**
- * Tests the environment in which a client runs in a browser: the addresses of its WebSockets, the codecs and the
- * checksum.
+ * Tests `createBrowserClientHost`, which provides the environment for a client in a browser. The tests cover WebSocket
+ * URLs, compression codecs and the checksum function.
  */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { CompressionError } from '@odradek/ports';

@@ -1,5 +1,5 @@
-// Parses the declarations (.d.ts) of one entry point of the package. The result contains the exports, their comments,
-// and the types that the exports use.
+// Parses the declarations (.d.ts) of one entry point of the package. The result contains each exported item, its
+// comment, and the types to which the item refers.
 import { parseSync } from 'rolldown/utils';
 
 /**

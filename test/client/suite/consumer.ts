@@ -1,6 +1,6 @@
 /**
- * Tests of a consumer whose partitions are assigned manually, without a group: positions, pauses, transactions, fetch
- * sessions and leader epochs.
+ * Tests a consumer whose partitions are assigned manually, without a group. The tests cover the consumer's position,
+ * paused partitions, transactions, fetch sessions and leader epochs.
  */
 import { describe, expect, it } from 'vitest';
 import { BrokerError, Consumer, Producer } from '@odradek/client';

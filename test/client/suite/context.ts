@@ -1,4 +1,4 @@
-/** Starts a broker for the client's tests, and contains the steps that several tests use. */
+/** Starts a broker for the tests of the client, and defines helper functions that several of these tests use. */
 import { Admin, Bus, Cluster, Consumer, Producer } from '@odradek/client';
 import type { ClientHost, ClusterOptions, ConsumerOptions, TopicPartition } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Describes where the client's tests run, and how they reach a broker. For example, the client runs in Node or in a
- * page, and connects over TCP or WebSocket. This file imports nothing from Node, so that it can run in a page.
+ * Describes where the client's tests run, and how they reach a broker. For example, the client runs in Node or in a web
+ * page, and connects over TCP or WebSocket. This file imports nothing from Node, so that a web page can load the file.
  */
 import type { ClientHost } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

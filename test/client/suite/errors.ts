@@ -1,6 +1,6 @@
 /**
- * Tests of the errors that the client reports, mostly after a mistake of the caller. Each error must say what happened
- * and what to do, and arrive within the configured timeout.
+ * Tests the errors that the client reports. Most of these errors result from a mistake of the caller. Each error must
+ * say what happened and what to do. The client must report the error within the configured timeout.
  */
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,4 +1,7 @@
-/** Lists the files in which corruption.test.ts flips bits, and the valid outcomes for each file. */
+/**
+ * Lists the kinds of files that corruption.test.ts damages by flipping bits. Each entry also says how the broker may
+ * react to the damage.
+ */
 
 /** The state of the data folder: the broker was killed, or was stopped cleanly. */
 export type Image = 'killed' | 'stopped';

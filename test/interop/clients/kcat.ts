@@ -1,6 +1,6 @@
 /**
- * Writes and reads test records with the command kcat, which uses librdkafka. To write records, the test passes them to
- * the standard input of kcat.
+ * Lets tests produce and consume records with the command kcat, which uses librdkafka. The records to produce are
+ * passed to kcat on standard input.
  */
 import { expect } from 'vitest';
 import { run } from '../../support/run.ts';

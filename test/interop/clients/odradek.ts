@@ -1,4 +1,4 @@
-/** Writes and reads test records with the producer and consumer of @odradek/client. */
+/** Uses the producer and the consumer of @odradek/client to write and read the records of a test. */
 import { Cluster, Consumer, Producer } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import type { Sample } from '../record-cases.ts';

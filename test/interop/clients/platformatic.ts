@@ -1,7 +1,7 @@
 /**
- * Writes and reads test records with @platformatic/kafka 1.35. This client represents the headers of a record as a Map,
- * whose keys are buffers. Two buffers with the same bytes are different keys. So a record can have several headers with
- * the same name.
+ * Uses @platformatic/kafka 1.35 to produce and consume the records of a test. This client represents the headers of a
+ * record as a Map, whose keys are buffers. Two buffers with the same bytes are different keys. So a record can have
+ * several headers with the same name.
  */
 import { Consumer, MessagesStreamModes, Producer } from '@platformatic/kafka';
 import type { Sample } from '../record-cases.ts';

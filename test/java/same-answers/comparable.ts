@@ -1,6 +1,6 @@
 /**
- * Prepares responses of Odradek and of Apache Kafka for a comparison. Removes the fields that may differ, such as ids,
- * addresses and error messages, and sorts lists.
+ * Prepares responses of Odradek and of Apache Kafka for a comparison. This module sorts the lists in a response. It
+ * also removes the fields that are allowed to differ, such as ids, addresses and error messages.
  */
 
 /** Shortens bytes and long strings, so that a failure is readable. */

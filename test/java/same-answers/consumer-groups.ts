@@ -1,6 +1,7 @@
 /**
- * Compares the responses of Odradek and Apache Kafka to requests of the consumer protocol (KIP-848). In this protocol,
- * each client chooses its own member id. So the test can send the same requests to both brokers.
+ * Sends requests of the consumer protocol (KIP-848) to Odradek and to Apache Kafka, and compares the responses. In this
+ * protocol, each client chooses its own member id. So the test can use the same member ids, and therefore the same
+ * requests, with both brokers.
  */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Tests which messages a consumer delivers, in which order, and which events it reports. The tests run with KafkaJS and
- * with its replacement `odradek/kafkajs`.
+ * Tests the messages that a consumer delivers, their order, and the events that the consumer reports. The tests run
+ * with KafkaJS and with its replacement `odradek/kafkajs`.
  */
 import { describe, expect, it } from 'vitest';
 import { until } from '../../support/until.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests from which offset a consumer continues, and which offsets it commits. The tests run with KafkaJS and with its
- * replacement `odradek/kafkajs`.
+ * Tests the offset at which a consumer resumes, and the offsets that the consumer commits. The tests run with KafkaJS
+ * and with its replacement `odradek/kafkajs`.
  */
 import { describe, expect, it } from 'vitest';
 import { until } from '../../support/until.ts';

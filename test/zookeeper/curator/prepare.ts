@@ -1,9 +1,10 @@
 /**
- * Downloads Curator's jars, compiles the Java classes of this folder, and lists Curator's tests.
+ * Downloads Curator's jars, compiles the Java classes of this folder, and lists Curator's tests. Apache Curator is a
+ * Java library for ZooKeeper.
  *
  * The tests run unchanged. Our classes come first on the class path, so they replace Curator's classes of the same
- * name. The classes in `java/both` are used with ZooKeeper and with Odradek. Those in `java/odradek` are used only with
- * Odradek.
+ * name. The classes in `java/both` are used whether the tests run against ZooKeeper or against Odradek. The classes in
+ * `java/odradek` are used only when the tests run against Odradek.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,7 +1,8 @@
 /**
- * Runs Curator's tests against one side of the comparison: ZooKeeper or Odradek. As in Curator's own build, each class
- * gets a new JVM, and a test that fails is repeated up to two times. The results of each side are kept in .cache/. So
- * you can run one side again, and compare it with the stored results of the other side.
+ * Runs the tests of Curator, a ZooKeeper client, against either ZooKeeper or Odradek. These two servers are called the
+ * sides. As in Curator's own build, each test class gets a new JVM, and a test that fails is repeated up to two times.
+ * The results of each side are kept in .cache/. So you can run one side again, and compare the new results with the
+ * stored results of the other side.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

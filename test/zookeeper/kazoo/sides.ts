@@ -1,5 +1,6 @@
 /**
- * Starts Apache ZooKeeper or Odradek when the test harness of kazoo, a Python client for ZooKeeper, asks for servers.
+ * Starts Apache ZooKeeper or Odradek when kazoo's test harness asks for servers. Kazoo is a Python client for
+ * ZooKeeper.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Runs kazoo's tests with pytest against either ZooKeeper or Odradek. The tests are unchanged. The pytest plugin
- * suite_plugin.py makes the tests use the servers of the chosen system.
+ * Runs the unmodified tests of kazoo, a ZooKeeper client for Python. pytest runs them against either ZooKeeper or
+ * Odradek. The pytest plugin suite_plugin.py makes the tests use the servers of the chosen system.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

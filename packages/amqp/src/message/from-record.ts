@@ -1,7 +1,8 @@
 /**
- * Converts a Kafka record to an AMQP message. Every record can be converted. A record from to-record.ts also contains
- * the AMQP type of its value and of each header value. If a Kafka client has written or changed the record, these types
- * may be unknown. A value of unknown type becomes a string if it is valid UTF-8, and otherwise stays bytes.
+ * Converts a Kafka record to an AMQP message. Every record can be converted. If to-record.ts created the record from an
+ * AMQP message, the AMQP types of the record's value and header values are known. If a Kafka client has written or
+ * changed the record, these types may be unknown. A value of unknown type becomes a string if it is valid UTF-8, and
+ * otherwise stays bytes.
  */
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

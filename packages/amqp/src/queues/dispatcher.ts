@@ -1,7 +1,8 @@
 /**
  * A dispatcher distributes the messages of one queue or subscription round-robin among the consumers on this AMQP
  * server. A requeued message stays in the dispatcher and keeps its position in the queue. The dispatcher reads the
- * messages from the Kafka broker, and reports only the final outcome of each message to that broker.
+ * messages from a Kafka topic. It reports only the final outcome of each message, such as accepted or rejected, to the
+ * broker.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';

@@ -1,7 +1,8 @@
 /**
- * Cleans up AMQP queues and their data. The cleanup uses the access rights of the AMQP server itself. It deletes:
+ * Cleans up AMQP queues and their data. The cleanup uses the access rights of the AMQP server itself. The cleanup
+ * deletes:
  *
- * - exclusive queues, when the connection that owns them has closed, or the AMQP server of that connection has stopped
+ * - exclusive queues, when the connection that owns them has closed, or when that connection's AMQP server has stopped
  * - auto-delete queues, when their last consumer has left
  * - the share group of a deleted queue
  * - acknowledged records in the topics that the server has created for queues

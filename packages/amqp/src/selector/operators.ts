@@ -1,4 +1,7 @@
-/** The operators of JMS message selectors. As in SQL, a result is unknown (null) if an operand is unknown. */
+/**
+ * The operators of JMS message selectors. As in SQL, a result is unknown (null) if an operand is unknown. The
+ * exceptions are also those of SQL: `false AND unknown` is false, and `true OR unknown` is true.
+ */
 import { matchesPattern, type Wildcard } from '../wildcards.ts';
 import { invalidSelector, type Operand } from './tokens.ts';
 

@@ -1,4 +1,7 @@
-/** Runs tasks with the same key one after the other, for example two declarations of one queue. */
+/**
+ * Runs tasks one after the other if they have the same key. For example, two tasks that declare the same queue never
+ * overlap.
+ */
 export class InTurn {
   readonly #last = new Map<string, Promise<unknown>>();
 

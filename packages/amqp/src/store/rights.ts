@@ -1,8 +1,8 @@
 /**
- * Asks the brokers what a user may do. The brokers check each request in any case. The AMQP server also checks in
- * advance, for two reasons. First, a client gets a clear error as soon as it opens an AMQP link or starts a consumer.
- * Second, the server stores the definitions of queues and exchanges under its own principal, so the brokers cannot
- * check the user's rights for these writes.
+ * Asks the brokers what a user may do. The brokers authorize each request themselves. But the AMQP server also checks
+ * the user's rights in advance, for two reasons. First, a client gets a clear error as soon as it opens an AMQP link or
+ * starts a consumer. Second, the server uses its own principal to store the definitions of queues and exchanges. So the
+ * brokers cannot check whether the user may write these definitions.
  */
 import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

@@ -1,4 +1,7 @@
-/** The methods of AMQP 0-9-1 with RabbitMQ's extensions. Each has a class id, a method id and its arguments in order. */
+/**
+ * Defines the methods (protocol commands) of AMQP 0-9-1, including those that RabbitMQ adds. Each definition contains
+ * the class id, the method id and the ordered list of arguments.
+ */
 import type { Table } from '../values/value.ts';
 
 export interface ArgumentTypes {

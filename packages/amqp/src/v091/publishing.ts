@@ -1,4 +1,7 @@
-/** Stores the messages that a channel publishes, and confirms them when all in-sync replicas have them. */
+/**
+ * Stores the messages that a client publishes on an AMQP 0-9-1 channel. If the client has enabled publisher confirms, a
+ * message is confirmed when all in-sync replicas have it.
+ */
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { changed, type Message } from '../message/message.ts';
 import type { Queue } from '../store/definitions.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads and writes the frames of AMQP 1.0. The body of a frame is a composite: a list of fields, with a descriptor that
- * names its type. The table below lists the fields of each type in the order that the standard defines.
+ * Reads and writes the frames of AMQP 1.0. The body of a frame is a composite: a descriptor and a list of fields. The
+ * descriptor names the type of the composite. The table below lists the fields of each type in the order that the
+ * standard defines.
  */
 import { uint32At, type Input } from '../connection/input.ts';
 import { malformed, type AmqpError, type AmqpErrorKind } from '../errors.ts';

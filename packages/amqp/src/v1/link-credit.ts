@@ -1,4 +1,7 @@
-/** Counts how many messages the server may send on a link of AMQP 1.0 (part 2 of the standard, section 2.6.7). */
+/**
+ * Counts how many messages the server may still send on a link (AMQP 1.0, part 2, section 2.6.7). A link is a one-way
+ * route for messages, here from the server to a client.
+ */
 import { numberIn, uint } from '../values/value.ts';
 import type { Of } from './frames.ts';
 import type { SessionContext } from './link.ts';

@@ -1,4 +1,7 @@
-/** A link of AMQP 1.0 on which the server sends the messages of a queue, a topic or a subscription. */
+/**
+ * In AMQP 1.0, a link carries messages in one direction. On an outgoing link, the server sends messages to a client.
+ * The messages come from a queue, a topic or a subscription to a topic.
+ */
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { changed } from '../message/message.ts';
 import type { Delivery, Outcome, Receiver } from '../queues/delivery.ts';

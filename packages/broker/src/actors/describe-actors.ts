@@ -1,7 +1,7 @@
 /**
- * Answers DescribeActors, a request that Odradek adds to Kafka's protocol. With it, a client can inspect a running
- * broker. The main parts of a broker are XState state machines (actors). The response contains the current states of
- * these actors. A client can also request the structure of one state machine.
+ * Answers DescribeActors, a request that Odradek adds to Kafka's protocol. With this request, a client can inspect a
+ * running broker. The main parts of a broker are XState state machines (actors). The response contains the current
+ * states of these actors. A client can also request the structure of one state machine.
  */
 import {
   ErrorCode,

@@ -1,6 +1,7 @@
 /**
  * Tests when the controller fences brokers that send no heartbeats. In some tests, the controller's own process was
- * suspended, or its timers are always late. The metadata quorum is simulated and commits every proposal.
+ * suspended, or its timers are always late. The metadata quorum is simulated and commits every change that the
+ * controller proposes.
  */
 import { silentLogger } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

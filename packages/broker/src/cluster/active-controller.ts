@@ -1,5 +1,5 @@
 /**
- * Makes this broker the controller as long as it leads the metadata quorum, as in KRaft. In a new cluster, the
+ * Runs the controller on this broker while the broker leads the metadata quorum, as in KRaft. In a new cluster, the
  * controller first creates the cluster id and the initial metadata. The controller fences each broker that sends no
  * heartbeat within the session timeout. When another broker becomes the controller, the session timeouts of all brokers
  * start again.

@@ -4,13 +4,13 @@
  * - requests of the metadata quorum
  * - requests to the controller, if this broker is the controller
  * - requests from the controller about the logs of this broker
- * - fetches of replicas
- * - requests of transaction coordinators and share coordinators
- * - client requests that another broker forwards, because this broker is the controller (KIP-590), or because clients
- *   cannot reach this broker (relay.ts)
+ * - Fetch requests from followers
+ * - requests to and from transaction coordinators, and requests to share coordinators
+ * - client requests that another broker has forwarded. A request is forwarded if only the controller may answer it
+ *   (KIP-590), or if clients cannot reach this broker (relay.ts).
  *
- * Only members of the cluster can connect here. Each member identifies itself at the start of its connection
- * (peers/hello.ts).
+ * These requests arrive on connections that only members of the cluster can open. Each member identifies itself at the
+ * start of its connection (peers/hello.ts).
  */
 import { ApiKey, decode, encode, fetchRequest, type Message } from '@odradek/protocol';
 import { METADATA_TOPIC_ID, type QuorumMember } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
  * Defines the requests between brokers and the controller, in both directions. Apache Kafka has the same requests,
- * except CompleteDeletion.
+ * except CompleteDeletion. With CompleteDeletion, a broker reports that it has removed the files of a deleted topic.
  */
 import {
   allocateProducerIdsRequest,

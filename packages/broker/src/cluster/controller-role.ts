@@ -1,7 +1,7 @@
 /**
- * Selects the APIs of a node that is only a controller, not a broker (`process.roles=controller`). Such a node votes in
- * the metadata quorum and can become its leader. The node is not registered as a broker, has no partitions, and is not
- * in the clients' metadata.
+ * Selects the APIs that a node serves if it is only a controller (`process.roles=controller`) and not a broker. Such a
+ * node votes in the metadata quorum and can become its leader. The node is not registered as a broker, has no
+ * partitions, and is not in the clients' metadata.
  */
 import { ApiKey } from '@odradek/protocol';
 import type { Handler } from '../handlers/handler.ts';

@@ -4,7 +4,7 @@
  * - requests of the metadata quorum
  * - requests of brokers to the controller
  * - the controller's request for the state of replica logs
- * - the writes and sessions of ZooKeeper's clients, which other brokers pass to the leader of the metadata quorum
+ * - write requests and session requests that brokers forward from ZooKeeper clients to the metadata quorum's leader
  *
  * Members use only one version of each API.
  */

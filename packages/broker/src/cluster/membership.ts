@@ -1,7 +1,7 @@
 /**
- * Registers this broker in its cluster, and sends heartbeats to the controller. Before the broker stops, it hands its
- * leaderships over to other brokers (KIP-631). If the controller does not know the broker epoch any more, the broker
- * registers again.
+ * Registers this broker in its cluster, and sends heartbeats to the controller. Before the broker stops, other brokers
+ * take over the partitions that it leads (KIP-631). If the controller does not know the broker epoch any more, the
+ * broker registers again.
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';

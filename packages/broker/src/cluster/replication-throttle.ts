@@ -6,7 +6,7 @@
  * - The topic keys `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas` list the
  *   replicas to which these limits apply.
  *
- * In-sync replicas are never throttled, because acknowledgements wait for them.
+ * In-sync replicas are never throttled, because the leader waits for them before it acknowledges records (acks=all).
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Lets the replicas on this broker fetch from the leaders that they follow. For partitions that this broker leads, this
- * class sends ISR changes to the controller. The class also tells the replicas which other brokers are fenced or are
- * shutting down.
+ * The class `Replication` lets the follower replicas on this broker fetch from their leaders. For partitions that this
+ * broker leads, the class sends ISR changes to the controller. The class also tells the replicas which other brokers
+ * are fenced or are shutting down.
  */
 import type { Clock, Logger, Probe } from '@odradek/ports';
 import { fetchRequest, fetchResponse, nodeId, type NodeId, type Uuid } from '@odradek/protocol';

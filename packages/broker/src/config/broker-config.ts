@@ -1,10 +1,10 @@
 /**
  * Turns configuration entries into a broker's configuration, and reports all invalid entries together. If a key is set
- * in several places, the first of these values counts:
+ * in several places, the order of precedence is:
  *
  * 1. the value that was set at runtime for this broker
  * 2. the value that was set at runtime for all brokers
- * 3. the value that was given at the start
+ * 3. the value that the broker was started with
  * 4. the default
  */
 import { brokerKeys, isBrokerKey } from './broker-keys.ts';

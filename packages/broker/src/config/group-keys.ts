@@ -1,7 +1,7 @@
 /**
- * All configuration keys of a group, with Kafka's names. Most group keys take their default, their minimum and their
- * maximum from three keys of the broker's configuration. For example, the default of `consumer.session.timeout.ms` is
- * the value of the broker key `group.consumer.session.timeout.ms`.
+ * Defines all configuration keys of consumer groups and share groups. The keys have the same names as in Kafka. For
+ * most group keys, the broker's configuration sets the default, the minimum and the maximum. For example, the default
+ * of `consumer.session.timeout.ms` is the value of the broker key `group.consumer.session.timeout.ms`.
  */
 import { brokerKeys } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

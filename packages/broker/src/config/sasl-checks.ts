@@ -1,4 +1,7 @@
-/** Finds mistakes in the configuration of listeners with SASL. For example, the mechanism PLAIN needs users. */
+/**
+ * Finds mistakes in the configuration of listeners that use SASL. For example, it is a mistake to enable the mechanism
+ * PLAIN without defining any users.
+ */
 import { usersOf } from '../security/sasl/jaas.ts';
 import type { BrokerConfig } from './broker-keys.ts';
 import { configOfListener } from './listener-config.ts';

@@ -1,4 +1,7 @@
-/** Determines the configuration of a topic. Keys that are not set for the topic get the broker's values. */
+/**
+ * Determines the configuration of a topic. If the topic does not set a configuration key, the value from the broker's
+ * configuration applies.
+ */
 import type { BrokerConfig } from './broker-keys.ts';
 import type { ConfigProblem } from './broker-config.ts';
 import type { ConfigKey, ConfigValue } from './key.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines the states of one client connection. The state machine decides whether the connection accepts new requests,
- * and records why the connection ends. Bytes and requests do not pass through the state machine.
+ * Defines the states of one client connection. The state machine decides whether the connection accepts new requests.
+ * The machine also stores the reason why the connection ends. Bytes and requests do not pass through the state machine.
  *
  *   open             connected, no valid request yet
  *   authenticating   the listener requires SASL, and the client has not authenticated yet

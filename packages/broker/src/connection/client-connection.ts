@@ -1,7 +1,7 @@
 /**
  * Passes the requests of one client connection to their handlers, and sends the responses in order. Unlike Kafka, the
- * broker reads the next request before it has answered the previous one. So several produce requests of one connection
- * can share a flush.
+ * broker reads the next request before it has answered the previous one. So one flush to disk can cover several Produce
+ * requests from the same connection.
  */
 import type { Clock, Connection, Logger } from '@odradek/ports';
 import { MalformedFrame, encodeResponse, frame as frameOf } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Keeps the requests in progress on one connection, in the order of their arrival. Kafka requires the responses in the
- * same order, so a response may have to wait for earlier ones. Each request counts toward the limits in
+ * A queue of the unanswered requests of one connection, in the order of their arrival. Kafka requires the responses in
+ * the same order, so a response may have to wait for earlier ones. Each request counts toward the limits in
  * request-budget.ts until its response is sent or the connection ends.
  */
 import type { Clock, Connection } from '@odradek/ports';

@@ -1,8 +1,8 @@
 /**
- * Stores when each broker sent its last heartbeat to the active controller. The class also stores the offset up to
- * which each broker has applied the metadata log. A new controller does not know the heartbeats that its predecessor
- * received. So the new controller waits a full session timeout for the first heartbeat of each running broker. The
- * class uses a monotonic clock, so a change of the system time does not end any session.
+ * This class stores the time at which each broker last sent a heartbeat to the active controller. The class also stores
+ * the offset up to which each broker has applied the metadata log. A new controller does not know the heartbeats that
+ * its predecessor received. So the new controller waits a full session timeout for the first heartbeat of each running
+ * broker. The class uses a monotonic clock, so a change of the system time does not end any session.
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Finds the configurations of topics, brokers and groups in the metadata. `configOp` creates the operation that
- * replaces a configuration.
+ * Looks up the configuration of a topic, broker or group in the cluster's metadata. To replace such a configuration,
+ * `configOp` builds a write operation for the metadata.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
  * Decides how cluster links are created, promoted and deleted. A link copies topics between this cluster and another
- * one. Copies in this cluster are read-only for clients. When a link is promoted, its copies become ordinary topics, in
- * one atomic change of the metadata.
+ * one. If a link copies topics into this cluster, clients can only read the copies. When the link is promoted, the
+ * copies become ordinary topics, in one atomic change of the metadata.
  */
 import { ErrorCode, leaderEpoch } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';

@@ -1,4 +1,4 @@
-/** Checks requested changes of quotas (KIP-546), and returns the resulting changes of the metadata. */
+/** Validates a request to change quotas (KIP-546), and returns the resulting changes to the metadata. */
 import { ErrorCode } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';
 import type { MetadataImage } from '../metadata/image.ts';

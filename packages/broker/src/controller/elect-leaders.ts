@@ -1,6 +1,6 @@
 /**
  * Elects new leaders of partitions at the request of an operator (ElectLeaders, KIP-460). The broker also uses these
- * elections to return partitions to their preferred leaders (leader-balance.ts).
+ * elections to move the leadership of a partition back to the preferred replica (leader-balance.ts).
  */
 import { ErrorCode, type ElectLeadersRequest } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

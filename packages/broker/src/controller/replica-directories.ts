@@ -1,6 +1,7 @@
 /**
- * Decides how a partition changes when the log of a replica fails or is available again. Brokers report such replicas
- * with AssignReplicasToDirs (KIP-858). The directory id in the report shows the state of the log:
+ * Decides how the metadata of a partition changes when the log of a replica fails or becomes available again. The
+ * replica's broker reports both events with AssignReplicasToDirs (KIP-858). The directory id in the report shows the
+ * state of the log:
  *
  * - Kafka's id for a lost directory: the log has failed or is damaged. The replica leaves the ISR and cannot lead.
  * - The id of the broker's own directory: the replica has started again without records, and has to catch up.

@@ -1,7 +1,7 @@
 /**
- * Tests logs, replicas, fetchers and the controller's decisions together, with random faults. Some tests add a known
- * bug to the code. These tests expect the cluster to violate an invariant. They show that the invariant checks can find
- * bugs.
+ * Tests how logs, replicas, fetchers and the controller's decisions work together while random faults occur. Some tests
+ * add a known bug to the code and expect the cluster to violate an invariant. These tests show that the invariant
+ * checks can find bugs.
  */
 import { describe, expect, it } from 'vitest';
 import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';

@@ -1,7 +1,8 @@
 /**
- * Elects a leader if all in-sync replicas and all eligible leader replicas may have lost records (KIP-966). The
- * controller asks all replicas for the state of their logs, because one log may be complete. If a log is certainly
- * complete, its replica leads at once. Otherwise the replica with the longest undamaged log leads.
+ * Elects a partition's leader when all in-sync replicas and all eligible leader replicas may have lost records
+ * (KIP-966). One replica may still have all committed records, so the controller asks each replica for the state of its
+ * log. A replica that is known to have all committed records leads at once. Otherwise the replica with the longest
+ * undamaged log leads.
  */
 import type { NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

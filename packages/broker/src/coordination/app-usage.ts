@@ -1,7 +1,7 @@
 /**
- * Counts the nodes that applications store in the metadata tree, and the bytes of these nodes. Applications use this
- * tree like ZooKeeper (docs/coordination.md). The constructor counts all existing nodes. After that, each change of the
- * tree updates the numbers.
+ * The cluster keeps its metadata in a tree. Applications can store their own nodes in this tree, as they would in
+ * ZooKeeper (docs/coordination.md). This class counts the applications' nodes and adds up their sizes in bytes. The
+ * constructor counts the nodes that already exist. After that, both totals are updated whenever the tree changes.
  */
 import { utf8Length } from '@odradek/protocol';
 import type { ReadonlyTree, TreeChange, TreeNode } from '@odradek/quorum';

@@ -1,8 +1,8 @@
 /**
- * Applications can store nodes in the metadata tree, as they would store znodes in ZooKeeper (docs/coordination.md).
- * This module keeps a history of the latest changes to these nodes. To watch nodes, a client asks for the changes since
- * an offset of the metadata log. The history contains the paths of the changed nodes, but not their values. The client
- * reads the new values with a separate request.
+ * The cluster's metadata includes a tree in which applications can store data (docs/coordination.md). The nodes of this
+ * tree are like ZooKeeper's znodes. This module keeps a history of the latest changes to these nodes. To watch nodes, a
+ * client asks for the changes since an offset of the metadata log. The history contains the paths of the changed nodes,
+ * but not their values. The client reads the new values with a separate request.
  */
 import { TreeChangeKind } from '@odradek/protocol';
 import type { TreeChange } from '@odradek/quorum';

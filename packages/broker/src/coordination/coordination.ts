@@ -1,7 +1,7 @@
 /**
- * Offers applications a tree of nodes, as ZooKeeper does (docs/coordination.md). Each broker answers reads and watches
- * from its own copy of the tree. Requests that change the tree or an application's session go to the leader of the
- * metadata quorum.
+ * Offers applications a tree of nodes, as ZooKeeper does (docs/coordination.md). Each broker uses its own copy of the
+ * tree to answer requests that read or watch nodes. Requests that change the tree or an application's session go to the
+ * leader of the metadata quorum.
  */
 import type { Clock } from '@odradek/ports';
 import {

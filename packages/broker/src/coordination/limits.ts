@@ -1,7 +1,7 @@
 /**
- * Contains the limits for the nodes that applications store in the metadata tree. Applications use this tree as they
- * would use ZooKeeper (docs/coordination.md). The tree also contains the cluster's own state. The limits leave enough
- * space for this state.
+ * Applications can store data in Odradek's metadata tree, as they would in ZooKeeper (docs/coordination.md). This file
+ * defines the limits for such data. The cluster keeps its own state in the same tree, and the limits leave enough space
+ * for that state.
  */
 export interface AppLimits {
   /** The value of one node. ZooKeeper's `jute.maxbuffer` has the same default of 1 MiB. */

@@ -1,6 +1,7 @@
 /**
- * Applies the ACLs that ZooKeeper's clients have set on nodes of the coordination tree. A Kafka client has no ZooKeeper
- * identity, so it gets only the permissions that the ACL of a node gives to everybody.
+ * Enforces the ACLs that ZooKeeper clients have set on nodes of the coordination tree, Odradek's counterpart of
+ * ZooKeeper's tree of znodes. A Kafka client has no ZooKeeper identity, so it gets only the permissions that the ACL of
+ * a node gives to everybody.
  */
 import { ErrorCode } from '@odradek/protocol';
 import {

@@ -1,8 +1,8 @@
 /**
- * Opens, renews and closes the sessions of applications that use the coordination tree. The coordination tree is the
- * applications' part of the cluster's metadata tree. The metadata tree also stores the sessions. As in ZooKeeper, the
- * ephemeral nodes of an application exist until its session ends (docs/coordination.md). This code runs on the leader
- * of the metadata quorum.
+ * Opens, renews and closes the sessions of applications that use the coordination tree. The cluster stores its
+ * metadata, including these sessions, in a tree of nodes. One part of this tree is for applications, and is called the
+ * coordination tree. As in ZooKeeper, the ephemeral nodes of an application exist until its session ends
+ * (docs/coordination.md). This code runs on the leader of the metadata quorum.
  */
 import {
   ErrorCode,

@@ -1,8 +1,9 @@
 /**
  * Answers WriteTree, the request that changes the coordination tree. Applications use this tree as they would use
- * ZooKeeper (docs/coordination.md). The coordination tree is a part of the cluster's metadata tree. This code runs on
- * the leader of the metadata quorum. The code checks that applications do not store too much data (limits.ts). Then it
- * converts the requested operations to operations of the metadata tree.
+ * ZooKeeper (docs/coordination.md). The metadata quorum stores the cluster's state in a larger tree, the metadata tree.
+ * The coordination tree is a subtree of the metadata tree. This module runs on the leader of the quorum. The module
+ * checks that applications do not store too much data (limits.ts), and then converts the requested operations to
+ * operations on the metadata tree.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * Lets consumers share one encoded fetch response if they wait at the end of the same partition and need the same
- * response format.
+ * Lets several consumers share one encoded fetch response. The consumers must be waiting at the end of the same
+ * partition, and must need the same response format.
  */
 import type { Clock } from '@odradek/ports';
 import { FollowedPartition, type FollowedPartitionOptions } from './followed-partition.ts';

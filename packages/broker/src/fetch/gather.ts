@@ -1,8 +1,8 @@
 /**
  * Reads the partitions of a fetch request, in order and within the limits of the request. If there are fewer than
  * `minBytes` bytes of records, the request waits for more records. The wait ends after `maxWaitMs`, after an error, or
- * when the client disconnects. A waiting request keeps no records in memory. When a partition changes, the request
- * reads its partitions again.
+ * when the client disconnects. A waiting request keeps no records in memory. Instead, all requested partitions are read
+ * again when one of them changes.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Looks for error codes in the responses that a gateway receives from its cluster. Some codes show that the gateway's
- * metadata is outdated, for example because a partition has another leader.
+ * Looks for error codes in the responses that a gateway receives. A gateway passes requests from web pages to a Kafka
+ * cluster. Some codes show that the gateway's metadata is outdated, for example because a partition has another leader.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,6 +1,7 @@
 /**
- * Determines which API versions and features a gateway offers to its clients. The gateway offers a version or a feature
- * only if the gateway itself and all brokers of the Kafka cluster behind it support that version or feature.
+ * Determines which API versions and features a gateway offers to its clients. A gateway passes requests from web pages
+ * to a Kafka cluster. The gateway offers a version or a feature only if the gateway itself and all brokers of that
+ * cluster support it.
  */
 import {
   ApiKey,

@@ -1,6 +1,7 @@
 /**
- * Chooses a connection for each client request that the gateway forwards to a broker. A broker handles one request of a
- * connection at a time. So a request that waits at the broker, such as JoinGroup, needs a connection of its own.
+ * Chooses a connection for each client request that the gateway forwards to a broker. On each connection, a broker
+ * handles one request at a time. So a request that waits at the broker, such as JoinGroup, needs a connection of its
+ * own.
  */
 
 /** The number of connections to each broker that clients share. */

@@ -1,4 +1,7 @@
-/** Finds and caches the group coordinators and transaction coordinators in the Kafka cluster behind a gateway. */
+/**
+ * A gateway forwards the requests of its clients to a Kafka cluster. This module finds the group coordinators and
+ * transaction coordinators of that cluster, and caches the results.
+ */
 import {
   ErrorCode,
   findCoordinatorRequest,

@@ -1,7 +1,8 @@
 /**
- * Contains a route for each API that clients of a gateway can use. The route sends a request to one or more brokers of
- * the cluster, or answers it in the gateway. An API has no route if only brokers use it. An API that administers a
- * single broker has no route either, because clients see only the gateway.
+ * A gateway forwards the requests of clients to a Kafka cluster. This file has a route for each API that these clients
+ * can use. A route is a function that sends a request to one or more brokers, or answers the request in the gateway.
+ * APIs that only brokers use have no route. An API that administers a single broker has no route either, because
+ * clients see only the gateway.
  */
 import {
   ErrorCode,

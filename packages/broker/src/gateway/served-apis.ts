@@ -1,4 +1,4 @@
-/** Lists the APIs that clients can use through a gateway. */
+/** Lists the APIs that a gateway serves. A gateway is a proxy between Kafka clients and the brokers of a cluster. */
 import { handlers } from '../handlers/index.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ROUTES, type Route } from './routes.ts';

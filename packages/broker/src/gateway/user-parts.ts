@@ -1,8 +1,8 @@
 /**
- * A gateway forwards the requests of its clients to a Kafka cluster. This module creates the components that send these
- * requests (`UserParts`). Usually the gateway logs in to the cluster with its own credentials, and all clients share
- * one `UserParts` object. If the gateway logs in with its clients' credentials instead, each login has a separate
- * `UserParts` object.
+ * A gateway forwards the requests of its clients to a Kafka cluster. This module creates `UserParts` objects, which
+ * contain the components that send these requests. Usually the gateway logs in to the cluster with its own credentials,
+ * and all clients share one `UserParts` object. If the gateway logs in with its clients' credentials instead, each
+ * login has a separate `UserParts` object.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

@@ -1,6 +1,6 @@
 /**
- * OffsetCommit: stores a group's committed offsets, at which its members resume reading. Since version 10, requests
- * contain topic ids instead of topic names.
+ * OffsetCommit: stores a group's committed offsets. The members of the group resume reading at these offsets. Since
+ * version 10, requests contain topic ids instead of topic names.
  */
 import { offsetCommitRequest, offsetCommitResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

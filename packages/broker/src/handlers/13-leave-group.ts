@@ -1,6 +1,6 @@
 /**
- * LeaveGroup: removes members from their group at once. Without this request, they would stay until their session
- * timeout.
+ * LeaveGroup: removes members from their group at once. Without this request, the members would stay in the group until
+ * their sessions expire.
  */
 import { leaveGroupRequest, leaveGroupResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * CloseTreeSession, an API of Odradek: closes the session of an application in the coordination tree, and deletes the
- * session's ephemeral nodes. The coordination tree works like ZooKeeper (docs/coordination.md).
+ * Handles CloseTreeSession, an API of Odradek's coordination tree. The tree works like ZooKeeper
+ * (docs/coordination.md). The request closes an application's session and deletes the session's ephemeral nodes.
  */
 import { closeTreeSessionRequest, closeTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,7 +1,7 @@
 /**
- * WatchTree, an API of Odradek: returns the changes of the coordination tree since an offset of the metadata log. This
- * tree works like ZooKeeper (docs/coordination.md). If there are no changes yet, the broker waits for the next change
- * before it responds.
+ * WatchTree, an API of Odradek: returns the changes that were made to the coordination tree since a given offset in the
+ * metadata log. The coordination tree is a tree of nodes like ZooKeeper's (docs/coordination.md). If there are no
+ * changes yet, the broker waits for the next change before it responds.
  */
 import { watchTreeRequest, watchTreeResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,7 @@
 /**
- * DeleteRecords: moves the log start offset of partitions forward. The request succeeds when all available replicas
- * have deleted the records (KIP-107). So the deleted records do not come back when the leader changes.
+ * DeleteRecords: moves the log start offset of partitions forward. The request succeeds only after the replicas on all
+ * unfenced brokers have deleted the records before this offset (KIP-107). So the deleted records do not come back when
+ * the leader changes.
  */
 import { ErrorCode, deleteRecordsRequest, deleteRecordsResponse, offset } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

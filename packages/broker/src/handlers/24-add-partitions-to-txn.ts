@@ -1,7 +1,7 @@
 /**
  * AddPartitionsToTxn: adds partitions to a producer's transaction. Since version 4, a request can cover several
- * producers. It can also verify that a transaction contains certain partitions, without adding them. Older and newer
- * producers add partitions in different ways (KIP-890):
+ * producers. Such a request can also check whether a transaction contains certain partitions, without adding the
+ * partitions. Older and newer producers add partitions in different ways (KIP-890):
  *
  * - An older producer sends this request itself. When the partition leader receives records, it asks the coordinator
  *   whether the transaction contains the partition.

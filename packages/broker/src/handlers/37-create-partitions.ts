@@ -1,4 +1,7 @@
-/** CreatePartitions: adds partitions to topics. The broker responds when clients can write to the new partitions. */
+/**
+ * CreatePartitions: adds partitions to topics. Before the broker responds, it waits until its own replicas of the new
+ * partitions have become leaders or followers. So clients can write at once to the partitions that this broker leads.
+ */
 import { ErrorCode, createPartitionsRequest, createPartitionsResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';
 import { withTimeout } from './with-timeout.ts';

@@ -1,6 +1,6 @@
 /**
- * IncrementalAlterConfigs: changes single keys of a configuration (KIP-339). A request can set or delete a key, and can
- * add entries to a list or remove them.
+ * IncrementalAlterConfigs: changes individual keys of a configuration (KIP-339). A request can set or delete a key. If
+ * the value of a key is a list, a request can also add or remove entries.
  */
 import {
   ErrorCode,

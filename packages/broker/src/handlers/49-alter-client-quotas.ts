@@ -1,5 +1,6 @@
 /**
- * AlterClientQuotas: sets and removes quotas (KIP-546). If an entry is invalid, the other entries still take effect.
+ * AlterClientQuotas: sets and removes quotas (KIP-546). Each entry of the request changes the quotas of one entity,
+ * such as a user. If an entry is invalid, the other entries still take effect.
  */
 import { ErrorCode, alterClientQuotasRequest, alterClientQuotasResponse } from '@odradek/protocol';
 import type { QuotaChange } from '../controller/change-quotas.ts';

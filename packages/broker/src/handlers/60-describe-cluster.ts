@@ -1,6 +1,6 @@
 /**
- * DescribeCluster: returns the cluster id, the controller and the brokers. The addresses of the brokers are those for
- * the listener to which the client is connected.
+ * DescribeCluster: returns the cluster id, the controller and the brokers. A broker can have one address per listener.
+ * The response contains the addresses for the listener on which the request arrived.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * ConsumerGroupDescribe: returns the state, the epochs, the members and the assignments of consumer groups whose
- * partitions the broker assigns (KIP-848).
+ * ConsumerGroupDescribe: returns the state, the epochs, the members and the assignments of consumer groups. This API is
+ * for groups that use the protocol of KIP-848, in which the broker assigns the partitions.
  */
 import {
   ErrorCode,

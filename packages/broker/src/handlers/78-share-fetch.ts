@@ -1,6 +1,6 @@
 /**
- * ShareFetch: a member of a share group acknowledges records of earlier responses and gets new records. The broker
- * responds only after the acknowledgements have been stored.
+ * ShareFetch: a member of a share group fetches new records. In the same request, the member can acknowledge records
+ * that were delivered in earlier responses. The broker responds only after the acknowledgements have been stored.
  */
 import {
   AcknowledgeType,

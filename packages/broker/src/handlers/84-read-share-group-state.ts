@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupState: the leader of a partition sends this request to the share coordinator. The response says which
- * records a share group has finished.
+ * ReadShareGroupState: the leader of a partition sends this request to the share coordinator. From the response, the
+ * leader learns which of the partition's records a share group has finished processing.
  */
 import { readShareGroupStateRequest, readShareGroupStateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,7 @@
 /**
- * WriteShareGroupState: the leader of a partition sends this request to the share coordinator. The request says which
- * records of the partition a share group has finished. The coordinator stores this information.
+ * WriteShareGroupState: the leader of a partition sends this request to the share coordinator. The request contains the
+ * delivery states of the partition's records for one share group, such as available or acknowledged. The coordinator
+ * stores this information.
  */
 import { writeShareGroupStateRequest, writeShareGroupStateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * DescribeShareGroupOffsets: returns the start offsets of share groups, and their lag. The lag is the number of records
- * that are neither acknowledged nor archived yet.
+ * DescribeShareGroupOffsets: returns a share group's start offset and lag for each partition. The lag is the number of
+ * records that are neither acknowledged nor archived yet.
  */
 import {
   ZERO_UUID,

@@ -1,7 +1,7 @@
 /**
- * Adds the current leader to errors such as NOT_LEADER_OR_FOLLOWER (KIP-951). So the client can contact the leader at
- * once, without a metadata request. The leader can change while a produce request waits. So the broker looks up the
- * leader only when it builds the response.
+ * Includes a partition's current leader in a response that has an error such as NOT_LEADER_OR_FOLLOWER (KIP-951). So
+ * the client can contact the leader at once, without a metadata request. The leader can change while a produce request
+ * waits. So the broker looks up the leader only when it builds the response.
  */
 import { ErrorCode, type LeaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
 import type { PartitionAssignment } from '@odradek/replication';

@@ -1,4 +1,4 @@
-/** Tests fetch requests that the broker answers with several responses, called parts. */
+/** Tests how the broker answers one Fetch request with several responses. These responses are called parts. */
 import {
   ErrorCode,
   correlationIdOf,

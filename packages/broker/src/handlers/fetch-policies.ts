@@ -1,4 +1,7 @@
-/** Decides which replica serves a consumer, which partitions a follower's fetch reads, and how fast followers may fetch. */
+/**
+ * Makes three decisions for Fetch requests: which replica serves a consumer, which partitions the broker reads for a
+ * follower, and how fast followers may fetch.
+ */
 import { offset, type NodeId } from '@odradek/protocol';
 import { replicaSelectorOf } from '../config/index.ts';
 import type { FetchSession, FetchTarget, SessionPartition } from '../fetch/fetch-session.ts';

@@ -1,7 +1,7 @@
 /**
  * Finds items that occur more than once in a request, such as two topics with the same name. Like Kafka, the broker
- * refuses these items and processes the others. `duplicates` contains each repeated name only once, so that the
- * response has one error for it.
+ * refuses these items and processes the others. The returned list `duplicates` contains only one item for each repeated
+ * name, so that the response has one error per name.
  */
 export const splitDuplicates = <T>(
   items: readonly T[],

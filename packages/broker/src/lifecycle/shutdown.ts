@@ -1,7 +1,7 @@
 /**
- * Stops a broker: with a controlled shutdown (`shutDown`), or after a failure (`giveUp`, then `abandon`). Both ways
- * also work if the broker has not finished starting, because they close only the components that have already been
- * created.
+ * Stops a broker. `shutDown` performs a controlled shutdown. After a failure, `giveUp` and then `abandon` are called.
+ * These functions close only the components that have already been created, so they can also stop a broker that has not
+ * finished starting.
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from '../clean-shutdown.ts';

@@ -1,4 +1,7 @@
-/** Tests how a link finds out that its copies are complete. A link copies topics from another cluster, the source. */
+/**
+ * A link copies topics from another cluster, the source. This file tests how a link finds out that it has copied all
+ * records.
+ */
 import type { Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { testClock } from '../testing/test-broker.ts';

@@ -1,8 +1,9 @@
 /**
  * A link copies topics from another cluster, the source. This module waits until a link has copied everything. The
- * module checks the copies repeatedly. The wait ends when two checks in a row find complete copies and the same end
- * offsets at the source. A changed end offset means that a producer is still writing to the source. If the link ended
- * while the producer was writing, the producer's later records would not be copied.
+ * module checks the copies repeatedly. It stops waiting when the copies are complete in two consecutive checks and the
+ * source's end offsets have not changed between these checks. A changed end offset means that a producer is still
+ * writing to the source. If the link ended while the producer was writing, the producer's later records would not be
+ * copied.
  */
 import type { Clock } from '@odradek/ports';
 import type { BrokerServices } from '../services.ts';

@@ -1,6 +1,6 @@
 /**
- * A link copies topics between two clusters (docs/links.md). This module finds out whether a link of this cluster
- * copies a given topic from another cluster. The copy need not exist yet.
+ * A link copies topics between two clusters (docs/links.md). This module checks whether any link that is configured in
+ * this cluster copies a given topic into this cluster. The copy need not exist yet.
  */
 import type { LinkNode } from '../metadata/nodes.ts';
 import { topicSelector } from './topic-patterns.ts';

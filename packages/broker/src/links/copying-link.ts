@@ -1,6 +1,7 @@
 /**
- * Runs a link that copies topics of another cluster to this broker. The class `Mirror` copies the records. Every few
- * seconds the link also copies the committed offsets of groups.
+ * A link connects this cluster to another cluster. This file runs the links that copy topics from the other cluster to
+ * this broker. The class `Mirror` copies the records. Every few seconds, such a link also copies the committed offsets
+ * of groups.
  */
 import { isPattern, nameSelector, topicSelector } from './topic-patterns.ts';
 import { Mirror } from '../mirror/mirror.ts';

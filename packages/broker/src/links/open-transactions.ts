@@ -2,8 +2,8 @@
  * A cluster link copies topics from another cluster, the source. Promoting the link ends the copying and lets clients
  * write to the copies. During the promotion, this module aborts the open transactions in the copies. A transaction can
  * still be open if the source cluster could not be reached during the promotion. The coordinator of the transaction is
- * in the source cluster, and writes no marker here. Without a marker, consumers with `read_committed` would wait
- * forever.
+ * in the source cluster, and does not write a commit or abort marker to the copies. Without a marker, consumers with
+ * `read_committed` would wait forever.
  */
 import type { BrokerServices } from '../services.ts';
 

@@ -1,7 +1,8 @@
 /**
- * Passes committed changes of the metadata to the parts of the broker. The first receiver is the metadata image, this
- * broker's copy of the metadata. Until the broker has recovered its logs, only the image receives changes. The recovery
- * needs the image, because the image lists the replicas of this broker.
+ * Passes committed metadata changes to the broker's components. The first receiver is the metadata image, this broker's
+ * copy of the metadata. The replica manager and the group coordinator receive changes only after the broker has
+ * recovered its logs. The image cannot wait that long, because the recovery needs the image's list of this broker's
+ * replicas.
  */
 import type { GroupCoordinator } from '@odradek/coordinator';
 import type { BrokerObserver } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * The types of the cluster's metadata. The metadata quorum stores the metadata as a tree of nodes (paths.ts). The nodes
- * contain JSON, so that a person can read the metadata log.
+ * Defines the types of the cluster's metadata. The metadata quorum stores the metadata in a tree (paths.ts). Each node
+ * of the tree holds its value as JSON, so that a person can read the metadata log.
  */
 import { utf8Decode, utf8Encode, type NodeId, type Uuid } from '@odradek/protocol';
 

@@ -1,6 +1,6 @@
 /**
- * Counters for requests. They are plain numbers, so that counting a request allocates no memory. broker-metrics.ts adds
- * names and descriptions when the metrics are read.
+ * Counts requests. The counters are plain numbers, so that counting a request allocates no memory. broker-metrics.ts
+ * adds names and descriptions when the metrics are read.
  */
 
 /** Upper bounds of the buckets in the latency histogram. */

@@ -1,9 +1,9 @@
 /**
- * The interface through which the class `Mirror` reads the topics that it copies from another cluster, the source.
- * `Mirror` sends only ordinary client requests, so the source does not have to trust this broker.
+ * The class `Mirror` copies topics from a source cluster, and reads these topics through the interface in this file.
+ * `Mirror` sends only ordinary client requests, so the source cluster can treat this broker like any other client.
  *
- * `@odradek/client/mirror-source` implements this interface with a client's connections. The program that runs the
- * broker passes the implementation to `Mirror`.
+ * `@odradek/client/mirror-source` implements this interface with the connections of Odradek's client library. The
+ * program that runs the broker passes the implementation to `Mirror`.
  */
 import type { FetchResponse, OffsetForLeaderEpochResponse, Uuid } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

@@ -1,4 +1,7 @@
-/** Metadata of the mirrored cluster (the source): its topics, the leaders of their partitions, and high watermarks. */
+/**
+ * Stores metadata of the source, which is the cluster that this broker mirrors. The metadata lists the source's topics,
+ * and has the leader and the high watermark of each partition.
+ */
 import { ZERO_UUID, type LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '@odradek/replication';
 import type { SourceCluster, SourcePartition, SourceTopic } from './mirror-source.ts';

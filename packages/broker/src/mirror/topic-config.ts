@@ -1,6 +1,6 @@
 /**
- * Selects the configuration of a mirror, which is a copy of a topic from another cluster. The original topic is called
- * the source. The mirror gets some of the source's settings.
+ * Selects the configuration of a mirror. A mirror is a copy of a topic from another cluster. The original topic is
+ * called the source. The mirror gets some of the source's settings.
  */
 
 /** Settings for retention and compaction. Every mirror gets them. */

@@ -1,6 +1,6 @@
 /**
  * Creates the `Controller`, which changes topics and configurations. For a standalone broker, this module also creates
- * the `ClusterController`, which decides elections and reassignments.
+ * the `ClusterController`, which elects partition leaders and manages partition reassignments.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import { createClusterController } from '../cluster/create-cluster-controller.ts';

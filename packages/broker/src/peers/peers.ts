@@ -1,7 +1,7 @@
 /**
  * Sends requests to the other members of the cluster, and accepts their connections. To send a request, this member
  * usually connects to the other member. But a broker in a browser page has no address, so nobody can connect to it.
- * Instead, the broker in the page opens the connections, and the other members send their requests over the same
+ * Instead, the broker in the page connects to the other members, and those members send their requests back over these
  * connections.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Random } from '@odradek/ports';

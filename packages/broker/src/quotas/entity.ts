@@ -1,7 +1,7 @@
 /**
  * Defines the entity to which a quota applies: a user, a client id, a user with a client id, or an IP address. A quota
- * can also be a default for all users, client ids or addresses that have no quota of their own. The entity of a default
- * contains null instead of a user name, a client id or an address.
+ * can also be a default for all users, client ids or addresses that have no quota of their own. For such a default
+ * quota, the entity contains null in place of the user name, the client id or the address.
  */
 import { encodeName } from '../metadata/paths.ts';
 

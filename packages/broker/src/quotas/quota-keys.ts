@@ -1,4 +1,4 @@
-/** Kafka's keys for quotas, and their valid values. */
+/** The names of Kafka's quotas, such as `producer_byte_rate`, and the valid values of each quota. */
 import type { QuotaEntity } from './entity.ts';
 
 export type ClientQuotaKey =

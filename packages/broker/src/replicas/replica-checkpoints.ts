@@ -1,7 +1,7 @@
 /**
- * Reads and writes the checkpoint files. The files contain offsets of all logs, for example the recovery points. The
- * broker uses these offsets at its next start. If a log cannot be opened, its old recovery point and its old log start
- * offset stay in the files.
+ * Reads and writes the checkpoint files. These files store offsets for each log, for example the log's recovery point.
+ * The broker uses these offsets at its next start. If a log cannot be opened, its old recovery point and its old log
+ * start offset stay in the files.
  */
 import type { OffsetCheckpoint, PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, TimerHandle, Volume } from '@odradek/ports';

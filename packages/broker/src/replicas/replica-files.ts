@@ -1,6 +1,7 @@
 /**
- * The file operations of a replica's state machine: opening, closing and removing its log, and moving a damaged log to
- * another folder. These operations also keep the checkpoints up to date.
+ * Opens, closes and removes the log of a replica, and moves a damaged log to another folder. The state machine that
+ * manages the replica calls these operations. The operations also update the offsets in the checkpoint files, such as
+ * the log's recovery point.
  */
 import { folderOf, type LogCorruptError, type LogOptions, type PartitionLog } from '@odradek/log';
 import type { Clock, FileEntry, Logger, Volume } from '@odradek/ports';

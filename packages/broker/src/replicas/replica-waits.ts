@@ -1,4 +1,7 @@
-/** Waits until replicas have a role (leader, follower or offline), or until their state machines have ended. */
+/**
+ * Each replica has a state machine that determines its role: leader, follower or offline. The functions in this file
+ * wait until a replica has a role, or until its state machine has ended.
+ */
 import type { Clock } from '@odradek/ports';
 import { waitFor } from 'xstate';
 import type { HostedReplica } from './hosted-replicas.ts';

@@ -1,5 +1,5 @@
 /**
- * Moves a damaged log out of its partition's folder, so that an operator can examine it. The storage interface
+ * Moves a damaged log out of its partition's folder, so that an operator can examine the log. The storage interface
  * (`Volume`) cannot rename files, so the move has three steps:
  *
  * 1. The log is copied into another folder beside the partition's folder.

@@ -1,6 +1,6 @@
 /**
  * Finds the ACLs that apply to a resource, without a search through all ACLs. ACLs for an exact name are found with one
- * look-up. ACLs for prefixes need one look-up for each existing prefix length.
+ * look-up. ACLs for prefixes need several look-ups: one for each distinct length among the stored prefixes.
  */
 import { PatternType, WILDCARD, type Acl, type ResourceType } from './acl.ts';
 

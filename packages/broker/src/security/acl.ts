@@ -1,6 +1,6 @@
 /**
- * Defines the types of access control entries (ACLs). The numbers of operations, resource types and permissions are
- * those of Kafka's protocol.
+ * Defines the TypeScript types for access control entries (ACLs). Operations, resource types and permissions have the
+ * same numeric codes as in Kafka's protocol.
  */
 
 export const Operation = {

@@ -3,10 +3,10 @@
  * StandardAuthorizer:
  *
  * 1. Super users may do everything.
- * 2. A DENY entry that applies wins over every ALLOW entry.
+ * 2. A matching DENY entry overrides every ALLOW entry.
  * 3. An ALLOW entry for READ, WRITE, DELETE or ALTER includes DESCRIBE.
  * 4. An ALLOW entry for ALTER_CONFIGS includes DESCRIBE_CONFIGS.
- * 5. Without any entry for the resource, `allow.everyone.if.no.acl.found` decides.
+ * 5. If the resource has no ACL entry, the setting `allow.everyone.if.no.acl.found` decides.
  */
 import {
   Operation,

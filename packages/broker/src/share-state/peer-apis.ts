@@ -1,4 +1,4 @@
-/** Kafka requests that brokers send to share coordinators. */
+/** Lists the Kafka APIs that brokers use to call share coordinators. */
 import {
   ApiKey,
   deleteShareGroupStateRequest,

@@ -1,7 +1,7 @@
 /**
- * Checks whether the partitions have enough bytes for a ShareFetch request (fetch.min.bytes). The broker acquires
- * records for the member only after this check. If the broker acquired records earlier, they would be locked while the
- * request waits for more bytes.
+ * Checks whether the partitions have enough bytes for a ShareFetch request (fetch.min.bytes). Only after this check
+ * does the broker acquire records for the consumer that sent the request. Otherwise the records would stay locked while
+ * the request waits for more bytes.
  */
 import type { ServedPartition, TakeRequest } from './served-partition.ts';
 

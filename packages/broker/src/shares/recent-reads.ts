@@ -1,7 +1,7 @@
 /**
- * Caches the result of the last disk read of each partition. Each member of a share group continues where the previous
- * member stopped, often in the same batch. So one read from disk serves several members. If the log already has the
- * records in memory, the result is not cached.
+ * For each partition, caches the batches that were last read from disk. A member of a share group continues to read a
+ * partition where the previous member stopped, often in the same batch. So one read from disk serves several members.
+ * Batches that the log already has in memory are not cached.
  */
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';
 

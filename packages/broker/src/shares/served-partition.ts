@@ -1,8 +1,8 @@
 /**
  * Connects a share partition (a share group's state for one partition) with the replica that stores the records.
  * `ServedPartition` also has a list of the fetch requests that are waiting for records. When records arrive, the class
- * wakes these requests one by one, and stops when no records are left. So a single record does not wake a thousand
- * members.
+ * wakes these requests one by one, and stops when no records are left. So a single record does not wake all the
+ * requests, even if a thousand members of the group are waiting.
  */
 import type { AcquireRequest, AcquiredRecords, SharePartition } from '@odradek/coordinator';
 import type { Clock } from '@odradek/ports';

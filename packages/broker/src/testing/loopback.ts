@@ -1,6 +1,6 @@
 /**
- * A client that uses the wire protocol with a broker in the same process. Tests can pause the delivery of responses to
- * the client.
+ * A test client that talks to a broker in the same process, using Kafka's wire protocol. Tests can pause the delivery
+ * of responses to the client.
  */
 import type { Connection, ConnectionHandler } from '@odradek/ports';
 import {

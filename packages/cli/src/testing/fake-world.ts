@@ -1,6 +1,6 @@
 /**
- * A fake `World` (world.ts) for tests of the command `odradek`. Input, output and files are in memory, and a test can
- * send signals.
+ * The command `odradek` accesses its process and the machine through the interface `World` (world.ts). This file
+ * implements a fake `World` for tests. Input, output and files are in memory, and a test can send signals.
  */
 import type { ClientHost } from '@odradek/client';
 import { SharedInput } from '../shared-input.ts';

@@ -1,6 +1,7 @@
 /**
  * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. Most web pages do
- * not need these APIs. The list is separate from `api.ts`, so that such pages do not have to load the APIs.
+ * not need these APIs. The list is separate from `api.ts`, so that such pages do not have to load the code for these
+ * APIs.
  */
 import {
   createTopicsRequest,

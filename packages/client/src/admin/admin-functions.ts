@@ -1,4 +1,7 @@
-/** The functions behind `Admin`. Web pages load them when they are first needed (when-used.ts). */
+/**
+ * Exports the functions that implement the methods of `Admin`. A web page loads this module only when the page first
+ * needs one of the functions (when-used.ts).
+ */
 export { describeCluster, describeLogDirs, describeProducers } from './cluster-info.ts';
 export { alterConfig, describeConfig, listConfigResources } from './configs.ts';
 export { describeGroup } from './group-description.ts';

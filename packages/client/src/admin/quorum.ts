@@ -1,4 +1,4 @@
-/** Shows the metadata quorum, and adds and removes its voters. */
+/** Returns the state of the metadata quorum. Also adds voters to the quorum and removes voters from it. */
 import type { Uuid } from '@odradek/protocol';
 import { UnsupportedApi } from '../errors.ts';
 import type { Cluster } from '../cluster.ts';

@@ -1,4 +1,4 @@
-/** Lists, sets and deletes the offsets at which share groups continue to read (KIP-932). */
+/** These functions list, set and delete the offsets at which share groups continue to read (KIP-932). */
 import { ErrorCode } from '@odradek/protocol';
 import type { Cluster } from '../cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';

@@ -1,6 +1,6 @@
 /**
- * Contains the settings for a new topic: which records it keeps, and its number of partitions. A program passes these
- * settings to the function `topic` (topic.ts).
+ * Defines the settings for a new topic: the retention of its records and the number of its partitions. A program passes
+ * these settings to the function `topic` (topic.ts).
  */
 import type { TopicMetadata } from '../leaders-seen.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Builds a Fetch request. In a fetch session, the request names only the partitions that have changed since the
- * previous request. Without a session, the request names all partitions.
+ * Builds a Fetch request. In a fetch session, the request names a partition only if the partition was added or removed
+ * since the previous request, or if its fetch offset or leader epoch has changed. Without a session, the request names
+ * all partitions.
  */
 import { ZERO_UUID } from '@odradek/protocol/core';
 import type { Input, Uuid, fetchRequest } from '@odradek/protocol';

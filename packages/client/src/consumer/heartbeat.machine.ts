@@ -1,8 +1,8 @@
 /**
- * Sends the heartbeats of a group member to the coordinator at fixed intervals. The heartbeats continue while the
- * application processes records, so a slow application stays in its group. If the coordinator cannot be reached, the
- * heartbeat is repeated. If the coordinator rejects the member, the heartbeats end, and the parent state machine
- * receives the error.
+ * A state machine that sends the heartbeats of a group member to the coordinator at fixed intervals. The heartbeats
+ * continue while the application processes records, so a slow application stays in its group. If the coordinator cannot
+ * be reached, the heartbeat is repeated. If the coordinator rejects the member, the heartbeats end, and the parent
+ * state machine receives the error.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
 import { setup } from '../machine.ts';

@@ -1,6 +1,6 @@
 /**
- * Looks up offsets in the logs of partitions. The functions find the offset for a timestamp, and the start and the end
- * of the log. They also find the end of a leader epoch (KIP-320).
+ * Looks up offsets in the logs of partitions. The functions find a log's start offset, its end offset, or the offset
+ * for a timestamp. They also find the end offset of a leader epoch (KIP-320).
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { addTo } from '../add-to.ts';

@@ -1,5 +1,6 @@
 /**
- * The state of one partition of a consumer: its position, its fetched records, and which records are being processed.
+ * The state that a consumer keeps for one partition: the position, the fetched records, and the offsets of the records
+ * that are being processed.
  */
 import { OffsetTracker } from './offset-tracker.ts';
 import type { ConsumerRecord, Fetched } from './fetched.ts';

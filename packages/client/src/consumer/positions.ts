@@ -1,7 +1,8 @@
 /**
- * Finds the offset at which the consumer continues to read each partition. A seek has precedence over the committed
- * offset. If there is neither, the reset policy decides. After a change of the leader, the position is checked against
- * the new leader's log (KIP-320).
+ * Finds the offset at which the consumer continues to read each partition. This offset is called the position. If the
+ * application has called `seek`, that call sets the position. Otherwise the committed offset is used. If there is no
+ * committed offset, the reset policy decides. When a partition gets a new leader, the position is checked against the
+ * new leader's log (KIP-320).
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, LogTruncated, NoOffset, UnsupportedApi, isRetriable } from '../errors.ts';

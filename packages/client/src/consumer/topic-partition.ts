@@ -1,4 +1,7 @@
-/** Identifies a partition by topic and number. Functions here sort and group partitions, and make keys for maps. */
+/**
+ * Defines `TopicPartition`, which identifies a partition by its topic and its number. The functions in this file
+ * compare partitions for sorting, group them by topic, and create keys for maps.
+ */
 import { addTo } from '../add-to.ts';
 
 /** A partition of a topic. */

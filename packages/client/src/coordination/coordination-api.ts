@@ -1,6 +1,6 @@
 /**
- * The APIs of the coordination tree. This is a tree of nodes, as in ZooKeeper, on which locks and elections are built.
- * Only Odradek's brokers have these APIs.
+ * The APIs of the coordination tree. The tree consists of nodes, as in ZooKeeper. Locks and elections are built on this
+ * tree. Only Odradek's brokers have these APIs.
  */
 import {
   closeTreeSessionRequest,

@@ -1,6 +1,7 @@
 /**
- * Connects to any broker for requests to the coordination tree (docs/coordination.md). All brokers have the same tree.
- * If a broker does not answer or cannot serve the tree, the client tries the next broker.
+ * Sends requests for the coordination tree, a tree of nodes as in ZooKeeper (docs/coordination.md). All brokers have
+ * the same tree, so the client can connect to any broker. If a broker does not answer or cannot serve the tree, the
+ * client tries the next broker.
  */
 import type { Api } from '../api.ts';
 import type { BrokerConnection } from '../broker-connection.ts';

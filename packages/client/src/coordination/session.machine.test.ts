@@ -1,7 +1,7 @@
 /**
- * Tests the state machine of a client's session, which works like a ZooKeeper session. The test sends every event in
- * every state. A table contains the expected reactions. The state machine must ignore an event that has no entry in the
- * table.
+ * Tests the state machine of a client's session. Such a session works like a ZooKeeper session. The test sends every
+ * event in every state. A table contains the expected reactions. The state machine must ignore an event that has no
+ * entry in the table.
  */
 import { describe, expect, it } from 'vitest';
 import { outcomesOf } from '../testing/outcomes.ts';

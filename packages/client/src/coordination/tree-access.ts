@@ -1,7 +1,7 @@
 /**
  * Gives a `Coordination` object access to the coordination tree, which works like ZooKeeper's. `TreeAccess` holds the
- * connections, the watches and the session. Locks, leader elections, group membership and counters (recipes/) use the
- * tree through `TreeAccess`.
+ * connections, the watches and the session. The code in recipes/ uses the tree through `TreeAccess` to implement locks,
+ * leader elections, group membership and counters.
  */
 import type { AbortSignalLike, Random } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -1,4 +1,7 @@
-/** Defines the errors that are specific to the coordination tree. This tree works like ZooKeeper's. */
+/**
+ * Defines the errors that are specific to the coordination tree. In this tree, applications store data in nodes, as
+ * they do in ZooKeeper.
+ */
 import { TreeResult } from '@odradek/protocol';
 import { ClientError } from '../errors.ts';
 import type { ClientErrorOptions } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Functions for the paths of nodes in the coordination tree. As in ZooKeeper, the root is "/", and all other nodes are
- * below it.
+ * Functions for the paths of nodes in the coordination tree. This tree works like ZooKeeper's tree of znodes: the root
+ * is "/", and all other nodes are below the root.
  */
 
 /** The path of the root node. */

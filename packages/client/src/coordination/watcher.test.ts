@@ -1,6 +1,6 @@
 /**
- * Tests watches on the coordination tree, which works like ZooKeeper's. If the broker rejects one of a client's
- * watches, the other watches must continue.
+ * Tests how a client watches the coordination tree for changes. This tree works like ZooKeeper's tree of nodes. If the
+ * broker rejects one of a client's watches, the other watches must continue.
  */
 import { ErrorCode, TreeChangeKind } from '@odradek/protocol';
 import type { WatchTreeRequest, WatchTreeResponse } from '@odradek/protocol';

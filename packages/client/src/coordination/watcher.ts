@@ -1,7 +1,7 @@
 /**
- * Reports changes of the coordination tree (docs/coordination.md) to a client. One long-polling request contains all
- * watches of the client. Each watch remembers its position in the log of changes. So each change is reported once and
- * in order.
+ * Notifies a client of changes in the coordination tree, a tree of nodes like ZooKeeper's (docs/coordination.md). A
+ * watch is a subscription to such changes. The client sends all of its watches in one long-polling request. Each watch
+ * remembers its position in the log of changes, so each change is reported once and in order.
  */
 import { ErrorCode, TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 import type { WatchTreeResponse } from '@odradek/protocol';

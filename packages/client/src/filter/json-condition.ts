@@ -3,8 +3,8 @@
  * value:
  *
  * - The path has names and indexes, such as `user.id` or `items[0].sku`. `[*]` stands for any index.
- * - The operators are `=` `!=` `>` `>=` `<` `<=` and `~`. The operator `~` finds a text, as in `name~ann`, or matches a
- *   regular expression, as in `name~/^a/i`.
+ * - The operators are `=` `!=` `>` `>=` `<` `<=` and `~`. The operator `~` searches for a substring, as in `name~ann`,
+ *   or matches a regular expression, as in `name~/^a/i`.
  * - Numbers are compared as numbers, everything else as text.
  */
 import { ExactNumber, compareDigits, stringifyExactly } from './exact-json.ts';

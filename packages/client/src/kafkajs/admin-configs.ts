@@ -1,8 +1,8 @@
 /**
  * Implements KafkaJS's admin functions for the configuration of topics and brokers. In KafkaJS, `alterConfigs` resets
  * all settings that the call does not name. This module implements `alterConfigs` with an IncrementalAlterConfigs
- * request. Such a request changes only the settings that are named in the request. So the request must also name each
- * setting that is to be reset.
+ * request. Such a request changes only the settings that it names. So, to behave like KafkaJS, the module also names
+ * each setting that must be reset.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { Admin as Administrator } from '../admin/admin.ts';

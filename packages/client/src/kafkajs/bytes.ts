@@ -1,6 +1,7 @@
 /**
- * Converts keys, values, headers and timestamps as KafkaJS does. Keys, values and headers can be bytes, strings or
- * null. Strings are encoded as UTF-8.
+ * Converts keys, values and headers to bytes, and timestamps to numbers. Also converts the headers of a received record
+ * to an object. All conversions work as in KafkaJS. Keys, values and headers can be bytes, strings or null. Strings are
+ * encoded as UTF-8.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordHeader } from '@odradek/protocol';

@@ -1,7 +1,8 @@
 /**
  * Tracks whether a consumer of the KafkaJS API is a member of its group, and reports changes to the application. Each
- * new assignment gets a number. If records were fetched under an earlier assignment, their offsets can no longer be
- * marked as processed (KafkaJS's `resolveOffset`) or committed.
+ * new assignment of partitions gets a number, so that the consumer can recognize records that it fetched under an
+ * earlier assignment. The offsets of these records can no longer be marked as processed (KafkaJS's `resolveOffset`) or
+ * committed.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';

@@ -1,4 +1,4 @@
-/** Describes a group as KafkaJS does, with the members' metadata as bytes. */
+/** Returns the description of a group in KafkaJS's format. In this format, the metadata of each member is raw bytes. */
 import { ErrorCode } from '@odradek/protocol';
 import { describeGroupsApi } from '../admin/admin-api.ts';
 import type { Cluster } from '../cluster.ts';

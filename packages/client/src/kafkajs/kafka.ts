@@ -1,7 +1,8 @@
 /**
- * The base class of `Kafka` in Odradek's replacement for KafkaJS. Node.js and browsers have their own subclasses. These
- * subclasses open network connections in different ways. Applications receive bytes as a `Buffer` in Node.js, and as a
- * `PortableBuffer` in browsers. An option that is not supported causes an error that names the option.
+ * The base class of `Kafka` in Odradek's replacement for KafkaJS. There is one subclass for Node.js and one for
+ * browsers. The two subclasses open network connections in different ways. Applications receive bytes as a `Buffer` in
+ * Node.js, and as a `PortableBuffer` in browsers. An option that is not supported causes an error that names the
+ * option.
  */
 import { createAdmin } from './admin.ts';
 import { logLevel } from './constants.ts';

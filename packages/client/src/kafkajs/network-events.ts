@@ -1,7 +1,7 @@
 /**
- * Measures the durations of requests for KafkaJS's events, such as `consumer.network.request`. The module wraps a
- * connection, and reads the first bytes of each request and response that passes through. So the other classes of the
- * client need no code for these events.
+ * Measures how long each request takes. The client reports these durations in the same events as KafkaJS, such as
+ * `consumer.network.request`. The module wraps a connection, and reads the first bytes of each request and response
+ * that passes through. So the other classes of the client need no code for these events.
  */
 import type { Clock, Connection, ConnectionHandler, Dial } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

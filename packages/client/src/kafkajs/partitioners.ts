@@ -1,7 +1,7 @@
 /**
- * Contains KafkaJS's partitioners, which choose the partition of each message. A message can name its partition.
- * Otherwise the hash of the key decides, and messages without a key go to the partitions in turn. The partitioners
- * differ in the hash function.
+ * Contains KafkaJS's partitioners, which choose the partition of each message. If a message specifies a partition, that
+ * partition is used. Otherwise the hash of the message's key determines the partition. Messages with neither a
+ * partition nor a key are distributed round-robin. The partitioners differ in the hash function.
  */
 import type { Random } from '@odradek/ports';
 import { murmur2 } from '../producer/murmur2.ts';

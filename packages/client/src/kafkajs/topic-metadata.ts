@@ -1,4 +1,4 @@
-/** Caches the partitions of topics, in KafkaJS's format, for as long as `metadataMaxAge` allows. */
+/** Caches metadata about the partitions of topics, in KafkaJS's format, for as long as `metadataMaxAge` allows. */
 import type { Cluster, TopicMetadata } from '../cluster.ts';
 import type { PartitionMetadata } from './types.ts';
 

@@ -1,4 +1,7 @@
-/** Tests group members whose partitions the broker assigns, as in the new consumer group protocol (KIP-848). */
+/**
+ * Tests group members that get their partition assignments from the broker, as in the new consumer group protocol
+ * (KIP-848).
+ */
 import { describe, expect, it } from 'vitest';
 import { ErrorCode } from '@odradek/protocol';
 import { Cluster } from '../cluster.ts';

@@ -1,6 +1,7 @@
 /**
- * Carries out what the state machine of a group member decides: sends heartbeats, takes over partitions and gives them
- * back. Consumer groups and share groups have different heartbeat requests, so each has its own `HeartbeatApi`.
+ * A member of a group. This class sends heartbeats, takes over partitions and gives them back. A state machine decides
+ * when these steps happen. Consumer groups and share groups use different heartbeat requests, so each kind of group has
+ * its own `HeartbeatApi`.
  */
 import { sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';

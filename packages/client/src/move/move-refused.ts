@@ -1,6 +1,6 @@
 /**
- * Thrown when topics cannot be moved to another cluster (docs/move.md), and another attempt would not help. The message
- * says what to do.
+ * This error means that topics cannot be moved to another cluster (docs/move.md). A retry would not help. The error
+ * message says what to do.
  */
 export class MoveRefused extends Error {
   override readonly name = 'MoveRefused';

@@ -4,7 +4,7 @@
  *
  * - Producers get a retriable error. They repeat their requests until a gateway takes over the address of the source
  *   cluster. The gateway forwards the requests to the target cluster.
- * - The members of consumer groups give back the partitions of the topics.
+ * - The partitions of the topics are revoked from the members of consumer groups.
  * - Open transactions can still write to the topics. The coordinator aborts each transaction that does not end within
  *   its timeout.
  */

@@ -2,7 +2,8 @@
  * Copies records to the target cluster when topics are moved (docs/move.md). This module writes the records in a
  * transaction, and finds out their new offsets. During the move, no other program writes to the target topics. So the
  * records of a transaction get consecutive offsets in each partition, and the offset of the first record is enough to
- * calculate the offsets of the others. As a check, the last offset is compared with the calculated one.
+ * calculate the offsets of the others. As a check, the module compares the actual offset of the last record with the
+ * calculated offset.
  */
 import type { PolledBatch } from '../consumer/consumer.ts';
 import { keyOf } from '../consumer/topic-partition.ts';

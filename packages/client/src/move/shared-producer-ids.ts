@@ -1,8 +1,8 @@
 /**
  * When topics move from a source cluster to a target cluster (docs/move.md), this module finds the producer ids that
- * are in use in both clusters. Both clusters can have the same ids, because Apache Kafka and older versions of Odradek
- * assign producer ids from 0 upwards. A producer keeps its id when it moves to the target. If another producer there
- * has the same id, the target rejects the records of the moved producer.
+ * are in use in both clusters. The two clusters can give the same id to different producers, because Apache Kafka and
+ * older versions of Odradek assign producer ids from 0 upwards. A producer keeps its id when it moves to the target. If
+ * another producer there has the same id, the target rejects the records of the moved producer.
  */
 import { describeProducers } from '../admin/cluster-info.ts';
 import type { Cluster } from '../cluster.ts';

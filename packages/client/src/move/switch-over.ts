@@ -1,8 +1,8 @@
 /**
  * Runs the last step of moving topics to another cluster (docs/move.md). In this step, programs stop using the topics
  * at the source cluster. First the topics are paused: clients can no longer write to the topics, and groups give up
- * their partitions. Then the last records and the committed offsets of the groups are copied. If an error occurs, the
- * pause ends, and programs can continue at the source.
+ * their partitions. Then this module copies the last records of the topics, and the offsets that the groups have
+ * committed. If an error occurs, the pause ends, and programs can continue at the source.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';

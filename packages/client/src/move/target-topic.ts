@@ -1,6 +1,8 @@
 /**
- * Creates a topic in the target cluster when the topic moves between clusters (docs/move.md). The new topic has the
- * same partitions and the same configuration as the topic in the source cluster.
+ * Creates a topic in the target cluster when the topic moves between clusters (docs/move.md). The new topic gets the
+ * same number of partitions as the source topic. It also gets the source topic's own settings, except for Odradek's
+ * settings and those that the target refuses. The settings for timestamps and batch size may differ until the move is
+ * finished.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';

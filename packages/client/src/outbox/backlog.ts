@@ -1,7 +1,8 @@
 /**
- * Counts how many records of an outbox are pending, sent or refused. An outbox keeps records on a local broker until a
- * sender has delivered them to the server. Each browser tab has its own `Backlog`. A `Backlog` reads both the outbox's
- * records and the journal. The journal is the topic in which the sender stores the results of its deliveries.
+ * Counts how many records of an outbox are pending, sent or refused. An outbox keeps records on a local broker until
+ * the outbox's sender has delivered them to a remote broker (the server). Each browser tab has its own `Backlog`. A
+ * `Backlog` reads both the outbox's records and the journal. The journal is the topic in which the sender stores the
+ * results of its deliveries.
  */
 import { AbortSource } from '../abort-source.ts';
 import type { Cluster } from '../cluster.ts';

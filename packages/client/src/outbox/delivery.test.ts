@@ -1,6 +1,6 @@
 /**
- * Tests that an outbox writes each record to the server exactly once, even if responses are lost or the server forgets
- * the producer id. An outbox stores records on a local broker until the server has accepted them.
+ * An outbox stores records on a local broker until a remote server has accepted them. This file tests that the outbox
+ * writes each record to that server exactly once, even if responses are lost or the server forgets the producer id.
  */
 import { crc32cJs } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Converts entries of an outbox to records of a local topic, and back. An entry is a record that waits on the local
- * broker until it is sent to a topic on the server. A header of the local record contains the name of this destination
- * topic.
+ * Converts entries of an outbox to records of a local topic, and back. An outbox stores records on a local broker, for
+ * example in a browser tab, until they can be sent to a server. An entry is one of these waiting records. A header of
+ * the local record names the destination topic on the server.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';

@@ -1,7 +1,8 @@
 /**
- * The sender of an outbox uploads locally stored records to the server (docs/outbox.md). The sender writes each of its
- * decisions to a journal, as an event. This file defines the ledger, which is the state that results from these events.
- * The sender works in this order, so that the server stores each record exactly once:
+ * An outbox stores records locally (docs/outbox.md). The outbox's sender is the component that uploads these records to
+ * the server. The sender writes each of its decisions to a journal, as an event. This file defines the ledger, which is
+ * the state that results from these events. The sender works in this order, so that the server stores each record
+ * exactly once:
  *
  * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
  *    sequence numbers.

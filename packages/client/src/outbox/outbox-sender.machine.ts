@@ -1,8 +1,9 @@
 /**
- * Contains the state machine of an outbox's sender (docs/outbox.md). The sender uploads locally stored records to the
- * server, and keeps its own state in a journal topic. It repeats three steps:
+ * Contains the state machine of an outbox's sender (docs/outbox.md). An outbox stores records on a local broker, and
+ * the sender uploads them to a server. The sender keeps its own state in a local topic, the journal. The sender repeats
+ * three steps:
  *
- * 1. It writes a plan to its journal. The plan says which records form which batch (planner.ts).
+ * 1. It writes a plan to its journal. The plan groups the records into batches (planner.ts).
  * 2. It sends the planned batches to the server.
  * 3. It writes the results to its journal.
  */

@@ -2,7 +2,7 @@
  * Decides which records of an outbox are uploaded next, and in which batches. An outbox is a local store of unsent
  * records. The outbox has a sender, which uploads these records to a server. Before each decision, the planner compares
  * the server's cluster id, topics and end offsets with the state of the sender (ledger.ts). The planner returns its
- * decisions as events, which the sender writes to its journal topic.
+ * decisions as events. The sender writes these events to the journal, a local topic that stores the sender's state.
  */
 import { ErrorCode, errorName } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';

@@ -1,6 +1,6 @@
 /**
  * Defines how an outbox (a local store of unsent records) keeps the records that the server has refused. Each of these
- * records is stored with the reason, until the record is sent again or discarded.
+ * records is stored with the reason for the refusal, until the record is sent again or discarded.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';

@@ -1,6 +1,6 @@
 /**
- * An outbox stores records locally until a server has accepted them. Tests how the outbox sends requests in two cases:
- * after a connection was lost, and while the server is still creating a topic.
+ * Tests how an outbox sends requests in two cases: after a connection was lost, and while the server is still creating
+ * a topic. An outbox keeps each record locally until a server has accepted the record.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';

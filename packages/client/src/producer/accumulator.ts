@@ -1,6 +1,7 @@
 /**
- * Buffers unacknowledged records by topic and partition. A record waits for its topic's metadata, then for buffer
- * space, then in the queue of its partition. If one of these waits takes too long, the promise of `send` is rejected.
+ * Holds the producer's records by topic and partition until a broker acknowledges them. A record first waits for its
+ * topic's metadata, and then for buffer space. After that, it waits in the queue of its partition. If one of these
+ * steps takes too long, the promise of `send` is rejected.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { RecordInput } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Requests a producer id from the cluster, and another one if the brokers no longer accept the first. The state machine
- * in producer.machine.ts decides when to send these requests.
+ * Asks the cluster for a producer id. Asks for a new id if the brokers no longer accept the current id. The state
+ * machine in producer.machine.ts decides when to send these requests.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { initProducerIdApi } from '../api.ts';

@@ -1,4 +1,7 @@
-/** The records and options of a producer. Most defaults are those of Kafka's Java client. */
+/**
+ * Defines the producer's options, and the type of the records that a producer sends. Most defaults are those of Kafka's
+ * Java client.
+ */
 import type { CompressionName, HeaderInput } from '@odradek/protocol';
 import { withDefaults } from '../with-defaults.ts';
 import type { Partitioner } from './partitioner.ts';

@@ -1,8 +1,8 @@
 /**
  * Collects the acknowledgements of a share group member until they are sent to the partition leader. For each
  * partition, the leader accepts either all acknowledgements in a request or none. If the acquisition lock of just one
- * record has expired, the leader accepts none. So the member sends refused acknowledgements again in smaller parts, and
- * the leader can accept the valid ones.
+ * record has expired, the leader accepts none. So after a refusal, the member splits the acknowledgements into smaller
+ * sets and sends each set in a separate request. The leader can then accept the valid acknowledgements.
  */
 import type { AcknowledgeType } from '@odradek/protocol';
 

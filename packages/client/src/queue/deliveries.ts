@@ -1,6 +1,7 @@
 /**
- * Stores the deliveries that a share group member has not finished, in the order of arrival. A delivery contains the
- * records of one partition from one response.
+ * Stores the deliveries of a share group member, in the order of arrival. A delivery contains the records that the
+ * member received for one partition in one response. The delivery is removed when the program has processed all of
+ * these records, or when the member has lost its lock on them.
  */
 import type { Delivery, OnGap, QueueRecord } from './delivery.ts';
 import type { LeaderLink } from './leader-link.ts';

@@ -1,6 +1,6 @@
 /**
- * The records of one partition that a member of a share group has received in one response. The member holds a lock on
- * these records until it has acknowledged them or the lock expires.
+ * A delivery contains the records that a member of a share group has received from one partition in one response. The
+ * member holds a lock on these records until it has acknowledged them or the lock expires.
  */
 import { ProtocolViolation } from '../errors.ts';
 import type { ClientHost } from '../host.ts';

@@ -1,7 +1,7 @@
 /**
- * Sends the requests of one share group member to one partition leader. The requests fetch records, acknowledge records
- * and renew acquisition locks. Only one request is in flight at a time, because each request needs the next epoch of
- * the share session.
+ * Sends the requests of one share group member to one partition leader. The member uses these requests to fetch and
+ * acknowledge records, and to renew acquisition locks. Only one request is in flight at a time, because each request
+ * needs the next epoch of the share session.
  */
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
 import type { Input, ShareFetchResponse, Uuid, shareFetchRequest } from '@odradek/protocol';

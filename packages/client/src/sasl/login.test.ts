@@ -1,4 +1,7 @@
-/** Tests that a client logs in again before its session ends, and that other requests wait in the meantime. */
+/**
+ * Tests that a client logs in again before its SASL session ends. The client's other requests must wait until this
+ * login is complete.
+ */
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * Logs the client in to a broker when a connection is opened. If the session has a time limit, the client logs in again
- * before the session ends (KIP-368). Apache Kafka accepts no other requests during a login, so these requests wait
- * until the login has ended.
+ * before the session ends (KIP-368). During a login, Apache Kafka accepts only the requests of the login itself. So the
+ * client holds back all other requests until the login is complete.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { ClientError, ConnectionLost, RequestTimedOut, asError } from '../errors.ts';

@@ -1,4 +1,7 @@
-/** Manages the users of SCRAM-SHA-256 and SCRAM-SHA-512 (KIP-554). Brokers receive only salted and hashed passwords. */
+/**
+ * Manages the user accounts for authentication with SCRAM-SHA-256 and SCRAM-SHA-512 (KIP-554). Brokers receive only
+ * salted and hashed passwords.
+ */
 import type { HashName } from '@odradek/ports';
 import {
   alterUserScramCredentialsRequest,

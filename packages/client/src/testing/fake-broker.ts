@@ -1,6 +1,6 @@
 /**
- * A broker for the client's tests. It speaks the real protocol over connections in memory, stores topics in arrays, and
- * fails on command. Its clock stands still until the test advances it.
+ * A broker for the client's tests. It speaks Kafka's protocol over in-memory connections, and stores topics in arrays.
+ * A test can tell the broker to fail. The broker's clock stands still until the test advances the clock.
  */
 import { TransportError } from '@odradek/ports';
 import type { Compression, Dial } from '@odradek/ports';

@@ -1,6 +1,7 @@
 /**
- * A fake group coordinator, for tests of groups in which the broker assigns the partitions. The coordinator answers
- * each heartbeat with the member epoch and the partitions that the test has set.
+ * A fake group coordinator, for tests of groups in which the broker assigns the partitions. The test sets the member's
+ * epoch and assignment. The coordinator returns the epoch in each heartbeat response. It also returns the assignment if
+ * the assignment has changed, or if the heartbeat lists the member's partitions.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Exports the client's classes for transactions. A transaction writes records to several partitions and commits offsets
- * of a consumer group. All of this takes effect together, or not at all.
+ * Exports the client's classes for transactions. A transaction can write records to several partitions, and it can
+ * commit the offsets of a consumer group. Either all of these changes take effect, or none does.
  */
 export { Transaction } from './transaction.ts';
 export { Transactions } from './transactions.ts';

@@ -1,5 +1,6 @@
 /**
- * A single transaction. It sends messages, commits the offsets of a consumer group, and ends with a commit or an abort.
+ * Represents a single transaction. An application can send messages and a consumer group's offsets as part of the
+ * transaction. At the end, the application commits or aborts the transaction.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { CompressionName } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Styles of the statechart. */
+/** Defines the CSS for a statechart, a diagram of states and transitions (statechart.ts). */
 import { css } from 'lit';
 
 export const statechartStyles = css`

@@ -1,4 +1,4 @@
-/** A command for a terminal, with a button that copies it. */
+/** A UI element that shows a shell command, and a button that copies the command to the clipboard. */
 import { LitElement, css, html } from 'lit';
 import type { TemplateResult } from 'lit';
 import { base } from '../look/base.ts';

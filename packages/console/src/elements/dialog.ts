@@ -1,6 +1,6 @@
 /**
- * A modal dialog with a heading. The browser keeps the focus inside the dialog, and moves the focus back when the
- * dialog is closed. After closing, the dialog fires the event "closed".
+ * A modal dialog with a heading. The browser keeps the focus inside the open dialog. When the dialog closes, the focus
+ * returns to the element that had it before. After closing, the dialog fires the event "closed".
  */
 import { css, html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,4 +1,6 @@
-/** Messages that a view shows when there is no data, while data is loading, or after an error. */
+/**
+ * Renders the notices that a view of the console shows when there is no data, while data is loading, or after an error.
+ */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 

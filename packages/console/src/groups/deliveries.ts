@@ -1,6 +1,6 @@
 /**
  * A table of the records that a share group has received, but not processed successfully. For each record, the table
- * shows whether the broker delivers it again or has given up.
+ * shows whether the broker will deliver the record again or has stopped trying.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

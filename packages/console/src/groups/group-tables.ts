@@ -1,4 +1,4 @@
-/** The members and the partitions of a group as tables. */
+/** Renders two tables for a group: one lists its members, and the other lists its partitions. */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { GroupDescription, GroupMember, TopicPartition } from '@odradek/client';

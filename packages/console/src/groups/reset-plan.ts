@@ -1,4 +1,6 @@
-/** Computes the offsets that a group would have after a reset. The console shows them as a preview. */
+/**
+ * Computes the offsets that a group would have after an offset reset. The web console shows these offsets as a preview.
+ */
 import type { Admin, TopicPartition } from '@odradek/client';
 import { keyOf, ledAmong } from './group-facts.ts';
 

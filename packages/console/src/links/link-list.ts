@@ -1,6 +1,6 @@
 /**
- * Lists the links with their states. A link copies topics of another cluster to this cluster. For each topic, the page
- * shows the lag and any problem with the copying.
+ * The console page that lists the links and their states. A link copies topics from another cluster to this cluster.
+ * For each topic, the page shows the lag and any problem with the copying.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

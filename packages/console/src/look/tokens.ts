@@ -1,4 +1,4 @@
-/** The colours, sizes and typefaces of the console. All styles use these variables. */
+/** Defines CSS variables for the colours, sizes and typefaces of the console. All styles use these variables. */
 import { css } from 'lit';
 
 export const tokens = css`

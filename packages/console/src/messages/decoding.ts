@@ -1,4 +1,7 @@
-/** Converts the bytes of keys and values to text. The result is used only in text nodes, never as HTML. */
+/**
+ * Converts the bytes of keys and values to text. The console puts this text only into DOM text nodes, and never treats
+ * it as HTML.
+ */
 export type Format = 'auto' | 'text' | 'json' | 'hex';
 export const formats: readonly Format[] = ['auto', 'text', 'json', 'hex'];
 

@@ -1,4 +1,4 @@
-/** The headers of a record as lines of text that a user can edit. */
+/** Converts the headers of a record to lines of text that a user can edit, and converts the lines back to headers. */
 import type { ReadRecord } from '@odradek/client';
 import { formatBytes } from '../look/figures.ts';
 import { asText } from './decoding.ts';

@@ -1,4 +1,4 @@
-/** Styles of the console element that shows the records of a topic (message-browser.ts). */
+/** The CSS styles for message-browser.ts, which shows the records of a topic in Odradek's web console. */
 import { css } from 'lit';
 
 export const messageBrowserStyles = css`

@@ -1,6 +1,7 @@
 /**
- * Decides in which order the console lists the records of several partitions. The order depends only on offsets. So the
- * list can show its n-th record without reading the records before it.
+ * Decides in which order the console lists the records of several partitions. The order depends only on offsets, not on
+ * the contents of the records. So the console can compute where the n-th record of the list is, without reading the
+ * records before it.
  *
  * The list is divided into pieces. Each piece contains the same fraction of every partition. For example, if there are
  * ten pieces, the first piece contains the first tenth of every partition.

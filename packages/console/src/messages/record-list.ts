@@ -1,6 +1,7 @@
 /**
- * A list of records. It draws only the visible rows, so that it can have any number of records. The arrow keys change
- * the selected row. Fires the event "chosen" when a row is selected, and "moved" when scrolling has stopped.
+ * A list of records. Only the visible rows are drawn, so the list can have any number of records. The arrow keys change
+ * the selected row. The list fires the event "chosen" when a row is selected, and the event "moved" when scrolling has
+ * stopped.
  */
 import { LitElement, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

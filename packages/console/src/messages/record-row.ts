@@ -1,6 +1,6 @@
 /**
- * Defines a row in the console's list of records. A row contains the position of a record, and only the first bytes of
- * the key and the value. The complete record is loaded when the user opens it.
+ * Defines a row in the console's list of records. A row contains the partition and offset of a record. The key and the
+ * value are both cut to their first bytes. The complete record is loaded when the user opens it.
  */
 import type { ReadRecord } from '@odradek/client';
 

@@ -1,6 +1,7 @@
 /**
- * Computes which rows of a list are visible. Browsers limit the height of a page (Firefox to 17 million pixels). So in
- * a long list, one pixel of the scroll bar stands for several pixels of the list.
+ * Computes which rows of a list are visible. Browsers limit the height of a page. In Firefox, the limit is 17 million
+ * pixels. A long list can be too tall for a page. In that case, one pixel of the page stands for more than one pixel of
+ * the list.
  */
 export const ROW_PX = 28;
 const PAGE_PX_MAX = 15_000_000;

@@ -1,4 +1,7 @@
-/** The console: a navigation bar and one view. The property `bus` is a client that is connected to the cluster. */
+/**
+ * Defines the main element of the web console. The element shows a navigation bar and one view at a time. The property
+ * `bus` is a client that is connected to the cluster.
+ */
 import { LitElement, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { Bus, Unsubscribe } from '@odradek/client';

@@ -1,4 +1,4 @@
-/** Chooses the SASL mechanisms for the password or the token with which a user signs in. */
+/** Chooses which SASL mechanisms to try when a user signs in with a password or a token. */
 import { AuthenticationFailed } from '@odradek/client';
 import type { SaslOptions } from '@odradek/client';
 import { remainingMs } from '@odradek/web/token-lifetime';

@@ -1,6 +1,6 @@
 /**
- * Connects the console to its cluster, and asks for a login if the listener requires one. The password or token is
- * stored only in the memory of the page.
+ * Connects the console to its cluster, and asks the user to log in if the broker's listener requires authentication.
+ * The password or token is stored only in the memory of the page.
  */
 import { AuthenticationFailed, Bus, Cluster } from '@odradek/client';
 import type { ClientHost, ClusterOptions } from '@odradek/client';

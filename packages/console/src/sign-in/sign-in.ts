@@ -1,4 +1,7 @@
-/** The form for signing in. It keeps nothing: the values are passed to `submit`, and the form is removed afterwards. */
+/**
+ * The form for signing in. The form does not store the credentials. It passes them to `submit`, and is removed after
+ * the user has signed in.
+ */
 import { LitElement, css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { noticeStyles } from '../elements/notices.ts';

@@ -1,4 +1,4 @@
-/** The partitions of a topic with the state of each replica. */
+/** Asks the cluster for the partitions of a topic and for the state of each replica. */
 import type { Admin } from '@odradek/client';
 
 export interface ReplicaFacts {

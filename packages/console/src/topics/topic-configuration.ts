@@ -1,4 +1,7 @@
-/** The configuration of a topic: its own values, inherited values, and a description of each key. */
+/**
+ * Shows the configuration of a topic: the value and the description of each setting. A value is either set for the
+ * topic or inherited.
+ */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { ConfigEntry } from '@odradek/client';

@@ -1,6 +1,7 @@
 /**
- * Decides the responses to classic members of a consumer group (KIP-848). Classic members still send JoinGroup and
- * SyncGroup. A consumer group has such members while its clients are upgraded one after another.
+ * Decides how the coordinator responds to the classic members of a consumer group. The group uses the new protocol
+ * (KIP-848), but its classic members still send JoinGroup and SyncGroup. A consumer group has such members while its
+ * clients are upgraded one after another.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,4 +1,6 @@
-/** Creates an XState actor for each consumer group with members. To save memory, all actors share one state machine. */
+/**
+ * Creates an XState actor for each consumer group that has members. To save memory, all actors share one state machine.
+ */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import { createActor } from 'xstate';

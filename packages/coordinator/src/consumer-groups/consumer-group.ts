@@ -1,7 +1,8 @@
 /**
- * Manages one consumer group: its state, the deadlines of its members, and its uncommitted changes. A request that
- * changes the group takes effect in memory at once. The change is also written to __consumer_offsets, and the response
- * is sent only after this write is committed. A heartbeat that changes nothing is answered at once.
+ * Manages one consumer group: its state, the deadlines of its members, and its pending changes. A request that changes
+ * the group takes effect in memory at once. The change is also appended to the log of __consumer_offsets, and is
+ * pending until it is committed in that log. The response is sent only then. A heartbeat that changes nothing is
+ * answered at once.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

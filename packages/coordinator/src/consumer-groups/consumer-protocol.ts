@@ -2,7 +2,7 @@
  * Encodes and decodes the subscriptions and assignments of group members that use the classic protocol
  * (ConsumerProtocolSubscription and ConsumerProtocolAssignment). The coordinator needs these formats because a group
  * with the new protocol (KIP-848) can also have classic members. The coordinator also uses the formats to remove paused
- * topics from the assignments of a classic group.
+ * topics from the assignments of a classic group. A topic is paused while it moves to another cluster.
  */
 import { decode, MalformedFrame, write } from '@odradek/protocol';
 import { array, bytes, int32, message, string } from '@odradek/protocol/schema';

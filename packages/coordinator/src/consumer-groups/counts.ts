@@ -1,5 +1,6 @@
 /**
- * Counters by name, for example the number of subscribed members for each topic. Names with the count 0 are removed.
+ * Keeps a count for each name. For example, the name is a topic, and the count is the number of members that subscribe
+ * to the topic. A name is removed when its count reaches 0.
  */
 export class Counts {
   readonly #counts = new Map<string, number>();

@@ -1,7 +1,7 @@
 /**
- * The change that one request makes to a group, as a list of records. Each record is applied to the state in memory at
- * once, so that later steps of the same request see it. The draft also contains the records that undo the change if the
- * append to the log fails.
+ * A draft is a list of records that describe how one request changes a group. Each record is applied to the state in
+ * memory at once, so that later steps of the same request see it. The draft also contains the records that undo the
+ * change if the append to the log fails.
  */
 import type { GroupMetadataRecord } from '../records/records.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';

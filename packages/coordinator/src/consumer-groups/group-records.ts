@@ -1,6 +1,7 @@
 /**
- * Consumer groups that use the new protocol (KIP-848) are stored in __consumer_offsets. This file defines their
- * records. Each record contains the complete new value of its key. The value null deletes the key.
+ * Consumer groups that use the new protocol (KIP-848) are stored in __consumer_offsets. This file defines the records
+ * that store these groups. Each record replaces the whole previous value for its key. A record with a null value
+ * deletes the key.
  */
 import type { Protocol } from '../member.ts';
 import type { OwnedPartitions, Partitions } from './partitions.ts';

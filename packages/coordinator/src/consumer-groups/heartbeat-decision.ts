@@ -1,6 +1,7 @@
 /**
- * Decides the response to one ConsumerGroupHeartbeat, and the records that change the group. The decision depends only
- * on the state of the group, the request and the time. Most heartbeats change nothing and need no records.
+ * Decides how to respond to one ConsumerGroupHeartbeat request and how to change the group. Each change is stored as
+ * records in __consumer_offsets. The decision depends only on the state of the group, the request and the time. Most
+ * heartbeats change nothing and need no records.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

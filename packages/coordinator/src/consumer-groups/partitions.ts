@@ -1,6 +1,6 @@
 /**
- * Immutable sets of partitions, grouped by topic id. Group states, records and responses can use the same set, because
- * nothing changes it.
+ * Immutable sets of partitions, grouped by topic id. A set never changes, so the same set can be used in the state of a
+ * group, in a record and in a response.
  */
 import type { Uuid } from '@odradek/protocol';
 

@@ -1,6 +1,6 @@
 /**
- * Finds the groups that subscribe to a topic, so that they can react when the topic changes. Each group reports changes
- * of its subscriptions to this index.
+ * Finds the groups that subscribe to a topic, so that these groups can react when the topic changes. Each group reports
+ * changes of its subscriptions to this index.
  */
 import type { TopicListener } from './subscribed-topics.ts';
 import type { TopicInfo, TopicSource } from './topic-source.ts';

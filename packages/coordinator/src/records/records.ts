@@ -1,7 +1,8 @@
 /**
  * Defines the records of the group coordinator, and encodes and decodes them. When a coordinator writes a record, it
  * encodes an object, and applies this object to its state in memory. When a coordinator loads the log, it decodes the
- * record, and applies the decoded object. So the decoded object must equal the original object.
+ * record, and applies the decoded object. Both cases must lead to the same state, so the decoded object must equal the
+ * original object.
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

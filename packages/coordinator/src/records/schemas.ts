@@ -1,7 +1,8 @@
 /**
- * The schemas of the records in __consumer_offsets that store offsets and classic groups. They are Kafka's schemas, so
- * kafka-dump-log --offsets-decoder can read the records. Each key begins with an int16 that contains the kind of the
- * record. Each value begins with an int16 that contains the version of the value's schema.
+ * Defines the schemas of the records that store committed offsets and classic groups in __consumer_offsets. The schemas
+ * are the same as in Kafka, so kafka-dump-log --offsets-decoder can read the records. Each key begins with an int16
+ * that contains the kind of the record. Each value begins with an int16 that contains the version of the value's
+ * schema.
  */
 import { ZERO_UUID } from '@odradek/protocol';
 import { array, bytes, int32, int64, message, string, uuid } from '@odradek/protocol/schema';

@@ -1,8 +1,8 @@
 /**
  * Distributes partitions over the members of a share group, like Kafka's simple assignor. Each member gets at least one
- * partition. So if there are more members than partitions, several members share a partition. Among members with the
- * same subscription, the number of partitions differs by at most one. Within this limit, members keep their current
- * partitions.
+ * partition. So if there are more members than partitions, several members share a partition. If all members subscribe
+ * to the same topics, the partition counts of any two members differ by at most one. Otherwise, each topic is balanced
+ * separately among its subscribers. Members keep their current partitions as far as the balance allows.
  */
 import type { Uuid } from '@odradek/protocol';
 import { ascending } from '../consumer-groups/partitions.ts';

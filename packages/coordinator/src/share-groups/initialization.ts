@@ -3,9 +3,9 @@
  * which says how far the group has read the partition. The share coordinator stores the delivery states. There are
  * three steps:
  *
- * 1. The group lists the partitions that will get a delivery state, and writes this list to __consumer_offsets.
+ * 1. The group coordinator writes a list of the partitions that need a delivery state to __consumer_offsets.
  * 2. The share coordinator creates the delivery states.
- * 3. The members get the partitions.
+ * 3. The group coordinator assigns the partitions to the members of the group.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * The schemas of the records of share groups in __consumer_offsets (KIP-932), as in Kafka. Each key begins with an
- * int16: the kind of the record, for example EPOCH_KEY.
+ * Defines the schemas of the records that store share groups (KIP-932) in __consumer_offsets. The schemas are the same
+ * as in Kafka. Each key begins with an int16: the kind of the record, for example EPOCH_KEY.
  */
 import { array, int8, int32, int64, message, string, uuid } from '@odradek/protocol/schema';
 

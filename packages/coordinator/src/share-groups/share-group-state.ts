@@ -1,6 +1,7 @@
 /**
- * The state of one share group in memory. Only `replay` changes the state, by applying one record. The coordinator
- * applies each record before the record is committed. If the commit fails, the coordinator undoes the change.
+ * The state of one share group in memory. Only `replay` changes the state, by applying one record of the coordinator's
+ * log. The coordinator applies each record before the record is committed. If the commit fails, the coordinator undoes
+ * the change.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { Partitions } from '../consumer-groups/partitions.ts';

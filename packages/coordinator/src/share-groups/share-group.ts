@@ -1,7 +1,7 @@
 /**
  * One share group: its state, the sessions of its members, and its uncommitted changes. A request immediately changes
- * the group in memory. The change is then appended to the log as records. The response is sent when these records are
- * committed.
+ * the group in memory. The change is then written to __consumer_offsets as records. The response is sent when these
+ * records are committed.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,10 +1,11 @@
 /**
- * Tests a share group while members come and go, appends fail, and the group coordinator restarts. These invariants
- * must always hold:
+ * Tests a share group with random events: members come and go, the group coordinator restarts, and writing to the
+ * coordinator's log fails for a while. These invariants must always hold:
  *
  * - After a restart the group is the same as before.
  * - A partition is assigned to a member only if the share coordinator has a state for this partition.
- * - When appends succeed again, all partitions are assigned, and each member gets about the same number of partitions.
+ * - When the log can be written again, all partitions are assigned, and each member gets about the same number of
+ *   partitions.
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';

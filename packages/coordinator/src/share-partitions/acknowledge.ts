@@ -1,4 +1,4 @@
-/** Decides whether a member may acknowledge records, and applies its acknowledgements. */
+/** Decides whether a member of a share group may acknowledge records. Also applies the member's acknowledgements. */
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';

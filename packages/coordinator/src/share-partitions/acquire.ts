@@ -1,9 +1,9 @@
 /**
- * Selects the records that a member of a share group gets from a partition. Records that are delivered again come
- * before new records. The number of delivery attempts is limited for each record. If one record makes the member fail,
- * the failed attempt also counts for all records that were delivered together with this record. One bad record could
- * thus use up the attempts of the other records. To prevent this, records that have failed several times are delivered
- * in smaller and smaller sets.
+ * Selects the records that a member of a share group gets from a partition. The member first gets the records that must
+ * be delivered again, and then new records. Each record has a limited number of delivery attempts. If the member fails
+ * because of one bad record, all records in the same delivery lose an attempt. The bad record could thus use up the
+ * attempts of the other records. To prevent this, records that have failed several times are delivered in smaller and
+ * smaller sets.
  */
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';

@@ -1,7 +1,7 @@
 /**
- * Stores the delivery states of the records of a share partition. Consecutive records with the same state form a range.
+ * Tracks the delivery states of the records in a share partition. Consecutive records with the same state form a range.
  * acquire.ts and acknowledge.ts decide how the states change. A record is finished when its final state (acknowledged
- * or archived) is stored.
+ * or archived) has been written to storage.
  *
  * Invariants:
  *

@@ -1,6 +1,6 @@
 /**
- * Stores the delivery states of share partitions in memory, for tests. A real broker stores these states at the share
- * coordinator.
+ * An in-memory store for tests. It holds the state of each share partition: how far the records of one partition have
+ * been delivered to one share group. A real broker sends this state to the share coordinator, which stores it.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

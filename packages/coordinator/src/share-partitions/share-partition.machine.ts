@@ -1,13 +1,14 @@
 /**
- * The state machine of one share partition, on the leader of the partition:
+ * The state machine of one share partition. A share partition tracks the delivery of one partition's records to the
+ * members of one share group (KIP-932). The state machine runs on the leader of the partition, and has these states:
  *
- * - loading: the leader reads the stored state.
+ * - loading: the leader reads the stored delivery state of the records.
  * - active: members get records.
  * - fenced: this broker has stopped the deliveries, for example because another broker leads the partition.
- * - failed: the stored state could not be read.
+ * - failed: the stored delivery state could not be read.
  *
  * After `fenced` or `failed`, the next fetch creates a new state machine. Deliveries are not events of the state
- * machine, because there are too many of them.
+ * machine, because there are too many deliveries.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import { assign, setup } from 'xstate';

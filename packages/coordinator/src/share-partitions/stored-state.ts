@@ -1,6 +1,7 @@
 /**
- * Converts the delivery states of a share partition between memory and storage. A delivery in progress is not stored.
- * If the broker fails, the next leader repeats this delivery.
+ * Converts the delivery states of a share partition's records to the format in which they are stored, and back. A
+ * record that a consumer has acquired but not yet acknowledged is stored as available. So if the partition's leader
+ * fails, the next leader delivers this record again.
  */
 import type { Deliveries } from './deliveries.ts';
 import type { Interval } from './offset-intervals.ts';

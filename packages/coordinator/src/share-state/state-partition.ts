@@ -1,8 +1,7 @@
 /**
- * Finds the partition of __share_group_state that stores the state of a share partition. A share partition is a topic
- * partition as one share group consumes it. As in Kafka, the hash of the share partition's name selects the partition
- * of __share_group_state. The name has the form "group:topic id:partition", with the topic id in base64.
- * FindCoordinator requests contain the same name.
+ * A share group has a state for each topic partition that it consumes. This module computes which partition of
+ * __share_group_state stores that state. As in Kafka, the result depends on the hash of the key
+ * "groupId:topicId:partition", with the topic id in base64. FindCoordinator requests contain the same key.
  */
 import { uuidFromBase64, uuidToBase64 } from '@odradek/protocol';
 import { partitionFor } from '../partition-for.ts';

@@ -1,7 +1,7 @@
 /**
- * A shard represents one partition of __share_group_state that this broker leads. The topic __share_group_state stores
- * the states of share partitions. A share partition is a topic partition as one share group consumes it. The shard
- * keeps the committed states in memory, and tracks the appends in progress.
+ * The topic __share_group_state stores the states of share partitions. A share partition is one share group's view of a
+ * topic partition. A shard represents one partition of __share_group_state that this broker leads. The shard keeps the
+ * committed states in memory, and tracks the appends in progress.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from '../append-queue.ts';

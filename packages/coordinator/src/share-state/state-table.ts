@@ -1,7 +1,8 @@
 /**
- * A table with the states of share partitions. Each partition of the topic __share_group_state has its own table. In
- * the log, each state is stored as a snapshot record and the update records after it. The table sorts the states by the
- * log offsets of their snapshots. Records before the oldest of these snapshots can be deleted from the log.
+ * A table with the states of share partitions. A share partition is a topic partition as one share group sees it. The
+ * states are stored in the topic __share_group_state, and each partition of that topic has its own table. In the log, a
+ * state consists of one snapshot and the updates that follow the snapshot. The table sorts the states by the log
+ * offsets of their snapshots. Records before the oldest of these snapshots can be deleted from the log.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';

@@ -1,6 +1,6 @@
 /**
- * A consumer with the classic group protocol, for tests. The consumer sends real subscriptions, reads real assignments,
- * and reacts to responses like Kafka's clients.
+ * A test consumer that uses the classic group protocol. The consumer sends real subscriptions and reads real
+ * assignments. It reacts to responses as Kafka's clients do.
  *
  * - An eager member gives up all its partitions, and then joins the group.
  * - A cooperative member keeps its partitions when it joins. Then the member gives up the partitions that are not in

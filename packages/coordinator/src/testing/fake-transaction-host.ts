@@ -1,6 +1,6 @@
 /**
- * A simulated broker for tests of the transaction coordinator. It keeps all partitions of __transaction_state in one
- * log. It also simulates the partition leaders, which accept or refuse transaction markers.
+ * A simulated broker for tests of the transaction coordinator. This broker keeps all partitions of __transaction_state
+ * in one log. The broker also simulates the partition leaders, which accept or refuse transaction markers.
  */
 import { silentLogger } from '@odradek/ports';
 import type { Compression } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
  * A regular expression that selects topics by their whole name. JavaScript's own regular expressions use backtracking,
- * which can take exponential time. This class follows all alternatives at once, so the time grows only with the length
- * of the name.
+ * which can take exponential time. This class does not backtrack: it tries all possible ways to match in a single pass
+ * over the name. So the time grows only linearly with the length of the name.
  */
 import { CHARS, WORD } from './char-set.ts';
 import { compilePattern } from './compile-pattern.ts';

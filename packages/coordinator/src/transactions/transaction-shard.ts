@@ -1,9 +1,9 @@
 /**
  * One partition of __transaction_state that this broker leads. A `TransactionShard` holds the state of each
- * transactional id, according to the records below the high watermark. It also holds the appends that are still
- * pending. When the decision to commit or abort a transaction is in the log, this class sends the markers to the
- * transaction's partitions and completes the transaction. If another broker becomes the leader before the transaction
- * is complete, the new leader completes it.
+ * transactional id, according to the records below the high watermark. The shard also tracks the changes that are still
+ * being written to the log. When the decision to commit or abort a transaction is in the log, the shard sends a commit
+ * or abort marker to each partition of the transaction. Then the shard completes the transaction. If another broker
+ * becomes the leader before the transaction is complete, the new leader completes it.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';

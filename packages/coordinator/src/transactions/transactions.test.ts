@@ -1,6 +1,6 @@
 /**
- * Tests the transaction coordinator: commits and aborts, timeouts, fenced producers, failed appends, and the failover
- * to another coordinator.
+ * Tests the transaction coordinator: committed and aborted transactions, timeouts, fenced producers, failed appends,
+ * and the failover to another coordinator.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -2,7 +2,7 @@
  * Compacts a log (cleanup.policy=compact): the log keeps the last value of each key. Records keep their offsets, so the
  * log has gaps afterwards. A round of compaction has two steps:
  *
- * 1. Read the part that was not cleaned yet, and note the last offset of each key (key-offsets.ts).
+ * 1. Read the part of the log that has not been compacted yet, and note the last offset of each key (key-offsets.ts).
  * 2. Rewrite the log. Leave out a record if a later record has the same key.
  */
 import { offset } from '@odradek/protocol';

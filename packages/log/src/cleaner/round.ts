@@ -1,5 +1,6 @@
 /**
- * The state of one round of compaction, and a function that reads the batches of a segment and checks their checksums.
+ * Defines the state of one round of log compaction. The file also contains `walkSegment`, which reads the batches of a
+ * segment and verifies their checksums.
  */
 import { isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -4,13 +4,13 @@
  * temporary file and then copied. In the file names, `<base>` is the base offset of the first old segment.
  *
  * 1. The compacted segment is written to `<base>.log.cleaned` and synced.
- * 2. A list of the old segments is written to the file `compaction-swap`. From now on, `<base>.log.cleaned` counts as
- *    the segment.
+ * 2. A list of the old segments is written to the file `compaction-swap`. From this step on, `<base>.log.cleaned` takes
+ *    the place of the old segments.
  * 3. The old segments are removed, and the bytes of `<base>.log.cleaned` are copied to `<base>.log`.
  * 4. The text "done" replaces the content of `compaction-swap`. Then `<base>.log.cleaned` and `compaction-swap` are
  *    removed.
  *
- * Afterwards the segment has the same files as any other segment, so Kafka's tools can read it.
+ * Afterwards the new segment has the same files as any other segment, so Kafka's tools can read it.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

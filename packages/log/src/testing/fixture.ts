@@ -1,4 +1,7 @@
-/** Fixtures for the tests of this package: batches, a log on any volume, and a clock that a test can advance. */
+/**
+ * Fixtures for the tests of this package: record batches, a partition log, and a clock that a test can advance. The log
+ * can keep its files in any implementation of `Volume`, the interface for file storage.
+ */
 import { buildBatch, crc32cJs, leaderEpoch, offset, recordsIn } from '@odradek/protocol';
 import type { BatchInput, Offset, RecordInput, Uuid } from '@odradek/protocol';
 import { batchesIn, isCrcValid } from '@odradek/protocol';

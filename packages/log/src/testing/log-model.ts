@@ -1,5 +1,5 @@
 /**
- * Runs operations on one log, and remembers which records the log must contain. After a crash or a clean stop,
+ * Runs operations on one log, and keeps a list of the records that the log must contain. After a crash or a clean stop,
  * `afterStop` checks the log.
  */
 import {

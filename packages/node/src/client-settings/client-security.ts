@@ -1,6 +1,6 @@
 /**
  * Turns the TLS and SASL settings of Kafka's clients, such as `security.protocol`, into options for Odradek's client.
- * So the command `odradek` can read the files that Kafka's tools read with `--command-config`.
+ * This conversion lets the `odradek` command use the same `--command-config` files as Kafka's tools.
  */
 import type { ConnectionOptions } from 'node:tls';
 import { LISTENER_PROTOCOLS } from '@odradek/broker';

@@ -1,6 +1,6 @@
 /**
- * Connects a cluster link to its source. A link copies topics from another cluster, which is called the source. The
- * settings of the link contain the login for the source.
+ * Connects a cluster link to its source. The source is the cluster from which the link copies topics. The settings of
+ * the link contain the login for the source.
  */
 import type { OpenLinkSource } from '@odradek/broker/links';
 import { Cluster } from '@odradek/client';

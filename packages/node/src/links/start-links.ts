@@ -1,6 +1,6 @@
 /**
- * Lets a broker run links, which copy topics from other clusters. The code for copying is loaded when the first link
- * runs. So brokers without links start faster.
+ * A link copies topics from another cluster. This module enables links in a broker. The code for copying is loaded when
+ * the first link runs. So brokers without links start faster.
  */
 import type { Broker } from '@odradek/broker';
 import { LinkManager, type LinkRunner } from '@odradek/broker/links';

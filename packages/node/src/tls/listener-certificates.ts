@@ -1,6 +1,6 @@
 /**
- * Reads the certificates of all encrypted listeners, and reads them again when a file or a setting changes. So the
- * broker can use a renewed certificate without a restart.
+ * Reads the certificates of all encrypted listeners, and reads them again when a file or a setting changes. This lets
+ * the broker use a renewed certificate without a restart.
  */
 import { stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';

@@ -1,7 +1,7 @@
 /**
- * The test suite for all transports, such as TCP and WebSocket. It checks the rules in ../transport.ts. The test file
- * of a transport calls `connectionContract` with a function that opens connections. Each file in connection/ contains
- * the tests of one subject.
+ * The test suite for all transports, such as TCP and WebSocket. It checks the rules in ../transport.ts. Each transport
+ * has a test file that calls `connectionContract` and passes a function for opening connections. Each file in
+ * connection/ contains the tests of one subject.
  */
 import { afterEach, describe } from 'vitest';
 import { testBackpressure, testDropping } from './connection/backpressure.ts';

@@ -8,8 +8,8 @@
  * - 12: the broker adds partitions to the transaction (KIP-890)
  * - 13: topic ids instead of names (KIP-516)
  *
- * Versions 0 to 2 were removed with the old record formats. Brokers still advertise these versions, because old
- * releases of librdkafka disable compression if the versions are missing (KAFKA-18659).
+ * Kafka has removed versions 0 to 2, together with the old record formats. Brokers still advertise these versions,
+ * because old releases of librdkafka disable compression if the versions are missing (KAFKA-18659).
  */
 import {
   array,

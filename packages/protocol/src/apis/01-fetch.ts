@@ -6,7 +6,7 @@
  * - 4: the isolation level
  * - 7: sessions (KIP-227)
  * - 9: leader epoch fencing (KIP-320)
- * - 11: reads from the nearest replica (KIP-392)
+ * - 11: consumers can fetch from the nearest replica (KIP-392)
  * - 12: the diverging epoch in the response, which shows a follower where to truncate its log
  * - 13: topic ids instead of names (KIP-516)
  * - 15: the broker epoch of the follower (KIP-903)

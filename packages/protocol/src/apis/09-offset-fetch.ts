@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 2: the list of topics can be null, which requests all partitions
+ * - 2: a client can send null instead of a list of topics, to get the offsets of all partitions
  * - 7: the field requireStable, for offsets in open transactions (KIP-447)
  * - 8: several groups in one request (KIP-709)
  * - 9: member epochs, for groups with the consumer protocol (KIP-848)

@@ -4,7 +4,7 @@
  * Changes by version:
  *
  * - 2: leader epochs
- * - 3: the member id and generation of the consumer, which the broker checks (KIP-447)
+ * - 3: the request contains the consumer's member id and generation, and the broker checks both (KIP-447)
  * - 4: the error TRANSACTION_ABORTABLE
  * - 5: the broker adds the group to the transaction (KIP-890)
  */

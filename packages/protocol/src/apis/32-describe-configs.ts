@@ -4,7 +4,7 @@
  * Changes by version:
  *
  * - 1: the source of each value
- * - 3: types and documentation (KIP-569)
+ * - 3: the type and the documentation of each setting (KIP-569)
  */
 import { array, boolean, errorCode, int8, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

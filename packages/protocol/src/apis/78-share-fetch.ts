@@ -1,8 +1,8 @@
 /**
- * Defines the request and response of ShareFetch (API key 78) in versions 1 and 2. Both are flexible.
+ * Defines the request and response of ShareFetch (API key 78) in versions 1 and 2. Both versions are flexible.
  *
- * With this request, a member of a share group acquires records (KIP-932). The request can also acknowledge records of
- * earlier responses.
+ * With this request, a member of a share group acquires records (KIP-932). The request can also acknowledge records
+ * that the member received in earlier responses.
  */
 import {
   array,

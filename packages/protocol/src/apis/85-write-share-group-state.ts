@@ -1,8 +1,9 @@
 /**
- * Defines the request and response of WriteShareGroupState (API key 85) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of WriteShareGroupState (API key 85) in versions 0 and 1. Both versions are
+ * flexible.
  *
- * The leader of a partition sends changed delivery states of records to the share coordinator (KIP-932). The share
- * coordinator stores the states. Only brokers send this request.
+ * When the delivery states of records change, the leader of the partition sends the new states to the share coordinator
+ * (KIP-932). The share coordinator stores the states. Only brokers send this request.
  */
 import { array, errorCode, int16, int32, int64, int8, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,7 +1,9 @@
 /**
- * Defines the request and response of ReadShareGroupStateSummary (API key 87) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of ReadShareGroupStateSummary (API key 87) in versions 0 and 1. Both versions are
+ * flexible.
  *
- * Brokers send this request to each other. It reads only the start offsets of share partitions (KIP-932).
+ * Brokers send this request to each other. The response contains only a summary of each share partition (KIP-932),
+ * mainly its start offset.
  */
 import { array, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,5 +1,6 @@
 /**
- * Defines the request and response of DescribeShareGroupOffsets (API key 90) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of DescribeShareGroupOffsets (API key 90) in versions 0 and 1. Both versions are
+ * flexible.
  *
  * The response contains the offsets from which share groups deliver records (KIP-932).
  */

@@ -1,6 +1,6 @@
 /**
- * Compares this package with KafkaJS, for API versions that are not flexible. Both must encode a request to the same
- * bytes, and KafkaJS must be able to decode our responses.
+ * Compares this package with KafkaJS, for API versions that do not use the flexible encoding (KIP-482). This package
+ * and KafkaJS must encode a request to the same bytes, and KafkaJS must be able to decode our responses.
  */
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * The error for received bytes that are not a valid frame of the protocol. Examples: a length beyond the frame, a null
- * in a required field, or a varint without an end. Decoding throws no other error. The receiver closes only the
- * connection from which the bytes came.
+ * The error for received bytes that are not a valid frame of the protocol. For example, a field is longer than the rest
+ * of the frame, a required field is null, or a varint has no final byte. Decoding throws no other error. The receiver
+ * closes only the connection from which the bytes came.
  */
 export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame';

@@ -1,7 +1,7 @@
 /**
  * Calculates CRC-32C in WebAssembly, for browsers and other runtimes that have no native implementation. The code uses
- * sixteen lookup tables and processes 16 bytes per step. First, it replaces a long input with a short one that has the
- * same checksum (`foldingSteps`).
+ * sixteen lookup tables and processes 16 bytes per step. If the input is long, the code first reduces it to a short
+ * input with the same checksum (`foldingSteps`).
  */
 import { crc32cJs } from './crc32c-js.ts';
 import { slicingTables } from './crc32c.ts';

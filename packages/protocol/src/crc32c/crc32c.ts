@@ -1,4 +1,4 @@
-/** The common parts of the CRC-32C implementations: their type, the polynomial and the tables. */
+/** The common parts of the CRC-32C implementations: the function type, the polynomial and the lookup tables. */
 
 /**
  * CRC-32C (Castagnoli, RFC 3720 appendix B.4) of `bytes` as an unsigned 32-bit number. `seed` is the result for the

@@ -1,7 +1,7 @@
 /**
  * Splits bytes into record batches. The bytes come from a Produce request, a log segment or a Fetch response.
- * `batchesIn` checks only the format version and the length of each batch, so that its header can be read safely.
- * `validateBatch` checks the contents.
+ * `batchesIn` checks only the format version and the length of each batch. After these checks, the batch header can be
+ * read safely. `validateBatch` checks the contents.
  */
 import { ErrorCode } from '../error-codes.ts';
 import { BatchView } from './batch-view.ts';

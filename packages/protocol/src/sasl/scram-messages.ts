@@ -1,7 +1,7 @@
 /**
  * Formats and parses the four messages of SCRAM authentication (RFC 5802). The client and the server sign the exact
- * text of the first three messages. To check a signature, the server needs this text. So the result of parsing a
- * client's message includes the signed part of its text.
+ * text of the first three messages. To check a signature, the server needs this text. So the functions that parse a
+ * client's message also return the part of the message that is signed.
  */
 import { utf8Encode } from '../bytes/utf8.ts';
 import { base64ToBytes, bytesToBase64 } from './base64.ts';

@@ -1,5 +1,6 @@
 /**
- * The codecs of field types such as int32, string and records. This file covers all types except arrays and structs.
+ * Encodes and decodes the protocol's field types, such as `int32`, `string` and `records`. This file covers all types
+ * except arrays and structs.
  */
 import type { Reader } from '../bytes/reader.ts';
 import { UnencodableValue, type Writer } from '../bytes/writer.ts';

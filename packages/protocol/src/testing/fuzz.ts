@@ -1,6 +1,7 @@
 /**
  * Tests how the decoder handles invalid frames. The test creates valid frames of all APIs and versions, and damages
- * them at random. Decoding must then return a body or throw MalformedFrame. Any other error is a bug.
+ * them at random. The decoder must then either return a decoded message or throw MalformedFrame. Any other error is a
+ * bug.
  */
 import { MalformedFrame } from '../bytes/malformed-frame.ts';
 import { decodeResponse, encodeRequest, encodeResponse } from '../headers.ts';

@@ -1,7 +1,7 @@
 /**
- * Applies committed records of the metadata log to the tree that contains the cluster's metadata. A follower applies
- * records as soon as they are committed. A new leader applies all committed records before it proposes any change of
- * the metadata.
+ * Each member of the metadata quorum keeps the cluster's metadata in a tree. This file applies the committed records of
+ * the metadata log to that tree. A follower applies records as soon as they are committed. A new leader applies all
+ * committed records before it proposes any change of the metadata.
  */
 import type { Crc32c } from '@odradek/ports';
 import type { Offset } from '@odradek/protocol';

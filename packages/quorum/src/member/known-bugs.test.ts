@@ -1,6 +1,6 @@
 /**
  * Tests that the simulation of the metadata quorum finds known bugs. Each test loads the source code with one bug
- * added, and runs simulations until a simulation breaks a rule. The source files do not change.
+ * added, and runs simulations until a simulation violates an invariant. The source files on disk do not change.
  */
 import { describe, expect, it } from 'vitest';
 import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';

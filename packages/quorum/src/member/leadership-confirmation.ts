@@ -1,7 +1,7 @@
 /**
- * Before this member answers a linearizable read, it must confirm that it still leads the metadata quorum (Raft,
- * section 6.4). After the read has begun, the leader sends BeginQuorumEpoch to all voters. A voter that knows a newer
- * epoch refuses BeginQuorumEpoch. If a majority of the voters accepts BeginQuorumEpoch, this member was still the
+ * Before the leader of the metadata quorum answers a linearizable read, it must confirm that it is still the leader
+ * (Raft, section 6.4). After the read has begun, the leader sends BeginQuorumEpoch to all voters. A voter that knows a
+ * newer epoch refuses BeginQuorumEpoch. If a majority of the voters accepts BeginQuorumEpoch, the sender was still the
  * leader when the read began.
  */
 import type { Clock } from '@odradek/ports';

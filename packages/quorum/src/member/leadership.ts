@@ -4,7 +4,7 @@
  * - writes the record that opens the epoch,
  * - accepts proposals, which are changes of the metadata,
  * - advances the high watermark,
- * - ends the sessions of clients that have been silent for too long,
+ * - ends a client's ZooKeeper-style session when the client has been silent for too long (session-clock.ts),
  * - resigns when it has lost contact with the majority of the voters (check-quorum.ts),
  * - adds and removes voters (voter-changes.ts).
  */

@@ -1,8 +1,8 @@
 /**
  * Lets a member of the metadata quorum wait until its copy of the metadata contains all changes that were committed
- * before the wait began. The member asks the leader for the high watermark (the read index). Before the leader answers,
- * it checks that a majority of the voters still accepts it as the leader. Then the member waits until it has applied
- * the metadata log up to the read index.
+ * before the wait began. The member asks the leader for the high watermark (the read index). The leader answers only
+ * after a majority of the voters has confirmed its leadership. Then the member waits until it has applied the metadata
+ * log up to the read index.
  */
 import { ErrorCode, offset, type Offset } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';

@@ -1,7 +1,8 @@
 /**
- * Contains the state that all parts of a quorum member share, for example the log, the high watermark, the voters, and
- * the state machine of the member's role. The parts bootstrap the quorum, hold elections, do the work of a leader or a
- * follower, and serve reads. member-parts.ts creates and connects the parts.
+ * A quorum member consists of several parts, which member-parts.ts creates and connects. The parts bootstrap the
+ * quorum, hold elections, do the work of a leader or a follower, and serve read requests. This file contains the state
+ * that all parts share. This state includes the log, the high watermark, the voters, and the state machine of the
+ * member's role.
  */
 import type { ActorRefFrom } from 'xstate';
 import type { Clock, Logger } from '@odradek/ports';

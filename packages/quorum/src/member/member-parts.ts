@@ -1,4 +1,7 @@
-/** Creates the parts of a member of the metadata quorum, and connects them. */
+/**
+ * A member of the metadata quorum consists of several objects, such as the leader role, the follower role and the
+ * request handlers. This class creates these objects and connects them to each other.
+ */
 import { fromPromise } from 'xstate';
 import { sharingStates } from '@odradek/ports';
 import { asError } from '../errors.ts';

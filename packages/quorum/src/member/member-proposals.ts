@@ -1,7 +1,7 @@
 /**
  * Accepts proposals to change the cluster's metadata. Also opens and closes client sessions, which work like sessions
- * in ZooKeeper. These calls succeed only on the leader of the metadata quorum. On other members, the calls return the
- * id of the leader.
+ * in ZooKeeper. Only the leader of the metadata quorum can accept a proposal, or open or close a session. Other members
+ * refuse, and return the id of the leader.
  */
 import { asError, invariant } from '../errors.ts';
 import type { SessionEnd, SessionId } from '../tree/node.ts';

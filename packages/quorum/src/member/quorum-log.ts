@@ -1,7 +1,7 @@
 /**
  * The interface of the log in which the metadata quorum stores its records. All records below `flushedOffset` must be
- * on the disk, because votes and commits rely on this offset. PartitionLog guarantees this only with the setting
- * `flush.messages=1`.
+ * on the disk, because the quorum relies on this offset when it elects a leader and when it commits records.
+ * PartitionLog meets this requirement only with the setting `flush.messages=1`.
  */
 import type { ErrorCode, LeaderEpoch, Offset } from '@odradek/protocol';
 

@@ -5,7 +5,7 @@
  * Invariants:
  *
  * - A vote is written to the disk before it is counted or sent to the candidate.
- * - A new epoch is written to the disk before the member acts in it.
+ * - A new epoch is written to the disk before the member acts in that epoch.
  * - The epoch never decreases, and each candidacy begins a new epoch.
  * - The log is truncated or replaced only in the states `truncating` and `installingSnapshot`.
  * - A disk failure stops the member, because a member that cannot store its votes must not vote.

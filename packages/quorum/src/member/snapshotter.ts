@@ -1,6 +1,7 @@
 /**
- * Takes a snapshot of the metadata tree after every `intervalBytes` of applied log records. Only one snapshot is taken
- * at a time.
+ * Takes snapshots of the tree that contains the cluster's metadata. The records of the metadata log are applied to this
+ * tree. A new snapshot is due when `intervalBytes` bytes of records have been applied since the last snapshot. Only one
+ * snapshot is taken at a time.
  */
 import type { Logger } from '@odradek/ports';
 import type { Offset } from '@odradek/protocol';

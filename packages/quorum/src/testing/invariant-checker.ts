@@ -8,8 +8,8 @@
  *   CommittedKept       all members commit the same batches, and a new leader has every committed batch
  *   CommittedDurable    a majority of the voters has every committed batch on its disk
  *   CommitInOwnEpoch    a leader advances the high watermark only to a record of its own epoch
- *   NeverBackInTime     while a member runs, its high watermark, tree and notifications only go forward
- *   CheckQuorum         a leader resigns in time if no majority can reach it
+ *   NeverBackInTime     while a member runs, its high watermark and the offsets that it applies or reports never fall
+ *   CheckQuorum         a leader resigns within `LEASE_MS` if no majority can reach it
  *   SameTree            members have equal trees at the same offset
  */
 import { leaderEpoch, offset, type NodeId } from '@odradek/protocol';

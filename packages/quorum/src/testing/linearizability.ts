@@ -1,6 +1,6 @@
 /**
- * Checks whether a history of operations on the metadata tree is linearizable. This means that the clients could have
- * got the same results from a single copy of the tree that processes one operation after another.
+ * Checks whether a history of operations on the metadata tree is linearizable. A history is linearizable if the clients
+ * could have got the same results from a single server that executes one operation at a time.
  */
 export type Observation =
   | {

@@ -1,6 +1,6 @@
 /**
- * Simulates the network of a metadata quorum. The network loses, delays and duplicates messages. Links can be cut, also
- * in one direction only.
+ * Simulates the network of a metadata quorum. The network loses, delays and duplicates messages. A test can cut the
+ * link between two members, in one direction or in both.
  */
 import type { NodeId } from '@odradek/protocol';
 import { partitionOf } from '../member/messages.ts';

@@ -1,6 +1,7 @@
 /**
- * Simulates a metadata quorum in one thread and in virtual time. The simulation contains the members with their disks
- * and logs, a network, and the faults that a test causes. One seed determines everything that is random.
+ * Simulates a metadata quorum in one thread and in virtual time. The simulation contains the members, a network, and
+ * the faults that a test causes. Each member has its own disk and its own log. One seed determines everything that is
+ * random.
  */
 import { MemoryDisk } from '@odradek/storage/memory';
 import { silentLogger, type Random } from '@odradek/ports';

@@ -1,6 +1,7 @@
 /**
- * Encodes and decodes the records of the metadata log. As in Kafka, a record begins with three varints: frame version,
- * type and version. The fields of the record follow, encoded like the fields of a request.
+ * Encodes and decodes the records of the metadata log. As in Kafka, a record begins with three varints: the frame
+ * version, the record type, and the version of that type. The fields of the record follow, encoded like the fields of a
+ * request.
  */
 import { decode, MalformedFrame, Reader, write, Writer } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';

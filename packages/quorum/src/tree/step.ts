@@ -1,4 +1,8 @@
-/** Checks one operation on the metadata tree, and returns its log record or the reason for a refusal. */
+/**
+ * Decides whether one operation on the metadata tree is allowed. This tree contains the cluster's metadata and has
+ * ZooKeeper's data model. If the operation is allowed and changes the tree, the result contains the record to append to
+ * the metadata log. If the operation is refused, the result gives the reason.
+ */
 import type { TreeLimits } from '../limits.ts';
 import type { SessionId, TreeView } from './node.ts';
 import type { SessionOp, TreeErrorCode, TreeOp } from './operation.ts';

@@ -1,7 +1,8 @@
 /**
  * Tests the metadata tree with random operations. The test applies each operation to the tree and to a simple model,
- * and compares the two. The model is a Map of nodes by path. A multi-operation takes effect completely or not at all.
- * So the model copies the Map before a multi-operation, and restores the copy if a part of the multi-operation fails.
+ * and compares the two. The model is a Map from paths to nodes. A multi-operation is a list of operations that takes
+ * effect completely or not at all. So the model copies the Map before a multi-operation, and restores the copy if a
+ * part of the multi-operation fails.
  */
 import fc from 'fast-check';
 import { runs } from '@odradek/ports/testing';

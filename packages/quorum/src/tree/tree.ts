@@ -1,6 +1,6 @@
 /**
- * Keeps the cluster's metadata in memory, as a tree of nodes with ZooKeeper's data model. A record of the metadata log
- * changes the tree (`apply`). A snapshot replaces the tree (`replaceWith`). Nothing else changes the tree.
+ * Keeps the cluster's metadata in memory, as a tree of nodes with ZooKeeper's data model. `apply` updates the tree with
+ * one record from the metadata log. `replaceWith` replaces the tree with a snapshot. Nothing else changes the tree.
  */
 import type { Offset } from '@odradek/protocol';
 import { invariant } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
  * Processes the Fetch responses that a follower receives from a leader. The records are appended to the replicas' logs.
- * If a replica's log diverges from the leader's log, this module tells the replica to truncate its own log.
+ * If the log of a replica diverges from the leader's log, this module requests the truncation of the replica's log.
  */
 import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
 import type { Truncation } from '../following.ts';

@@ -1,6 +1,7 @@
 /**
- * Keeps track of the partitions that a `LeaderFetcher` may fetch now, and of their positions. Most partitions are idle
- * most of the time. So before a request, only the partitions that may have changed are examined.
+ * Keeps track of the partitions that a follower's `LeaderFetcher` may fetch now, and of the fetch position of each
+ * partition. Most partitions are idle most of the time. Before each fetch request, the module therefore examines only
+ * the partitions that may have changed.
  */
 import type { Uuid } from '@odradek/protocol';
 import { isThrottled, mayBeThrottled, type FetchedPartition } from './fetched-partition.ts';

@@ -4,7 +4,7 @@
  * - Batches with the same offset and leader epoch are the same in all replicas.
  * - Replicas have the same batches below their high watermarks.
  * - Committed records are never truncated.
- * - A high watermark never decreases while its log is open.
+ * - The high watermark of a replica never decreases while the replica's log is open.
  */
 import type { ReplicaFacts } from '@odradek/ports';
 import type { WatchedPartitions } from './watched-partitions.ts';

@@ -5,7 +5,7 @@
  *   leader.
  * - A leader epoch has only one leader.
  * - A replica joins the ISR only after its log has reached the start offset of the current leader epoch.
- * - Records are acknowledged only if the ISR has at least min.insync.replicas members.
+ * - A Produce request with acks=all succeeds only if the ISR has at least min.insync.replicas members.
  * - A broker never returns to an older state of a partition's metadata.
  */
 import type { ReplicaFacts, RoleFacts } from '@odradek/ports';

@@ -1,4 +1,7 @@
-/** Passes the internal events of brokers to the rules that check them (docs/simulator.md). */
+/**
+ * Receives the internal events of brokers, and passes these events to the simulator's checkers. The checkers test the
+ * events against rules (docs/simulator.md).
+ */
 import type { BrokerObserver, ReplicaFacts } from '@odradek/ports';
 import { QuorumRules } from './quorum-rules.ts';
 import type { History } from './history.ts';

@@ -1,4 +1,4 @@
-/** Tests the check that reports an error when a partition of a consumer group has two owners (KIP-848). */
+/** Tests the check that reports an error when two members of a consumer group (KIP-848) own the same partition. */
 import { describe, expect, it } from 'vitest';
 import { hostJobs } from '../testing/host-jobs.ts';
 import { Scheduler } from '../time/scheduler.ts';

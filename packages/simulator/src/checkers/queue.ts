@@ -1,5 +1,5 @@
 /**
- * Checks a queue: the messages of one topic that a share group processes (KIP-932). The check observes the requests of
+ * Checks how a share group (KIP-932) processes the messages of one topic as a queue. The check observes the requests of
  * the members and the responses of the partition leaders. These are the rules:
  *
  * - No message is lost.

@@ -1,9 +1,10 @@
 /**
  * Checks these rules about the metadata quorum:
  *
- * - A voter votes at most once in an epoch, and its disk keeps the vote.
- * - Committed records are on the disks of a majority.
- * - A leader does not commit records of an older epoch by counting their copies (Raft, section 5.4.2).
+ * - A voter votes at most once in an epoch, and still has this vote on disk after a restart.
+ * - A majority of the voters have each committed record on disk.
+ * - A leader commits records of an older epoch only together with a record of its own epoch. It is not enough that a
+ *   majority has the older records (Raft, section 5.4.2).
  * - A member of the quorum receives each metadata change once and in order.
  */
 import type { RoleFacts } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Checks the records that one reader of a simulation receives. From its first record on, the reader must get every
- * record once and in order.
+ * Checks the records that one consumer receives during a simulation. After its first record, the consumer must receive
+ * every later record once and in order.
  */
 import type { History, PartitionHistory } from './history.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Tests the simulator's check of the coordination tree, which is like ZooKeeper's tree. The check must report stale
- * reads, and locks with two holders.
+ * Tests the simulator's check of the coordination tree, which is like ZooKeeper's tree. The check must report a read
+ * that returns stale data. It must also report a lock that has two holders.
  */
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../time/scheduler.ts';

@@ -1,7 +1,7 @@
 /**
- * Simulates the disk of a machine: a MemoryDisk with delays in virtual time. MemoryDisk decides which unflushed bytes
- * survive a power cut. Flushing or replacing a file always takes time. Other operations take time only while the
- * simulation makes the disk slower than usual.
+ * Simulates the disk of a machine. The class MemoryDisk keeps the files in memory, and decides which unflushed bytes
+ * survive a power cut. This module adds delays in virtual time. Flushing or replacing a file always takes time. Other
+ * operations take time only while the simulation makes the disk slower than usual.
  */
 import { MemoryDisk, type MemoryOperation, type MemoryVolume } from '@odradek/storage/memory';
 import type { SeededRandom } from '../seeded-random.ts';

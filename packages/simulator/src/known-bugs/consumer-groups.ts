@@ -1,7 +1,7 @@
 /**
- * Defines bugs that tests add on purpose to the code of consumer groups. The simulator must find each of these bugs.
- * The bugs concern groups in which the broker assigns the partitions (KIP-848). known-bug.ts explains where the bugs
- * come from.
+ * Defines bugs for the code of consumer groups. Tests add these bugs to the code on purpose, and the simulator must
+ * find each bug. The bugs concern groups in which the broker assigns the partitions (KIP-848). known-bug.ts explains
+ * where the bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Defines bugs that tests add to the code for share groups (Kafka's queues, KIP-932). The simulator must find each of
- * these bugs. known-bug.ts explains where the bugs come from.
+ * Defines known bugs for share groups (Kafka's queues, KIP-932). Tests add these bugs to the code on purpose, and the
+ * simulator must find each bug. known-bug.ts explains where the bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Adds a bug on purpose, by editing the text of a source file (known-bug.ts describes these bugs). The simulator then
- * runs the changed source, and must find the bug.
+ * Adds a known bug (see known-bug.ts) on purpose, by editing the text of a source file. The simulator then runs the
+ * changed source, and must find the bug.
  */
 import type { SourceEdit } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Chooses the settings of simulated brokers. Some settings get a fixed value, and others get a random value. All other
- * settings keep their defaults.
+ * Chooses the settings of simulated brokers. Some settings get a fixed value, and some get a random value. A setting
+ * that this file does not name keeps its default.
  */
 import type { ConfigEntry } from '@odradek/broker';
 import type { SeededRandom } from '../seeded-random.ts';

@@ -1,7 +1,7 @@
 /**
- * Lets the simulator run all waiting microtasks of Node or a browser between two simulated events. In Node, the
- * function `process._tickCallback` runs the microtasks immediately. Browsers have no such function, so the simulator
- * posts a message to itself. The message arrives after all microtasks have run.
+ * Lets the simulator run all pending microtasks before it goes on to the next simulated event. In Node, the function
+ * `process._tickCallback` runs the microtasks immediately. Browsers have no such function, so the simulator posts a
+ * message to itself. The message arrives after all microtasks have run.
  */
 import type { MicrotaskQueue } from '../time/microtask-queue.ts';
 

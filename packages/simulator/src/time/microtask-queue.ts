@@ -1,7 +1,7 @@
 /**
- * The queue of microtasks (callbacks of settled promises) in Node or a browser. Between two events of virtual time, the
- * scheduler lets all microtasks run until none is left. So a simulation gives the same result in Node and in every
- * browser.
+ * The queue of microtasks (callbacks of settled promises) in Node or a browser. The simulator's scheduler runs events
+ * in virtual time. After each event, it lets all microtasks run before it starts the next event. So events and
+ * microtasks run in the same order in Node and in every browser, and a simulation gives the same result.
  */
 export interface MicrotaskQueue {
   /** Calls `task` when no microtask is left. */

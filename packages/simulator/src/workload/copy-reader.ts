@@ -1,7 +1,7 @@
 /**
- * Checks the work of the simulated application in copying-client.ts, which copies the records of one topic to another
- * topic in transactions. This class reads the copies from the start with read_committed. Each partition must contain
- * exactly one copy of each record.
+ * Checks the work of the simulated application in copying-client.ts. That application uses transactions to copy the
+ * records of a source topic to a target topic. This class reads the target topic from the beginning, with
+ * read_committed. Each partition must contain exactly one copy of each record.
  */
 import { Consumer } from '@odradek/client';
 import { decodeValue } from '../checkers/history.ts';

@@ -1,7 +1,7 @@
 /**
  * Checks the state of the cluster at the end of a simulation:
  *
- * - The list of topics and the consumer group's committed offsets agree with the operations that the cluster has
+ * - Both the topic list and the committed offsets of the consumer group agree with the operations that the cluster has
  *   acknowledged.
  * - No reassignment is in progress.
  * - All replicas are in sync.

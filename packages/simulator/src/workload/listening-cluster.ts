@@ -1,7 +1,4 @@
-/**
- * Passes each request that a client sends, and the response, to a callback. So the simulator can check requests and
- * responses.
- */
+/** Passes a client's requests and their responses to a callback, so that the simulator can check them. */
 import { Cluster, type ClientHost, type ClusterOptions } from '@odradek/client';
 
 /** Returns a function that gets the response, or undefined if the request has failed. */

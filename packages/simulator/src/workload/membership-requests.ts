@@ -1,4 +1,7 @@
-/** Lets `OwnershipCheck` (checkers/ownership.ts) see each heartbeat of a consumer group (KIP-848) and the response. */
+/**
+ * Passes the heartbeat requests of consumer groups (KIP-848) and their successful responses to `OwnershipCheck`
+ * (checkers/ownership.ts).
+ */
 import { ErrorCode, type ConsumerGroupHeartbeatResponse } from '@odradek/protocol';
 import type { GroupHeartbeat, OwnershipCheck } from '../checkers/ownership.ts';
 import type { RequestListener } from './listening-cluster.ts';

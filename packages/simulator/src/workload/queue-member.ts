@@ -1,6 +1,6 @@
 /**
- * Simulates a consumer in a share group (KIP-932) that processes several messages at once. Some messages fail or are
- * rejected. Sometimes the consumer leaves the group and joins it again.
+ * Simulates a consumer in a share group (KIP-932). The consumer processes several messages at once. It fails to process
+ * some messages, and it rejects some others. Sometimes the consumer leaves the group and joins it again.
  */
 import { topic } from '@odradek/client';
 import { openQueue, type QueueMessage } from '@odradek/client/queue';

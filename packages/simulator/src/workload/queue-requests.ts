@@ -1,6 +1,6 @@
 /**
- * Tells `QueueCheck` (checkers/queue.ts) which ShareFetch and ShareAcknowledge requests a member of a share group
- * sends, and which responses the member gets.
+ * A member of a share group sends ShareFetch and ShareAcknowledge requests. This module reports these requests and
+ * their responses to `QueueCheck` (checkers/queue.ts), which checks that the group processes its messages correctly.
  */
 import {
   ErrorCode,

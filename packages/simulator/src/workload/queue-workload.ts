@@ -1,6 +1,6 @@
 /**
  * Runs simulated consumers that process a topic as a queue, in a share group (KIP-932). Meanwhile the simulation
- * injects faults. After the last fault, the consumers must finish all messages of the queue.
+ * injects faults. After the last fault, the consumers must finish processing all messages in the queue.
  */
 import { Admin } from '@odradek/client';
 import type { History, PartitionHistory } from '../checkers/history.ts';

@@ -1,7 +1,7 @@
 /**
- * Stores the rows of a table as columns: one list of values for each property. A web page stores its table snapshots in
- * this form, because reading a few long lists is several times faster than reading many objects. A query searches the
- * lists, and creates objects only for the rows that it finds.
+ * Stores the rows of a table as columns: one list of values for each property. A table has one row for each key of a
+ * topic. A web page saves snapshots of its tables as columns, because reading a few long lists is several times faster
+ * than reading many objects. A query searches the lists, and creates objects only for the rows that it finds.
  */
 
 /** All rows have the same properties, in the same order. */

@@ -1,6 +1,6 @@
 /**
- * Tests that a broker can store its files in a Cloudflare Durable Object. Every kind of storage must pass the same
- * tests. In these tests, SQLite in WebAssembly stands in for the storage of the Durable Object.
+ * Tests that a broker can store its files in a Cloudflare Durable Object. This file runs the tests that every kind of
+ * storage must pass. In place of a real Durable Object's storage, the file uses SQLite compiled to WebAssembly.
  */
 import { volumeContract } from '@odradek/ports/testing';
 import initSqlJs from 'sql.js';

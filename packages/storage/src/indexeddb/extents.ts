@@ -2,8 +2,8 @@
  * Stores the bytes of all files in the IndexedDB object store `extents`. Each value in this store is a piece of a file,
  * and has the key [file name, position]. A file is divided into ranges of 1 MiB, called extents. An extent consists of
  * one or more values, and no value crosses the boundary between two extents. So the first value of an extent begins
- * exactly at the start of the extent. To read from any position in the file, the code calculates the start of the
- * extent. This gives the key of the first value to load.
+ * exactly at the start of the extent. To read from a position in the file, the code calculates the start of the extent
+ * that contains this position. The first value to load has the key [file name, start of the extent].
  */
 import { ignoreRejection, type ReadTransaction, type WriteTransaction } from './schema.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Tests how a broker's files are stored in IndexedDB, what happens when the connection to the database ends, and how
- * another page takes over the database.
+ * another web page takes over the database.
  */
 import type { Volume } from '@odradek/ports';
 import { deleteDB, openDB } from 'idb';

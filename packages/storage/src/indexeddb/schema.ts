@@ -1,4 +1,7 @@
-/** Declares the object stores and transaction types of the IndexedDB database in which a broker stores its files. */
+/**
+ * Declares the schema of the IndexedDB database that holds a broker's files. Also declares the types for transactions
+ * on this database.
+ */
 import type { DBSchema, IDBPTransaction, StoreNames } from 'idb';
 
 export interface Schema extends DBSchema {

@@ -1,4 +1,7 @@
-/** Creates IndexedDB databases for tests. The tests can steal the lock of a database, and make writes fail. */
+/**
+ * Creates IndexedDB databases for tests. A test can simulate a crash by taking the database's Web Lock away from the
+ * current holder. A test can also make a write to the database fail.
+ */
 import type { VolumeSetup } from '@odradek/ports/testing';
 import { deleteDB } from 'idb';
 import { indexedDbLock, openIndexedDbVolume } from './index.ts';

@@ -1,6 +1,7 @@
 /**
- * Maps names to the files of an in-memory disk. A broker may have thousands of folders, one for each partition. An
- * index finds the files of a folder without a search through all files.
+ * A table that maps file names to the files of an in-memory disk. A broker may have thousands of folders, one for each
+ * partition. So the table also has an index by folder. With this index, the table can list a folder without searching
+ * all files.
  */
 import type { MemoryFileState } from './memory-file-state.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Contains the bytes of a file on a simulated disk. Reads return all written bytes, whether they were synced or not. A
- * simulated power failure may destroy the bytes that were not synced.
+ * Contains the bytes of a file on a simulated disk. A reader sees all bytes that were written, whether they were synced
+ * or not. A simulated power failure may destroy the bytes that were not synced.
  */
 import type { BufferPool, Random } from '@odradek/ports';
 import { GrowingBytes } from './growing-bytes.ts';

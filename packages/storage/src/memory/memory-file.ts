@@ -1,7 +1,7 @@
 /**
  * An open file of a MemoryDisk. Calls of `append` and `truncate` take effect one after another, in the order in which
- * they were made. After a failed append, all later appends and syncs fail until the file is truncated. So the file
- * never has a gap, even if the caller does not wait for each append.
+ * they were made. If an `append` fails, all later calls of `append` and `sync` fail until the file is truncated. As a
+ * result, the file never has a gap, even if the caller does not wait for each `append` to finish.
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import { TaskQueues } from '../task-queues.ts';

@@ -1,6 +1,7 @@
 /**
- * Implements `Volume`, the interface for the files of a broker, on a simulated disk in memory. The operations use no
- * timers, unless a test delays the disk (`pace`, `hold`). So simulations can run in virtual time.
+ * Implements `Volume` on a simulated disk in memory. `Volume` is the interface through which a broker accesses its
+ * files. The file operations use no timers, unless a test delays the disk (`pace`, `hold`). So simulations can run in
+ * virtual time.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -1,7 +1,7 @@
 /**
  * Describes where a process id is valid: on one machine, until the machine restarts. On Linux, each container also has
- * its own process ids (PID namespace). So the brokers of two containers that share a folder may both have the process
- * id 1.
+ * its own process ids (PID namespace). So two brokers that share a folder may both have the process id 1, if they run
+ * in different containers.
  */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, uptime } from 'node:os';

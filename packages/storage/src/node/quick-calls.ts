@@ -3,8 +3,8 @@
  * writes, and calls such as open, stat and rename. The kernel serves such a call from its caches in a few microseconds.
  * A round trip to the thread pool takes ten times as long. Flushes always use the thread pool.
  *
- * If the system has to wait for the disk, a call blocks the thread. So after a slow call, the thread pool is used for a
- * while.
+ * If the kernel has to wait for the disk, a synchronous call blocks the event loop. So after a slow call, all calls use
+ * the thread pool for a while.
  */
 import { setImmediate } from 'node:timers';
 import type { NodeFs } from './io.ts';

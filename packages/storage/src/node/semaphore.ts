@@ -1,7 +1,7 @@
 /**
  * Limits how many tasks run at the same time. Waiting tasks start in the order in which they were passed to `run`. The
- * broker's file storage (the volume) uses this class to limit the number of concurrent short accesses to files and
- * folders. Each access needs a file descriptor, and thousands of accesses may be requested at once.
+ * broker's file storage (the volume) uses this class for operations that open a file or a folder for a short time. Each
+ * operation needs a file descriptor, and thousands of operations may be requested at once.
  */
 export class Semaphore {
   readonly #runningMax: number;

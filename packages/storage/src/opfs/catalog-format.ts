@@ -1,6 +1,6 @@
 /**
- * The binary format of the catalog, which lists a broker's files in the browser's storage (catalog.ts). The catalog
- * consists of entries, each with a checksum.
+ * Defines the binary format of the catalog (catalog.ts). The catalog lists the files that a broker keeps in the
+ * browser's storage. The catalog consists of entries, each with a checksum.
  */
 
 /** Where the bytes of a file are: in the data file with this number, or in the catalog itself. */

@@ -1,7 +1,8 @@
 /**
- * The catalog lists a broker's files in the browser's origin private file system (OPFS). It also contains the bytes of
- * small files. For a large file, it contains the number of a separate data file. OPFS does not promise atomic renames.
- * So to replace a file, the code appends one entry to the catalog. This append is atomic.
+ * The catalog lists a broker's files in the browser's origin private file system (OPFS). The bytes of a small file are
+ * in the catalog itself. The bytes of a large file are in a separate data file, and the catalog contains the number
+ * that identifies this data file. OPFS does not promise atomic renames, so a rename cannot safely replace a file.
+ * Instead, the code replaces a file by appending one entry to the catalog. Appending an entry is atomic.
  */
 import { VolumeError } from '@odradek/ports';
 import {

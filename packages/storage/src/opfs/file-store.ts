@@ -1,7 +1,7 @@
 /**
- * Stores a broker's files by name in the browser's origin private file system (OPFS). Small files that are always
- * replaced as a whole are stored directly in the catalog, which lists all files (catalog.ts). All other files are
- * stored in data files (data-files.ts).
+ * Stores a broker's files by name in the browser's origin private file system (OPFS). A catalog lists all files
+ * (catalog.ts). If a file is small and is always replaced as a whole, the catalog also holds the file's content. The
+ * content of every other file is stored in a separate OPFS file, called a data file (data-files.ts).
  */
 import { SMALL_FILE_BYTES_MAX, type FileEntry } from '@odradek/ports';
 import { tooLargeError } from '../volume-errors.ts';

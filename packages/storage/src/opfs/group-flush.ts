@@ -1,9 +1,9 @@
 /**
- * Combines several requests to flush a broker's files (group commit). The broker runs in a worker, and its files are in
- * the browser's origin private file system (OPFS). A flush blocks the worker, so each flush should cover many appends.
- * To collect appends, the worker sends a message to itself, and flushes only when this message arrives. The worker
- * handles all earlier messages first, so the flush also covers their appends. The worker does not use a timer, because
- * a timer could delay the flush by four milliseconds.
+ * Flushes a broker's files once for several waiting callers. Databases call this technique "group commit". The broker
+ * runs in a worker, and its files are in the browser's origin private file system (OPFS). A flush blocks the worker, so
+ * each flush should cover many appends. To collect appends, the worker sends a message to itself, and flushes only when
+ * this message arrives. The worker handles all earlier messages first, so the flush also covers their appends. The
+ * worker does not use a timer, because a timer could delay the flush by four milliseconds.
  */
 import type { VolumeError } from '@odradek/ports';
 

@@ -1,7 +1,8 @@
 /**
- * Describes the part of the browser's API for the origin private file system (OPFS) that Odradek uses. Tests have their
- * own implementations of these interfaces. Synchronous access handles exist only in dedicated workers. By default, a
- * file can have only one such handle at a time.
+ * Declares interfaces for the browser's origin private file system (OPFS). The interfaces cover only the part of the
+ * API that Odradek uses. Tests have their own implementations of these interfaces. A `SyncHandle` reads and writes a
+ * file synchronously, and is available only in dedicated workers. By default, a file can have only one such handle at a
+ * time.
  */
 export interface Directory {
   getDirectoryHandle(name: string, options: { create: boolean }): Promise<Directory>;

@@ -1,7 +1,8 @@
 /**
- * Finds the folder with a broker's files. This folder is called the broker's home. If the broker's worker hangs,
- * another worker can take over the files (ownership.ts). The old worker may still have the files open, and the new
- * worker cannot close them. So the new worker copies the files to a new home and uses the copies.
+ * Finds the folder that contains a broker's files. This folder is called the broker's home. The broker runs in a web
+ * worker. If this worker hangs, another worker can take over the files (ownership.ts). The old worker may still have
+ * the files open, and the new worker cannot close them. So the new worker copies the files to a new home and uses the
+ * copies.
  */
 import { isNamed, writeAll, type Directory } from './handles.ts';
 import { openHandle } from './open-handle.ts';

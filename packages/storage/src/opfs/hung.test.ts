@@ -1,6 +1,6 @@
 /**
- * Tests that a worker can take over a broker's files in OPFS from a worker that hangs. When the old worker continues,
- * its writes must fail. Only Chromium supports such a takeover.
+ * Tests that a new worker can take over a broker's files in OPFS while the old worker hangs. When the old worker
+ * resumes, its writes must fail. Only Chromium supports such a takeover.
  */
 import { expect, it } from 'vitest';
 import { server } from 'vitest/browser';

@@ -1,6 +1,6 @@
 /**
- * Opens the folder that contains a broker's files in the browser's origin private file system (OPFS). A crash during a
- * change of the files can leave unused data files behind. This module removes them.
+ * Opens the folder that contains a broker's files in the browser's origin private file system (OPFS). If a crash
+ * interrupts a file operation, unused data files can remain in the folder. This module removes the unused files.
  */
 import type { Volume, VolumeTraits } from '@odradek/ports';
 import { Catalog } from './catalog.ts';

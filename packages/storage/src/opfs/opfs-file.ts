@@ -1,7 +1,7 @@
 /**
- * A broker's open file in the browser's origin private file system (OPFS). Append, truncate and read operations are
- * synchronous, so they take effect in the order of the calls. Requests to flush the file (`sync`) wait for the next
- * turn of the event loop, and then run together (group-flush.ts).
+ * A file that a broker has opened in the browser's origin private file system (OPFS). The methods `append`, `truncate`
+ * and `read` do their work synchronously, so they take effect in the order of the calls. Requests to flush the file
+ * (`sync`) wait for the next turn of the event loop, and then run together (group-flush.ts).
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import {

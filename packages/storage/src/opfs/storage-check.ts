@@ -1,10 +1,10 @@
 /**
  * Checks regularly whether a broker's files in the browser's storage still exist. When the storage of an origin is
- * cleared, the browser deletes these files. Some browsers then close the open handles. In other browsers the handles
- * continue to work, and everything that is written to them is lost.
+ * cleared, the browser deletes these files. Some browsers then close the open file handles. In other browsers, the file
+ * handles continue to work, and everything that is written to them is lost.
  *
- * The check can also fail while the files still exist, for example because the browser is busy. Such an error does not
- * mean that the files are lost, so the check is repeated.
+ * The check can also get an error although the files still exist, for example because the browser is busy. Such an
+ * error does not mean that the files are lost, so the check is repeated.
  */
 import { FileClosed } from './explained-handle.ts';
 import { isNamed, sizeOf, type Directory, type SyncHandle } from './handles.ts';

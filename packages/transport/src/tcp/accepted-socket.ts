@@ -1,4 +1,7 @@
-/** Socket settings and functions for TCP servers, with and without TLS. */
+/**
+ * Defines the socket settings that TCP servers use, with or without TLS. Also provides a function that returns the
+ * address of a client.
+ */
 import type { Socket } from 'node:net';
 import { formatAddress } from '../address.ts';
 

@@ -1,4 +1,7 @@
-/** Tests that the name in a certificate is formatted as in Java, because Kafka's ACLs refer to this format. */
+/**
+ * Tests that Odradek formats the distinguished name in a certificate exactly as Java does. The format matters because
+ * Kafka's ACLs contain names in Java's format.
+ */
 import { describe, expect, it } from 'vitest';
 import { readNodes } from './der.ts';
 import { formatName } from './distinguished-name.ts';

@@ -1,4 +1,4 @@
-/** Tests connections over TLS, and the files from which the broker reads certificates and keys (PKCS #12 and PEM). */
+/** Tests connections over TLS. Also tests how certificates and keys are read from PKCS #12 and PEM files. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import type { Connection } from '@odradek/ports';

@@ -1,4 +1,7 @@
-/** A replacement for BroadcastChannel. This channel stores messages in a topic of the broker that all tabs share. */
+/**
+ * A replacement for BroadcastChannel. Unlike BroadcastChannel, the replacement stores its messages. They are kept in a
+ * topic on a broker, and all tabs share this broker.
+ */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';

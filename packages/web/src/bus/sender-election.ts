@@ -1,6 +1,7 @@
 /**
- * Elects one browser tab as the sender. Every tab can publish records, but only the sender passes them to the server.
- * The elected tab holds a Web Lock. If this tab hangs, another tab steals the lock.
+ * Elects one browser tab as the sender. Every tab can publish records, but only the sender passes the records to the
+ * server (the option `upstream` of `openBus`). The elected tab holds a Web Lock. If this tab hangs, another tab steals
+ * the lock.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { AuthenticationFailed } from '@odradek/client';

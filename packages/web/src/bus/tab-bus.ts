@@ -1,6 +1,7 @@
 /**
- * The client with which one tab uses the broker that all tabs share. `TabBus` extends `Bus`, the general client class
- * of packages/client. `TabBus` creates topics on first use, and adds functions for the connection to a server.
+ * Defines `TabBus`, the client in one browser tab. All tabs share one local broker, and each tab uses this broker
+ * through a `TabBus`. `TabBus` extends `Bus`, the general client class of packages/client. `TabBus` creates topics on
+ * first use. It also adds functions for working with a remote broker (the server), such as `publish` and `flush`.
  */
 import { Bus, toRecord } from '@odradek/client';
 import type {

@@ -1,4 +1,7 @@
-/** Waits until a mirror is complete. A mirror is this browser's copy of a topic on a server. */
+/**
+ * Waits until a mirror has caught up with the server. A mirror is a copy of one of the server's topics, stored in this
+ * browser.
+ */
 import type { Cluster } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';

@@ -1,6 +1,6 @@
 /**
- * Tests the connections between the brokers of a cluster in a page. When the worker of a broker ends, the connections
- * to this broker must close.
+ * Tests the connections between the brokers of a cluster that runs in a web page. When the web worker of a broker ends,
+ * the connections to this broker must close.
  */
 import { describe, expect, it } from 'vitest';
 import { createBrowserClock } from '../host.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests a cluster of brokers in a page. Each broker runs in a worker. In some tests, workers are terminated or hang, or
- * the storage of a broker is deleted.
+ * Tests a cluster of brokers in one web page. Each broker runs in a worker. Some tests terminate a worker, make a
+ * worker hang, or delete the storage of a broker.
  */
 import { connect, type Bus } from '@odradek/client';
 import { afterEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Implements `connect` for calls with the option `credentials`. */
+/** Connects to a cluster when the application passes the option `credentials` to `connect`. */
 import { Bus, ClientClosed } from '@odradek/client';
 import type { ClientHost, ConnectOptions } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** `odradek/broker` for browsers: a broker in a worker of the page. */
+/** The entry point `odradek/broker` for browsers. A page uses this module to start a broker in a web worker. */
 import { makeWorker } from '#worker-maker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
 import { asyncDispose } from '@odradek/ports';

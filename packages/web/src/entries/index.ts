@@ -1,4 +1,7 @@
-/** The entry point of the package `odradek` in pages and workers: the client, which connects over WebSocket. */
+/**
+ * The entry point of the package `odradek` in web pages and web workers. Exports the client, which connects to brokers
+ * over WebSocket.
+ */
 import { ConnectionLost, connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
 import { createBrowserClientHost, type BrowserClientHostOptions } from '../client-host.ts';

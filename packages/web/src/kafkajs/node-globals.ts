@@ -1,6 +1,6 @@
 /**
- * Replacements for Node's globals `Buffer` and `process`, which KafkaJS needs in a page. esbuild's option `inject`
- * imports them into KafkaJS's code. So the page itself gets no new globals.
+ * KafkaJS needs Node's globals `Buffer` and `process`, but a web page has neither. This file provides replacements. The
+ * `inject` option of esbuild imports the replacements into KafkaJS's code. So the page itself gets no new globals.
  */
 export { PageBuffer as Buffer } from './buffer.ts';
 

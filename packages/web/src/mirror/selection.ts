@@ -1,7 +1,7 @@
 /**
  * Decides which topics a browser copies from a server. The broker in the browser needs this selection even before it
- * can reach the server: if a client requests a topic that will be copied later, the broker must not create an empty
- * topic with this name.
+ * can reach the server. A client may request a selected topic that has not been copied yet. In that case, the broker
+ * must not create an empty topic with the same name.
  */
 import { topicSelector } from '@odradek/broker/topic-patterns';
 

@@ -1,6 +1,6 @@
 /**
- * Copies topics from a server to the broker that runs in this worker. Only web pages that use such copies (mirrors)
- * load this module.
+ * Starts a mirror, which copies topics from a server to a broker in the browser. This module runs in the same web
+ * worker as that broker, and is loaded only if the web page uses a mirror.
  */
 import type { Broker } from '@odradek/broker';
 import { Mirror } from '@odradek/broker/mirror';

@@ -1,6 +1,6 @@
 /**
- * The messages that connect browser tabs to the broker that they share. Every tab has a worker, and one of these
- * workers (the leader) runs the broker. To find the leader, tabs and workers exchange messages on one shared
+ * Defines the messages that browser tabs use to connect to their shared broker. Every tab has a worker, and one of
+ * these workers (the leader) runs the broker. To find the leader, tabs and workers exchange messages on one shared
  * BroadcastChannel. Each connection to the broker then has a BroadcastChannel of its own.
  */
 export type ControlMessage =

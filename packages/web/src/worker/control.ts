@@ -1,8 +1,8 @@
 /**
- * Declares the functions of the worker that runs a page's broker. The page calls them through Comlink, an RPC library.
- * Kafka requests and responses do not go through Comlink. They use other MessagePorts, and their buffers are
- * transferred instead of copied. Failures are returned as values, because Comlink would drop some properties of a
- * thrown error, for example `kind`.
+ * A web page runs its broker in a worker. This file declares the worker's functions, which the page calls through the
+ * RPC library Comlink. Kafka requests and responses do not go through Comlink. They use other MessagePorts, and their
+ * buffers are transferred instead of copied. The worker's functions return failures as values, because Comlink would
+ * drop some properties of a thrown error, for example `kind`.
  */
 import type { Endpoint } from '@odradek/ports';
 import type { Credentials } from '../credentials/token-source.ts';

@@ -1,4 +1,4 @@
-/** For tests: the same worker as tab.worker.ts, but the page can make it hang. */
+/** For tests: works like tab.worker.ts, but the page can make this worker hang. */
 import './tab.worker.ts';
 import { hangOnRequest } from './hang-on-request.testing.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Runs a broker in this worker. The broker keeps its data in the browser's storage (OPFS or IndexedDB) for the page's
+ * Runs a broker in this worker. The broker keeps its data in the OPFS or IndexedDB storage that belongs to the page's
  * origin. The broker is the same as on a server, but does not listen on a port. Instead, the worker hands each incoming
  * connection over to the broker.
  */

@@ -1,8 +1,9 @@
 /**
- * Each time a broker starts in a browser, it gets a number, the epoch. The epoch is stored with the data of the broker.
- * Each start with the same data gets a higher epoch than all earlier starts. All tabs of a site share the broker, and
- * the worker of any tab can start it. The highest epoch identifies the worker that started the broker last. If a tab
- * has already seen a higher epoch than the stored one, the broker's data was deleted.
+ * A broker in a browser gets a number, the epoch, at each start. The epoch is stored with the data of the broker. Each
+ * start with the same data gets a higher epoch than all earlier starts. All tabs of a site share the broker, and the
+ * worker of any tab can start the broker. The highest epoch identifies the worker that started the broker last. The
+ * epoch also reveals a loss of data: if a tab has seen a higher epoch than the stored one, the broker's data must have
+ * been deleted.
  */
 import type { Volume } from '@odradek/ports';
 

@@ -1,4 +1,4 @@
-/** For tests: creates workers from bundled programs. */
+/** For tests: bundles a file of this folder, and creates web workers that run the bundle. */
 import { commands } from 'vitest/browser';
 
 declare module 'vitest/browser' {

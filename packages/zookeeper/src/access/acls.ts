@@ -1,4 +1,4 @@
-/** Validates the ACLs that ZooKeeper's clients give to nodes, and decides what an ACL allows. */
+/** Validates the ACLs that ZooKeeper clients set on znodes, and decides what an ACL allows. */
 import type { AclEntry } from '@odradek/quorum';
 import { isIpId, matchesIp } from './ip-ranges.ts';
 

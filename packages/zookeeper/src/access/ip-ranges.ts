@@ -1,4 +1,7 @@
-/** The ids of the ACL scheme "ip": an IPv4 or IPv6 address, with an optional prefix length, as in "10.0.0.0/8". */
+/**
+ * Checks whether an IP address is in the range that a ZooKeeper ACL names. In an ACL with the scheme "ip", the field
+ * `id` holds this range: an IPv4 or IPv6 address with an optional prefix length, as in "10.0.0.0/8".
+ */
 
 interface Address {
   readonly value: bigint;

@@ -1,6 +1,6 @@
 /**
- * Creates and updates the nodes below /zookeeper that ZooKeeper's clients expect. One of them, /zookeeper/config, lists
- * the servers.
+ * Creates and updates the znodes that ZooKeeper's clients expect to find below /zookeeper. One of these znodes,
+ * /zookeeper/config, lists the servers.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import {

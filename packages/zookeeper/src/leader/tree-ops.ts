@@ -1,4 +1,7 @@
-/** Converts a write of a ZooKeeper client to an operation of the metadata tree. */
+/**
+ * Converts a write request from a ZooKeeper client into an operation on the metadata tree. Odradek stores the znodes in
+ * this tree.
+ */
 import type { TreeOp } from '@odradek/quorum';
 import { toStoredAcl } from '../access/acls.ts';
 import type { Caller } from '../access/caller.ts';

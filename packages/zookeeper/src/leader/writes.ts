@@ -1,4 +1,7 @@
-/** Executes the writes of ZooKeeper's clients on the leader of the metadata quorum, and encodes their responses. */
+/**
+ * Executes write requests from ZooKeeper clients, and encodes the responses. This code runs on the leader of the
+ * metadata quorum.
+ */
 import type { Reader } from '@odradek/protocol';
 import type {
   OpResult,

@@ -1,6 +1,6 @@
 /**
- * Counts the messages of a server and measures the server's latency. ZooKeeper's monitoring commands (the "four-letter
- * words", such as `mntr`) report these figures.
+ * Counts the messages that a ZooKeeper server receives and sends, and measures how long the server takes to answer
+ * requests. ZooKeeper's monitoring commands (the "four-letter words", such as `mntr`) report these figures.
  */
 export class Traffic {
   received = 0;

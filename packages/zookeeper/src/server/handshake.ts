@@ -1,4 +1,4 @@
-/** Handles the first message of a client, which opens a session or continues an existing one. */
+/** Handles the first message from a ZooKeeper client. This message opens a session or continues an existing session. */
 import type { Session, SessionId } from '@odradek/quorum';
 import { callOf, CallKind, NO_BYTES, type Answer } from '../leader/calls.ts';
 import { Code, PASSWORD_BYTES } from '../wire/codes.ts';

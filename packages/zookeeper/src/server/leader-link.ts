@@ -1,7 +1,8 @@
 /**
  * Sends calls to the leader of the metadata quorum. A call is one operation, such as a client's write or the renewal of
- * a session. One request can contain many calls. A call is answered only after this server has applied the call's
- * changes to its own copy of the tree. So a client reads its own writes, and gets its watch events before the response.
+ * a session. One request can contain many calls. This server keeps a copy of the coordination tree, and answers a call
+ * only after the call's changes are in this copy. So a client reads its own writes, and gets its watch events before
+ * the response.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import type { Answer, Call, LeaderResponse } from '../leader/calls.ts';

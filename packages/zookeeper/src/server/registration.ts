@@ -1,4 +1,7 @@
-/** Registers this server in /zookeeper/config. Clients such as Curator read the addresses of all servers there. */
+/**
+ * Registers this server's addresses in the znode /zookeeper/config. ZooKeeper clients such as Curator read this znode
+ * to get the addresses of all servers.
+ */
 import { utf8Encode } from '@odradek/protocol';
 import { callOf, CallKind } from '../leader/calls.ts';
 import { serverIdOf, serverLines } from '../leader/system-nodes.ts';

@@ -1,4 +1,4 @@
-/** Declares the state and the services that all connections of one server share. */
+/** Declares the state and the services that are shared by all connections to one ZooKeeper server. */
 import type { Traffic } from '../monitoring/traffic.ts';
 import type { ZooKeeperOptions } from '../options.ts';
 import type { ShortLivedCopies } from '../wire/short-lived.ts';

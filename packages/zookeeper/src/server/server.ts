@@ -1,7 +1,8 @@
 /**
  * Each broker can run this server for ZooKeeper clients. The server uses the broker's copy of the metadata tree to
- * answer read requests and to trigger watches. The server forwards writes and session requests to the server on the
- * broker that leads the metadata quorum.
+ * answer read requests and to trigger watches. When a client sends a write request or a session request, the server
+ * forwards the request to the broker that leads the metadata quorum. The ZooKeeper server of that broker handles the
+ * request.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';

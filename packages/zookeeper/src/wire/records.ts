@@ -1,4 +1,7 @@
-/** The structures that several of ZooKeeper's messages contain: the Stat of a node, ACLs, and multi-operation headers. */
+/**
+ * Encodes and decodes structures that occur in several ZooKeeper messages: ACLs, the headers inside a `multi` request
+ * or response, and the Stat (the metadata of a znode).
+ */
 import type { Reader } from '@odradek/protocol';
 import type { AclEntry, TreeNode } from '@odradek/quorum';
 import { readList, readString, type JuteWriter } from './jute.ts';

@@ -1,6 +1,6 @@
-// Measures a TanStack DB table with 100,000 rows in Chromium: how long the first query takes, how long a change takes,
-// and how much memory the page needs. The script compares two ways to store the rows: a topic, and TanStack DB's own
-// persistence.
+// Measures a TanStack DB table with 100,000 rows in Chromium: how long the first query takes, how long it takes to
+// update a row, and how much memory the page needs. The script compares two ways to store the rows: a topic, and
+// TanStack DB's own persistence.
 //
 //   node test/bench/browser/rows/main.mjs [--rows 100000] [--rounds 3]
 import { build as buildModule } from 'esbuild';

@@ -1,6 +1,6 @@
 /**
- * The page that main.mjs measures: a table with many rows in TanStack DB. The rows are stored in a topic, or by
- * TanStack DB's own persistence (SQLite in the browser's storage).
+ * The page that main.mjs measures: a table with many rows in TanStack DB. The page stores the rows either in an Odradek
+ * topic or in a SQLite database in the browser. The SQLite variant uses TanStack DB's own persistence layer.
  */
 import { openBus } from '@odradek/web/bus';
 import { topicCollection } from '@odradek/state/tanstack-db';

@@ -1,4 +1,4 @@
-/** Settings for clients of AMQP 1.0 and AMQP 0-9-1. Apache Kafka has no such keys. */
+/** The broker's settings for serving AMQP 1.0 and AMQP 0-9-1. Apache Kafka does not have these settings. */
 import { between, int, string } from '../key.ts';
 
 export const amqpKeys = {

@@ -1,7 +1,7 @@
 /**
- * A share session (KIP-932) that the gateway opens at a partition leader for one member of a share group. The member
- * sees the gateway as the leader of all partitions, so the member has only one session, with the gateway. The gateway
- * has one session for this member at each real leader.
+ * A share session (KIP-932) that the gateway opens at a partition leader for one member of a share group. The gateway
+ * is a proxy between clients and a cluster. To the member, the gateway appears to be the leader of all partitions. So
+ * the member opens only one session, at the gateway. The gateway has one session for this member at each real leader.
  */
 import {
   shareAcknowledgeRequest,

@@ -1,6 +1,7 @@
 /**
- * Limits the memory for records that a gateway keeps for its clients. The records are stored in chunks (chunk.ts). When
- * the limit is reached, the gateway removes the chunk that was unused for the longest time.
+ * Limits the size of a gateway's record cache. A gateway is a proxy between Kafka clients and brokers, and keeps
+ * records in memory for its clients. The records are stored in chunks (chunk.ts). When the limit is reached, the
+ * gateway removes the chunk that was unused for the longest time.
  */
 import type { Chunk } from './chunk.ts';
 

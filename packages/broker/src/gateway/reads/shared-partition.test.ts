@@ -1,4 +1,7 @@
-/** Tests how several clients of a gateway read the same partition. */
+/**
+ * Tests how several clients of a gateway read the same partition. A gateway forwards the requests of its clients to a
+ * Kafka cluster.
+ */
 import { ManualClock } from '@odradek/ports/testing';
 import {
   BatchView,

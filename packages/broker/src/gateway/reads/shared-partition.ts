@@ -1,7 +1,8 @@
 /**
- * Lets all clients of a gateway share their reads of a partition. When a client has received records, the gateway keeps
- * them for a while. Other clients then get these records without another request to the cluster. When several clients
- * wait for new records, they share one fetch request from the gateway to the cluster (tail.ts).
+ * Lets all clients of a gateway share the records fetched from a partition. A gateway is a proxy between WebSocket
+ * clients and a Kafka cluster. When the gateway has fetched records for one client, it caches them for a while. Other
+ * clients then get these records without another request to the cluster. When several clients wait for new records,
+ * they share one fetch request from the gateway to the cluster (tail.ts).
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';

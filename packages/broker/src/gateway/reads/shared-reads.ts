@@ -1,6 +1,7 @@
 /**
- * Finds or creates the `SharedPartition` for each partition that a client of the gateway fetches. So all clients that
- * read a partition use the same object. The gateway is a proxy between Kafka clients and a cluster.
+ * The gateway is a proxy between Kafka clients and a cluster. When a client fetches from a partition through the
+ * gateway, this class finds or creates the `SharedPartition` for that partition. All clients that read a partition with
+ * the same isolation level use the same object.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { unavailableRead } from '@odradek/replication';

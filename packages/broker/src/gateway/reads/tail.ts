@@ -1,7 +1,7 @@
 /**
- * Waits for new records at the ends of partitions, for the clients of a gateway. If many clients wait at the same
- * partition, the gateway sends only one fetch request for this partition. The same request can contain other partitions
- * with the same leader.
+ * A gateway forwards the requests of clients to a Kafka cluster. When these clients reach the end of a partition, this
+ * module waits for new records on their behalf. If many clients wait for records from the same partition, the gateway
+ * sends only one fetch request for this partition. The same request can contain other partitions with the same leader.
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Builds the error responses for clients without the necessary rights. If a client has the rights for some topics of a
- * request, the response contains errors only for the remaining topics.
+ * Builds the error responses for clients without the necessary rights. A client may lack the rights for only some of
+ * the topics in a request. The response then contains errors only for those topics.
  */
 import { defaultOf, type Message, type fields } from '@odradek/protocol';
 import { isRefusedByItem, refusalOf, type Refusal } from '../../handlers/refusals.ts';

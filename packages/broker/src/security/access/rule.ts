@@ -1,8 +1,8 @@
 /**
- * Defines the types of access rules, and functions that combine rules. A rule checks a request before the handler of
- * the API gets it. A request can have several parts, for example one for each topic. The rule gives the handler only
- * the parts for which the client has the rights, and answers the other parts with an error. The rules of all APIs are
- * in table.ts.
+ * Defines the interface `AccessRule`, and functions that combine such rules. A rule checks a request before the request
+ * reaches the handler of the API. A request can have several parts, for example one for each topic. The rule gives the
+ * handler only the parts for which the client has the rights, and answers the other parts with an error. The rules of
+ * all APIs are in table.ts.
  */
 import { ErrorCode, ZERO_UUID, type Message, type Uuid } from '@odradek/protocol';
 import type { Refusal } from '../../handlers/refusals.ts';

@@ -1,6 +1,6 @@
 /**
- * Access rules for the APIs that describe, create and delete topics. The rules hide a topic from clients that do not
- * have the right to describe it.
+ * Defines the access rules for the APIs that describe, create and delete topics. The rules hide a topic from clients
+ * that do not have the right to describe it.
  */
 import { ErrorCode, ZERO_UUID, type Uuid } from '@odradek/protocol';
 import type { Refusal } from '../../handlers/refusals.ts';

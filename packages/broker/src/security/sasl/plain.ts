@@ -1,7 +1,7 @@
 /**
- * The mechanism PLAIN (RFC 4616): the client sends its name and its password in one message. The check takes the same
- * time for an unknown user, a wrong password and the correct password. So an attacker learns nothing from the response
- * time.
+ * The SASL mechanism PLAIN (RFC 4616): the client sends its user name and password in one message, and the broker
+ * checks them. This check takes the same time for an unknown user, a wrong password and the correct password. So an
+ * attacker learns nothing from the response time.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { NO_TOKEN, failed, type SaslExchange, type SaslStep } from './exchange.ts';

@@ -1,7 +1,7 @@
 /**
- * Stores the SCRAM credentials from the metadata, by mechanism and user. If a user does not exist, the login continues
- * with an invented credential (a decoy). So a client cannot find out which users exist. The salt of a decoy depends on
- * the user name, and is the same on all brokers.
+ * Keeps the SCRAM credentials of the cluster's metadata in memory, by mechanism and user. If a user does not exist, the
+ * login continues with an invented credential (a decoy), and fails as if the password were wrong. So a client cannot
+ * find out which users exist. The salt of a decoy depends on the user name, and is the same on all brokers.
  */
 import type { Cryptography } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Simulates a network between brokers that delays, loses, duplicates and reorders messages. The network can be cut in
- * one direction or in both.
+ * Simulates the network between brokers. This network delays, loses, duplicates and reorders messages. The network can
+ * be cut in one direction or in both.
  */
 import type { Random } from '@odradek/ports';
 import type { SimClock } from './sim-clock.ts';

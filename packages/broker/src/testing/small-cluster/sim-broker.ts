@@ -1,7 +1,7 @@
 /**
  * A simulated broker with a replica of the cluster's only partition. The disk is simulated, but the log, the replica,
- * its state machine and the fetcher are the real code. The broker can lose power, be killed, stop cleanly, and start
- * again with the data on its disk.
+ * the replica's state machine and the fetcher are the real code. The broker can lose power, be killed, stop cleanly,
+ * and start again with the data on its disk.
  */
 import { defaultLogConfig, type LogConfig, type PartitionLog } from '@odradek/log';
 import type { Random } from '@odradek/ports';

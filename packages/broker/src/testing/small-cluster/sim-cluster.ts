@@ -1,4 +1,4 @@
-/** Declares the parts of a simulated cluster that its brokers use, such as the clock and the network. */
+/** Declares what a simulated cluster provides to its brokers, such as the clock and the network. */
 import type { Random } from '@odradek/ports';
 import type {
   AlterPartitionResponse,

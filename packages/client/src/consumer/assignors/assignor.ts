@@ -1,7 +1,7 @@
 /**
  * Assignors distribute the partitions of a group among its members. In the classic protocol, one member leads the group
- * and runs an assignor that all members support. The names and data formats are Kafka's, so other members of the group
- * can use other client libraries.
+ * and runs an assignor that all members support. The assignors have the same names and data formats as in Kafka, so
+ * other members of the group can use other client libraries.
  */
 import { compareText } from '../topic-partition.ts';
 import type { TopicPartition } from '../topic-partition.ts';

@@ -1,7 +1,7 @@
 /**
  * Assigns the partitions of each topic separately: each member that subscribes to the topic gets a range of consecutive
- * partitions. If the partitions cannot be shared equally, each of the first members gets one more partition. The Java
- * client uses this assignor by default.
+ * partitions. The members are sorted by id, with static members first. If the partitions cannot be divided equally, the
+ * members that come first in this order get one extra partition each. The Java client uses this assignor by default.
  */
 import { compareMembers, noAssignment, withoutUserData } from './assignor.ts';
 import type { Assignor } from './assignor.ts';

@@ -1,7 +1,7 @@
 /**
- * The coordination tree works like ZooKeeper's tree of znodes. Locks, elections, memberships and counters are built on
- * this tree, and access it through the interfaces in this file. A `TreeClient` belongs to a session, and can create
- * ephemeral nodes.
+ * Declares the interfaces for access to the coordination tree, which works like ZooKeeper's tree of znodes. The code
+ * for locks, elections, memberships and counters uses these interfaces. A `TreeClient` belongs to a session, and can
+ * create ephemeral nodes.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { abandoned } from '../../retry.ts';

@@ -1,6 +1,7 @@
 /**
  * Puts topics with the same subscribers into one pool. So an assignor looks at the subscribers once for each pool, and
- * not for each topic. Each member is represented by a number, its index in the input of the assignor.
+ * not for each topic. A pool identifies each subscriber by the subscriber's index in the assignor's list of group
+ * members.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { AssignorInput, Targets } from './assignor.ts';

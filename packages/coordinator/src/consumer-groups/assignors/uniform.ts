@@ -3,7 +3,7 @@
  * subscription, their numbers of partitions differ by at most one. There are three steps:
  *
  * 1. Members keep their partitions of all topics to which they still subscribe.
- * 2. Free partitions go to the subscriber that has the fewest partitions.
+ * 2. Each unassigned partition goes to the subscriber that has the fewest partitions.
  * 3. Partitions move from members with many partitions to members with few, until no move improves the balance.
  */
 import type { AssignorInput, Targets } from './assignor.ts';

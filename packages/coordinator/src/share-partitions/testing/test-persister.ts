@@ -1,7 +1,7 @@
 /**
- * Stores the states of share partitions in memory, for tests. Tests can delay writes and make them fail. When the new
- * leader of a partition has read the state, writes of earlier leaders are refused. A real share coordinator does the
- * same.
+ * Stores the states of share partitions in memory, for tests. Tests can delay writes and make them fail. After the new
+ * leader of a partition has read the state, this class refuses any write from an earlier leader, as a real share
+ * coordinator does.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { MemoryPersister } from '../memory-persister.ts';

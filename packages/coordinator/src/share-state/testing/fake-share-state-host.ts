@@ -1,6 +1,6 @@
 /**
  * A simulated broker for tests of the share coordinator. It has one log for each partition of __share_group_state.
- * Tests can delay or refuse appends. A restart reads the logs again.
+ * Tests can delay or refuse appends. After a simulated restart, a new coordinator loads its state from the logs.
  */
 import { silentLogger } from '@odradek/ports';
 import type { Compression } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Tests which files and bytes a volume still contains after a crash of the machine. The tests check rules 2 and 3 in
- * the comment on `VolumeTraits` (ports/src/volume.ts). They do nothing for volumes whose test setup cannot simulate a
- * crash.
+ * Tests which files and bytes a volume (a store for files) still contains after a crash of the machine. The tests check
+ * rules 2 and 3 in the comment on `VolumeTraits` (ports/src/volume.ts). If the test setup of a volume cannot simulate a
+ * crash, the tests do nothing.
  */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../seeded-random.ts';

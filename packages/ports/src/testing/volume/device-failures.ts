@@ -1,7 +1,7 @@
 /**
  * Tests what a volume (a broker's file storage) does when no space is left, and when the disk refuses an operation.
- * Rules 4 to 6 in the comment on `VolumeTraits` (ports/src/volume.ts) say what must happen. The tests do nothing if the
- * test setup of a volume cannot cause these failures.
+ * Rules 4 to 6 in the comment on `VolumeTraits` (ports/src/volume.ts) say what must happen. If these failures cannot be
+ * simulated for a volume, the tests check nothing.
  */
 import { describe, expect, it } from 'vitest';
 import { refused, text, whole, type VolumeSubject } from './subject.ts';

@@ -1,6 +1,6 @@
 /**
- * Opens the volume for the tests in this folder. This module also has helper functions that create and compare the
- * content of files.
+ * Opens the volume (the file storage) that the tests in this folder check. This module also has helper functions that
+ * create and compare the content of files.
  */
 import { expect } from 'vitest';
 import type { AppendFile, Volume, VolumeErrorKind } from '../../volume.ts';

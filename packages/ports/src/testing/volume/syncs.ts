@@ -1,6 +1,6 @@
 /**
- * The `sync` method of a file returns a promise. These tests check when the promise settles. crashes.ts tests which
- * data survives a crash after a `sync`.
+ * The `sync` method of a file returns a promise. These tests check when the promise settles. The tests in crashes.ts
+ * check what data survives a crash that follows a `sync`.
  */
 import { describe, expect, it } from 'vitest';
 import { bytes, pattern, whole, type VolumeSubject } from './subject.ts';
