@@ -10,17 +10,18 @@ import { chosenByCommit, commitSeed } from './commit-seed.mjs';
 import { KNOWN_BUGS } from './known-bugs.mjs';
 
 // --seeds is the number of new seeds for each simulation that must find no bug. --mutants is the number of known bugs
-// to try.
+// to try. --jobs is the number of simulations that run at the same time.
 const { values: given } = parseArgs({
   options: {
     seeds: { type: 'string', default: '1' },
     mutants: { type: 'string', default: '1' },
+    jobs: { type: 'string', default: '2' },
   },
 });
 /** The highest number of seeds in the search for a known bug. Most searches find their bug with far fewer seeds. */
 const SEARCH_SEEDS = 100;
 const SEARCH_SECONDS = 60;
-const PARALLEL_JOBS = Math.min(2, availableParallelism());
+const PARALLEL_JOBS = Math.min(Number(given.jobs), availableParallelism());
 
 const startedMs = performance.now();
 const seed = Number(process.env.TEST_SEED ?? process.env.COMMIT_SEED ?? commitSeed());

@@ -1,4 +1,4 @@
-// Runs `npm test`: static checks, the build, a short simulation and the tests. The first stage that fails ends the run.
+// Runs `npm test`: static checks, the build, the tests and a short simulation. The first stage that fails ends the run.
 // The failures (test/support/failure-report.ts) and the totals are printed last, because some tools show only the end
 // of the output. The long tests are divided into parts (long-tests.mjs). By default only one part runs, and the hash of
 // the current git commit determines which one. `--part N` runs part N instead, and `--part all` runs all parts.
@@ -29,7 +29,7 @@ const tests = (projects, ...rest) =>
 const otherBrowsers = ['firefox', 'webkit'].filter(
   (_, at) => part === 'all' || at === Math.floor(seed / 2) % 2,
 );
-/** The commands of a stage run in parallel. */
+/** The jobs of a stage run in parallel. A job is one command, or `{ inOrder }` with a list of commands. */
 const stages = [
   ['lint', [tool('oxlint/bin/oxlint', '--deny-warnings')]],
   ['format', [tool('oxfmt/bin/oxfmt', '--check')]],
@@ -48,17 +48,25 @@ const stages = [
   // The package contains the console. Listing one test compiles the sources for all tests in Node
   // (test/support/compiled-sources.ts). Without this step, two runs of Vitest would compile them at the same time.
   [
-    'simulation, package, compiled sources',
+    'package, compiled sources',
     [
-      script('simulate-stage.mjs'),
       script('package.mjs', '--trial'),
       tool('vitest/vitest.mjs', 'list', '--project', 'system', 'test/bench/frame-counter'),
     ],
   ],
-  // The system tests mostly wait. The other tests use the processor in the meantime.
+  // The system tests take longest, and often wait. The other jobs use the processor in the meantime.
   [
-    'tests',
-    [tests(['system']), tests(['unit']), tests(['browser', ...otherBrowsers], '--passWithNoTests')],
+    'tests, simulation',
+    [
+      tests(['system']),
+      tests(['unit']),
+      {
+        inOrder: [
+          tests(['browser', ...otherBrowsers], '--passWithNoTests'),
+          script('simulate-stage.mjs', '--jobs', '1'),
+        ],
+      },
+    ],
   ],
 ];
 const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;
@@ -73,10 +81,10 @@ const startedMs = performance.now();
 const secondsSince = (ms) => ((performance.now() - ms) / 1000).toFixed(1);
 const results = [];
 let lastStage;
-for (const [name, commands] of stages) {
+for (const [name, jobs] of stages) {
   print(`\n── ${name}`);
   const beganMs = performance.now();
-  lastStage = await Promise.all(commands.map((args, at) => run(args, at === 0)));
+  lastStage = await Promise.all(jobs.map((job, at) => runJob(job, at === 0)));
   for (const { output } of lastStage.slice(1)) print(output);
   const passed = lastStage.every(({ code }) => code === 0);
   results.push(`${passed ? 'ok   ' : 'FAIL '} ${name} (${secondsSince(beganMs)} s)`);
@@ -91,6 +99,17 @@ const totals = lastStage.flatMap(({ output }) => [...output.matchAll(TOTAL)]);
 const sum = (at) => totals.reduce((total, found) => total + Number(found[at] ?? 0), 0);
 if (notRun.length === 0) print(`${sum(1)} passed, ${sum(2)} failed, ${sum(3)} skipped`);
 process.exit(lastStage.every(({ code }) => code === 0) ? 0 : 1);
+
+/** Runs all commands of a job, even if one of them fails. */
+async function runJob(job, isLive) {
+  const whole = { code: 0, output: '' };
+  for (const args of job.inOrder ?? [job]) {
+    const { code, output } = await run(args, isLive);
+    if (code !== 0) whole.code = code;
+    whole.output += output;
+  }
+  return whole;
+}
 
 /** `isLive`: prints the output while the command runs. */
 function run(args, isLive) {

@@ -1,8 +1,8 @@
 /**
  * A state machine that sends the heartbeats of a group member to the coordinator at fixed intervals. The heartbeats
  * continue while the application processes records, so a slow application stays in its group. If the coordinator cannot
- * be reached, the heartbeat is repeated. If the coordinator rejects the member, the heartbeats end, and the parent
- * state machine receives the error.
+ * be reached, the heartbeat is repeated. If the coordinator responds with an error, the parent state machine receives
+ * the error. The heartbeats then end, unless the error only announces a rebalance.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
 import { setup } from '../machine.ts';
