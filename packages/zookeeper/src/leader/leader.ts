@@ -1,10 +1,12 @@
 /**
- * Runs while this server leads the metadata quorum, and executes the calls that all ZooKeeper servers send to the
- * leader. A call is one operation, such as a write request or the renewal of a session (calls.ts). The leader remembers
- * which connection owns each session. If a write request of the session comes from another connection, the leader
- * rejects the request. So a delayed write request from a client's old connection cannot take effect after the write
- * requests from the client's new connection. A new leader does not know which connections own the sessions, so all
- * clients have to connect again, as with Apache ZooKeeper.
+ * Odradek's brokers can act as ZooKeeper servers. The broker that leads the metadata quorum then has the role of
+ * ZooKeeper's leader, and runs this code. The leader executes the calls that the brokers send to it. A call is one
+ * operation, such as a write request or the renewal of a session (calls.ts).
+ *
+ * The leader remembers which connection owns each session. If a write request of the session comes from another
+ * connection, the leader rejects the request. So a delayed write request from a client's old connection cannot take
+ * effect after the write requests from the client's new connection. A new leader does not know which connections own
+ * the sessions, so all clients have to connect again, as with Apache ZooKeeper.
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';
