@@ -50,7 +50,7 @@ export class OfflineReplicas {
     this.#options = options;
   }
 
-  /** Call this when the replica goes offline. */
+  /** Call this when the replica goes offline, and when the metadata lists an online replica as offline. */
   watch(key: ReplicaKey, replica: PartitionReplica, hasStartedEmpty: () => boolean): void {
     this.#watched.set(`${key.topicId}:${key.partition}`, { key, replica, hasStartedEmpty });
     this.#checkIn(0);

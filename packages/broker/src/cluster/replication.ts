@@ -130,8 +130,8 @@ export class Replication {
     }
   }
 
-  /** Effect of the replica's state machine: reports the replica to the controller. */
-  wentOffline(key: ReplicaKey, replica: PartitionReplica, hasStartedEmpty: () => boolean): void {
+  /** Effect of the replica's state machine: tells the controller whether the replica's log is offline. */
+  reportLogState(key: ReplicaKey, replica: PartitionReplica, hasStartedEmpty: () => boolean): void {
     this.#offline.watch(key, replica, hasStartedEmpty);
   }
 

@@ -4,6 +4,7 @@
  */
 import { sharingStates, type Logger } from '@odradek/ports';
 import {
+  offlineOf,
   partitionReplicaMachine,
   type PartitionAssignment,
   type PartitionReplica,
@@ -71,9 +72,13 @@ export const replicaMachineWithEffects = (
         onRoleChange(key.topic, key.partition, replica);
       },
       follow: (_, { key, assignment }) => {
-        const { replica } = hostedOf(key);
+        const follower = hostedOf(key);
+        const { replica } = follower;
         replica.follow(assignment!);
         onRoleChange(key.topic, key.partition, replica);
+        // The report that the replica is offline can reach the metadata after the replica has recovered.
+        if (offlineOf(assignment!).includes(replica.nodeId))
+          replication()?.reportLogState(key, replica, () => follower.hasStartedEmpty);
       },
       startFetching: (_, { key, assignment }) => {
         if (assignment === null) return;
@@ -94,7 +99,7 @@ export const replicaMachineWithEffects = (
         if (isShortage) shortages.onShortage();
         logger.error(`partition ${key.topic}-${key.partition} is offline: ${reason}`);
         onRoleChange(key.topic, key.partition, replica);
-        replication()?.wentOffline(key, replica, () => offline.hasStartedEmpty);
+        replication()?.reportLogState(key, replica, () => offline.hasStartedEmpty);
       },
     },
   });
