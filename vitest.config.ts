@@ -54,8 +54,12 @@ const storages = (['opfs', 'indexeddb'] as const).filter(
   (_, at) =>
     process.env['TEST_STORAGES'] === 'all' || at === Number(process.env['COMMIT_SEED']) % 2,
 );
-/** `npm test` runs only one part of the long tests, and sets TEST_PART to its number. */
-const otherParts = leftOutOfPart(process.env['TEST_PART']);
+const leftOut = [
+  // `npm test` runs only one part of the long tests, and sets TEST_PART to its number.
+  ...leftOutOfPart(process.env['TEST_PART']),
+  // `npm run check` sets TEST_SKIP to the patterns of slow tests.
+  ...(process.env['TEST_SKIP']?.match(/\S+/g) ?? []),
+];
 const isNpmTest = process.env['TEST_PART'] !== undefined;
 /** `npm test` runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
 const IN_ALL_BROWSERS = [
@@ -81,7 +85,7 @@ export default defineConfig({
           name: 'unit',
           server,
           include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
-          exclude: ['packages/web/**', ...browserTests, ...otherParts],
+          exclude: ['packages/web/**', ...browserTests, ...leftOut],
           environment: 'node',
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.
@@ -101,7 +105,7 @@ export default defineConfig({
           server,
           provide: { storages },
           include: ['test/**/*.test.ts'],
-          exclude: ['test/browser/**', ...campaignTests, ...otherParts],
+          exclude: ['test/browser/**', ...campaignTests, ...leftOut],
           setupFiles: ['test/support/explain-failures.ts'],
           environment: 'node',
           isolate: false,
@@ -135,7 +139,7 @@ function browser(engine: keyof typeof providers, groupOrder: number) {
           ? IN_ALL_BROWSERS
           : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
       // OPFS does not work in WebKitGTK.
-      exclude: [...otherParts, ...(engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [])],
+      exclude: [...leftOut, ...(engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [])],
       sequence: { groupOrder },
       ...inBrowser(engine),
     },

@@ -1,15 +1,20 @@
 // Checks whether a change has broken a package:
 //
-// npm run check [-- package... | --since REV]
+// npm run check [-- package... | --since REV] [--all]
 //
 // The script checks the types and runs the unit tests of the named packages. Without names, the script checks the
-// packages that have changed since HEAD or REV. The exit code is 1 if a check fails, and 2 for invalid arguments.
+// packages that have changed since HEAD or REV. With --all, the script also runs the slow unit tests. The exit code is
+// 1 if a check fails, and 2 for invalid arguments.
 import { parseArgs } from 'node:util';
-import { areas, changedAreas } from './check/areas.mjs';
+import { areas, changedPaths } from './check/areas.mjs';
+import { skippedTests } from './check/slow-tests.mjs';
 import { checkTypes, projectsOf, sourceProjects } from './check/types.mjs';
-import { commandForSkipped, runUnitTests } from './check/unit-tests.mjs';
+import { runUnitTests } from './check/unit-tests.mjs';
 
 const startedMs = performance.now();
+const { values, positionals } = readArguments();
+const since = values.since ?? 'HEAD';
+const changed = readChanges();
 const chosen = choose();
 const names = chosen.map(({ name }) => name).join(', ');
 const projects = chosen.flatMap(({ projects: own, folder }) => own ?? projectsOf(folder));
@@ -42,18 +47,17 @@ async function typesOf(what, checked, repeat) {
 
 async function unitTests() {
   if (withTests.length === 0) return true;
+  const skipped = values.all ? [] : skippedTests(withTests, changed);
   const sinceMs = performance.now();
-  const { ok: passed, count, output, repeat } = await runUnitTests(withTests);
+  const { ok: passed, count, output, repeat } = await runUnitTests(withTests, skipped);
   const of = withTests.map(({ name }) => name).join(', ');
   report(passed, `unit tests: ${of}, ${count} tests (${secondsSince(sinceMs)})`);
   if (!passed) print([output, ...repeat.map((command) => `again: ${command}`)].join('\n'));
-  const long = commandForSkipped(withTests);
-  if (long !== undefined) print(`skipped the long tests in a browser. To run them: ${long}`);
+  if (skipped.length > 0) print('skipped the slow unit tests. The option --all includes them');
   return passed;
 }
 
 function choose() {
-  const { values, positionals } = readArguments();
   const known = areas();
   const unknown = positionals.filter((name) => !known.some((area) => area.name === name));
   if (unknown.length > 0)
@@ -61,23 +65,28 @@ function choose() {
       `unknown package ${unknown.join(', ')}. Use some of ${known.map((it) => it.name).join(', ')}`,
     );
   if (positionals.length > 0) return known.filter(({ name }) => positionals.includes(name));
-  const since = values.since ?? 'HEAD';
-  let changed;
-  try {
-    changed = changedAreas(known, since);
-  } catch (error) {
-    return refuse(error.message);
-  }
-  if (changed.length === 0) {
+  const found = known.filter(({ folder }) => changed.some((path) => path.startsWith(`${folder}/`)));
+  if (found.length === 0) {
     print(`no package has changed since ${since}. To check a package anyway: npm run check -- log`);
     process.exit(0);
   }
-  return changed;
+  return found;
+}
+
+function readChanges() {
+  try {
+    return changedPaths(since);
+  } catch (error) {
+    return refuse(error.message);
+  }
 }
 
 function readArguments() {
   try {
-    return parseArgs({ options: { since: { type: 'string' } }, allowPositionals: true });
+    return parseArgs({
+      options: { since: { type: 'string' }, all: { type: 'boolean', default: false } },
+      allowPositionals: true,
+    });
   } catch (error) {
     return refuse(error.message);
   }

@@ -22,13 +22,12 @@ export function areas() {
   ];
 }
 
-/** Returns the areas with files that differ from the revision, including untracked files. */
-export function changedAreas(known, revision) {
-  const paths = [
+/** Returns the files that differ from the revision, including untracked files. */
+export function changedPaths(revision) {
+  return [
     ...git('diff', '--name-only', '-z', revision, '--'),
     ...git('ls-files', '--others', '--exclude-standard', '-z'),
   ];
-  return known.filter(({ folder }) => paths.some((path) => path.startsWith(`${folder}/`)));
 }
 
 function git(...args) {

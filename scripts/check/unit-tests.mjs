@@ -7,16 +7,9 @@ import { join, relative } from 'node:path';
 import { commitSeed } from '../commit-seed.mjs';
 import { root } from '../tree.mjs';
 
-/**
- * Tests that take too long for a quick check. Most of them wait for browsers: for workers that hang, for closed tabs,
- * for storage.
- */
-const LONG = [
-  'packages/storage/src/{indexeddb,opfs}/*.test.ts',
-  'packages/web/src/{bus/{open-bus,sender-election},cluster/*,tabs/tabs,worker/{share,start}-broker}.test.ts',
-];
-
 const FLAGS = [
+  '--project=unit',
+  '--project=browser',
   '--no-isolate',
   `--maxWorkers=${availableParallelism()}`,
   '--experimental.fsModuleCache',
@@ -24,31 +17,23 @@ const FLAGS = [
   '--passWithNoTests',
   '--reporter=minimal',
   '--reporter=json',
-  ...LONG.map((pattern) => `--exclude=${pattern}`),
 ];
-
-/** Returns the command for the tests that were left out, or undefined if there are none. */
-export function commandForSkipped(areas) {
-  const folders = areas
-    .map((area) => `${area.folder}/`)
-    .filter((folder) => LONG.some((pattern) => pattern.startsWith(folder)));
-  return folders.length === 0 ? undefined : `npx vitest run --project browser ${folders.join(' ')}`;
-}
 
 /**
  * Resolves to `{ ok, count, output, repeat }`. `output` is the output of vitest. `repeat` has a command for each
  * failed test.
  */
-export async function runUnitTests(areas) {
+export async function runUnitTests(areas, skipped) {
   const seed = process.env.TEST_SEED ?? commitSeed();
   const folder = mkdtempSync(join(tmpdir(), 'odradek-check-'));
   const resultsPath = join(folder, 'results.json');
   try {
-    const { code, output } = await vitest([
-      ...areas.map((area) => `${area.folder}/`),
-      ...FLAGS,
-      `--outputFile.json=${resultsPath}`,
-    ]);
+    const folders = areas.map((area) => `${area.folder}/`);
+    const { code, output } = await vitest(
+      [...folders, ...FLAGS, `--outputFile.json=${resultsPath}`],
+      // Vitest's option --exclude has no effect on projects. So vitest.config.ts leaves the slow tests out.
+      { TEST_SKIP: skipped.join(' ') },
+    );
     const results = readResults(resultsPath);
     return {
       ok: code === 0,
@@ -61,13 +46,14 @@ export async function runUnitTests(areas) {
   }
 }
 
-function vitest(args) {
+function vitest(args, variables) {
   return new Promise((resolve, reject) => {
     const child = spawn(
       process.execPath,
       [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...args],
       {
         cwd: root,
+        env: { ...process.env, ...variables },
         stdio: ['ignore', 'pipe', 'pipe'],
       },
     );

@@ -51,14 +51,14 @@ describe.skipIf(findChromium() === undefined)('brokers in the console', () => {
     await console.expectNoProblems('brokers');
 
     await cluster.kill(leader);
-    await events.getByText('is elected leader of the quorum').waitFor();
-    await events.getByText(`Broker ${leader} is fenced`).waitFor();
+    await events.getByText('is elected leader of the quorum').first().waitFor();
+    await events.getByText(`Broker ${leader} is fenced`).first().waitFor();
     await card.getByText('fenced').waitFor();
     await page.getByRole('heading', { name: 'Under-replicated partitions' }).waitFor();
     await console.expectNoProblems('brokers-one-lost', { hasLostBroker: true });
 
     await cluster.start(leader);
-    await events.getByText(`Broker ${leader} is back`).waitFor();
+    await events.getByText(`Broker ${leader} is back`).first().waitFor();
     await events.getByText('A replica is in sync again').first().waitFor();
     await cluster.whenInSync(bus.admin, 'orders');
     const elect = page.getByRole('button', { name: 'Elect preferred leaders' });
@@ -69,7 +69,7 @@ describe.skipIf(findChromium() === undefined)('brokers in the console', () => {
       const { partitions } = await bus.admin.describeTopic('orders');
       return partitions.every(({ leaderId, replicaNodes }) => leaderId === replicaNodes[0]);
     });
-    await events.getByText(`Broker ${leader} now leads`).waitFor();
+    await events.getByText(`Broker ${leader} now leads`).first().waitFor();
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.setViewportSize({ width: 400, height: 1600 });
     await console.expectNoProblems('brokers-narrow-dark', { hasLostBroker: true });

@@ -196,6 +196,8 @@ describe('a fetch that may be answered in parts', () => {
     await write('x'.repeat(100_000));
     await settle();
     await write('late');
+    // After the first record, the broker has set a timer of 0 ms. That timer fires before this one.
+    await new Promise((resolve) => setTimeout(resolve, 0));
     await settle();
     reader.stall(false);
     expect(received().map((text) => text.slice(-5))).toEqual(['xxxxx', 'late.']);

@@ -56,7 +56,7 @@ export const seededRandom = (seed: number): Random => {
     t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
     return (t ^ (t >>> 14)) >>> 0;
   };
-  return { uint32, bytes: (length) => Uint8Array.from({ length }, () => uint32() & 0xff) };
+  return { uint32, bytes: (length) => new Uint8Array(length).map(uint32) };
 };
 
 const noCompression: Compression = {

@@ -1,0 +1,39 @@
+// Decides which unit tests `npm run check` skips to save time. With `--all`, the command skips no tests.
+import { posix } from 'node:path';
+
+/** Each of these files takes many seconds. */
+const SLOW_TESTS = [
+  // These tests simulate whole clusters.
+  'packages/broker/src/controller/{damage,small-cluster}.test.ts',
+  'packages/quorum/src/member/known-bugs.test.ts',
+  'packages/simulator/src/{known-bugs,simulation}.test.ts',
+  // These tests wait for other processes.
+  'packages/storage/src/node/{killed-owner,lock-file}.test.ts',
+  // These tests wait for a browser: for its storage, for workers that hang, or for closed tabs.
+  'packages/storage/src/{indexeddb,opfs}/*.test.ts',
+  'packages/web/src/bus/{bus-network,open-bus,sender-election}.test.ts',
+  'packages/web/src/cluster/{shared,start}-cluster.test.ts',
+  'packages/web/src/tabs/tabs.test.ts',
+  'packages/web/src/worker/{share,start}-broker.test.ts',
+];
+
+/** Each of these files takes one to three seconds. It runs only if a file in the same folder has changed. */
+const NEARBY_TESTS = [
+  'packages/broker/src/connection/connections.test.ts',
+  'packages/broker/src/coordination/coordination.test.ts',
+  'packages/broker/src/fetch/fetch-sessions.test.ts',
+  'packages/broker/src/handlers/{78-share-fetch,advertised}.test.ts',
+  'packages/broker/src/lifecycle.test.ts',
+  'packages/broker/src/mirror/mirror.test.ts',
+  'packages/broker/src/quotas/throttling.test.ts',
+  'packages/broker/src/replicas/shortages.test.ts',
+];
+
+/** Returns the glob patterns of the tests to skip in these areas. */
+export function skippedTests(areas, changedPaths) {
+  const changedFolders = new Set(changedPaths.map(posix.dirname));
+  const distant = NEARBY_TESTS.filter((pattern) => !changedFolders.has(posix.dirname(pattern)));
+  return [...SLOW_TESTS, ...distant].filter((pattern) =>
+    areas.some(({ folder }) => pattern.startsWith(`${folder}/`)),
+  );
+}
