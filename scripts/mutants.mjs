@@ -56,8 +56,8 @@ for (const bug of searched) {
 if (given.write) write();
 process.exit([...found.values()].every((it) => it !== undefined) ? 0 : 1);
 
-async function search({ name, shape, transactions, queues, groupProtocol }) {
-  const workload = { shape, transactions, queues, groupProtocol };
+async function search({ name, shape, transactions, queues, groupProtocol, faults }) {
+  const workload = { shape, transactions, queues, groupProtocol, faults };
   const [withBug] = await loadWithKnownBugs(SIMULATOR, [name]);
   for (let seed = 1; seed <= Number(given.seeds); seed += 1) {
     const violation = await run(withBug.simulate, { seed, ...workload });

@@ -3,6 +3,7 @@
  * known bug is stored as edits that add the bug to Odradek's source code. Tests check that the simulator finds each
  * known bug. The edits are made only in memory, when the sources are bundled (scripts/known-bugs.mjs).
  */
+import type { FaultKind } from '../faults/fault-kinds.ts';
 import type { ClusterShape } from '../simulation-options.ts';
 import type { GroupProtocol } from '../workload/group-member.ts';
 
@@ -22,6 +23,8 @@ export interface KnownBug {
   readonly queues?: true;
   /** The bug shows only in consumer groups with this protocol. */
   readonly groupProtocol?: GroupProtocol;
+  /** The search injects only these kinds of faults, because the bug needs several of them at the same time. */
+  readonly faults?: readonly FaultKind[];
   /** The bug shows in few simulation runs: only `npm run campaign` (docs/testing.md) has time to find it. */
   readonly isRare?: true;
   /** Only the simulation within packages/quorum searches for this bug. */

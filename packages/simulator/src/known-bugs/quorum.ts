@@ -95,6 +95,7 @@ export const QUORUM_BUGS: readonly KnownBug[] = [
     origin: 'KIP-853',
     what: 'a member whose storage was replaced by an empty one still votes with its old directory id',
     shape: 'one',
+    faults: ['emptyDisk', 'cutLeader'],
     isRare: true,
     edits: [
       {
