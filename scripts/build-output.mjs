@@ -1,5 +1,5 @@
-// Writes the files of a build to their folder. Other processes may read the folder at the same time, or write another
-// build to it. So each file is replaced in one step.
+// Writes the files of a build to the output folder. Other processes may read the folder at the same time, or write
+// another build to it. Each file is replaced atomically, so that no process sees a partly written file.
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

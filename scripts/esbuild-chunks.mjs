@@ -1,5 +1,5 @@
-// Lists the files (chunks) that esbuild has written. Each chunk has a name, its code and its static imports. A chunk's
-// field `rendered` tells how many of its bytes come from each source file.
+// Lists the files (chunks) that esbuild has written. Each chunk has a name, its code and its static imports. The field
+// `rendered` tells how many bytes of the chunk come from each source file.
 import { basename } from 'node:path';
 
 export function esbuildChunks({ outputFiles, metafile }) {

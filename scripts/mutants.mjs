@@ -2,8 +2,9 @@
 //
 // node scripts/mutants.mjs [--only a,b] [--part K] [--seeds N] [--seconds S] [--write]
 //
-// The script adds one bug at a time (packages/simulator/src/known-bugs) to a copy of the code in memory. Then it runs
-// simulations with the seeds from 1 to N, until one of them finds the bug. The exit code is 1 if a bug was not found.
+// The bugs are defined in packages/simulator/src/known-bugs. The script adds one bug at a time to an in-memory copy of
+// the code. Then the script runs simulations with the seeds from 1 to N, until a simulation finds the bug. The exit
+// code is 1 if a bug was not found.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
-// A lock, so that only one process at a time sets up this checkout. Uses only built-in modules of Node, because
-// setup.mjs imports this file before the npm packages are installed.
+// Provides a lock that lets only one process at a time set up this checkout. This file uses only Node's built-in
+// modules, because setup.mjs imports it before the npm packages are installed.
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

@@ -1,5 +1,5 @@
-// Contains the paths of the checkout, and finds out whether the build is up to date. This file uses only built-in
-// modules of Node, because setup.mjs imports it before packages are installed.
+// Defines the paths of folders and files in the checkout, and finds out whether the build is up to date. This file uses
+// only built-in modules of Node, because setup.mjs imports it before packages are installed.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
 // Tests that a bundled page loads zstd.wasm from the folder that contains the page's JavaScript. An application's
-// bundler puts the file into this folder.
+// bundler puts zstd.wasm into this folder.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

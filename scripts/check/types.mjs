@@ -1,6 +1,6 @@
-// Checks the types with TypeScript's build mode and the projects of tsconfig.json. Each project is checked against the
-// declarations of the projects that it refers to. The declarations and the build information are stored in
-// .cache/types. So the next run checks only changed projects and the projects that depend on them.
+// Runs TypeScript in build mode to check the types of the projects that are listed in tsconfig.json. Each project is
+// checked against the declarations of the projects that it refers to. The declarations and the build information are
+// stored in .cache/types. So the next run checks only changed projects and the projects that depend on them.
 import { spawn } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';

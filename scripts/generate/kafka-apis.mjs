@@ -1,5 +1,5 @@
-// The APIs that an Apache Kafka 4.2 broker serves to clients, with their lowest and highest version. The page about
-// API coverage uses this table to list missing APIs.
+// The APIs that an Apache Kafka 4.2 broker serves to clients, with their lowest and highest version. api-coverage.mjs
+// uses this table to list the APIs that Odradek does not serve.
 export const kafkaApis = [
   [0, 'Produce', 3, 13],
   [1, 'Fetch', 4, 18],

@@ -1,6 +1,6 @@
 /**
- * Tests AMQP in a cluster of three brokers, with amqp-connection-manager, which reconnects by itself. Brokers are killed
- * while a producer and two consumers work.
+ * Tests AMQP in a cluster of three brokers. The clients use the library amqp-connection-manager, which reconnects
+ * automatically. Brokers are killed while a producer and two consumers work.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { connect, type ChannelWrapper } from 'amqp-connection-manager';

@@ -1,6 +1,6 @@
 /**
  * Captures the bytes that real AMQP clients send, and replays these bytes with random damage. The broker must either
- * answer the damaged frames or close the connection. It must also go on serving other clients.
+ * answer the damaged frames or close the connection. In both cases, the broker must continue to serve other clients.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';

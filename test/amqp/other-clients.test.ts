@@ -1,6 +1,6 @@
 /**
- * Runs AMQP programs in Java and Python against a broker. These tests need a JDK, Maven, and Debian's packages
- * python3-qpid-proton and python3-pika. Run them with `npm run campaign -- --only amqp-clients`.
+ * Tests a broker with AMQP client programs that are written in Java and Python. These tests need a JDK, Maven, and
+ * Debian's packages python3-qpid-proton and python3-pika. Run them with `npm run campaign -- --only amqp-clients`.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Measures how much TLS reduces the throughput of a producer. The scenario measures several servers, and their speeds
- * differ even without TLS. So compare the servers by the percentage of throughput that they lose, and not by the
- * throughput itself.
+ * Measures how much TLS reduces the throughput of a producer. The scenario measures Odradek and optionally Apache
+ * Kafka. As a baseline, it also measures a server that discards the data. These servers differ in speed even without
+ * TLS. So compare them by the percentage of throughput that each loses with TLS, not by the throughput itself.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

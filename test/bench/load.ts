@@ -1,7 +1,7 @@
 /**
  * The load generator of the benchmark. It sends requests to a broker and measures the throughput or the latency. The
  * program takes a task in JSON as its argument, and prints the result as a line of JSON. Each run has a warm-up and
- * then a measuring period. A request counts towards the throughput if its response arrives in this period.
+ * then a measuring period. A request counts towards the throughput if its response arrives during the measuring period.
  */
 import { batchesIn } from '@odradek/protocol';
 import { quantile, round } from './statistics.ts';

@@ -1,6 +1,6 @@
 /**
- * Starts nats-server, so that the benchmark can compare Odradek with it. nats-server is written in Go. The first run
- * installs it with `go install`.
+ * Starts nats-server, so that the benchmark can compare Odradek with it. nats-server is written in Go. The benchmark
+ * installs it with `go install` on first use.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Repeats some measurements with a CPU profile, to find their bottlenecks. Each result shows how the machine's cores
- * and the broker's main thread spend their time.
+ * Runs some of the benchmarks again under a CPU profiler, to find the bottlenecks. Each result shows how the machine's
+ * cores and the broker's main thread spend their time.
  */
 import { once } from 'node:events';
 import { join } from 'node:path';

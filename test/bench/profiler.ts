@@ -1,5 +1,5 @@
 /**
- * Records CPU profiles of a broker's main thread. The benchmark loads this module into the broker with Node's flag
+ * Creates CPU profiles of a broker's main thread. The benchmark loads this module into the broker with Node's flag
  * --import. Each SIGUSR2 starts or ends a profile. The profile is written to the file PID.cpuprofile. The query
  * parameter `folder` in the URL of this module names the folder for that file.
  */

@@ -1,4 +1,4 @@
-/** Starts the programs of the benchmark: servers to measure, and generators of load. */
+/** Starts the load generators of the benchmark, and the servers that the benchmark measures. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { startKafka, type ApacheKafka } from './apache-kafka.ts';

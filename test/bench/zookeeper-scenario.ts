@@ -1,8 +1,8 @@
 /**
- * Measures reads and writes over ZooKeeper's protocol, with three servers. The servers and the load generator share all
- * cores. The benchmark compares Odradek with Apache ZooKeeper. In each round, it measures one system after the other.
- * Only the servers of the measured system are running, so each measurement begins by starting new servers and warming
- * them up.
+ * Measures read and write requests that are sent to three servers over ZooKeeper's protocol. The servers and the load
+ * generator share all cores. The benchmark compares Odradek with Apache ZooKeeper. In each round, it measures one
+ * system after the other. Only the servers of the measured system are running, so each measurement begins by starting
+ * new servers and warming them up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

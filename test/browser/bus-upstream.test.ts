@@ -1,6 +1,6 @@
 /**
- * Tests a page that publishes records to a server. Records that are published while the server is down arrive when the
- * server is running again.
+ * Tests a page that publishes records to a server. If the page publishes records while the server is down, the server
+ * receives them after its restart.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

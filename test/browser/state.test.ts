@@ -1,7 +1,7 @@
 /**
  * Tests `@odradek/state` in a web page that is connected to a server. The tests cover collections and views. A
- * collection stores rows in a topic. A view computes state from the records of a topic. Changes are visible at once,
- * even while the page is offline. If the server refuses a change, the page undoes it.
+ * collection stores rows in a topic. A view computes state from the records of a topic. The page shows its own changes
+ * at once, even while it is offline. If the server refuses a change, the page undoes that change.
  */
 import { topic } from '@odradek/client';
 import { view } from '@odradek/state';

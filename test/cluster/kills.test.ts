@@ -1,7 +1,7 @@
 /**
  * Kills brokers of a cluster (kill -9) while a producer writes with acks=all. Afterwards, each partition must have
  * every acknowledged record exactly once and in the original order. When one of the three brokers is killed, the
- * producer must continue within two seconds (p95).
+ * producer must continue within two seconds in 95% of the cases.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Opens the web console of a broker in the system's Chromium. `ConsolePage` records the page's errors and the hosts
- * that the page contacts, so that tests can check them. Screenshots go to test-results/console.
+ * Opens the web console of a broker in the system's Chromium. `ConsolePage` keeps track of which errors occur in the
+ * page and which hosts the page contacts. Tests can check both. Screenshots go to test-results/console.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

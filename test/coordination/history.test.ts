@@ -1,8 +1,9 @@
 /**
- * Tests that the coordination tree is linearizable: clients must see the same results as if there were a single copy of
- * the tree. Several clients read and write through different brokers, while the quorum leader is killed. A checker then
- * examines the history of the clients' operations (packages/quorum/src/testing/linearizability.ts). To test the checker
- * itself, the test adds an outdated read to the history. The checker must find this read.
+ * The coordination tree is a tree of nodes, like ZooKeeper's, and each broker has a copy. This test checks that the
+ * tree is linearizable: clients must see the same results as if there were a single copy. Several clients read and
+ * write through different brokers, while the quorum leader is killed. A checker then examines the history of the
+ * clients' operations (packages/quorum/src/testing/linearizability.ts). To test the checker itself, the test extends
+ * the history with a read operation that returns an outdated value. The checker must report this operation.
  */
 import { Bus } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

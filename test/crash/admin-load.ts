@@ -1,8 +1,8 @@
 /**
- * A client that puts a broker under load before the broker is killed. The client creates and deletes topics, commits
- * offsets, deletes records and requests producer ids. It sends one request at a time, and remembers the acknowledged
- * changes. After a crash, the broker must still have these changes. If the crash comes before the response to a
- * request, the broker may or may not have made the change.
+ * A client that puts a broker under load before the broker is killed. The client sends requests to create and delete
+ * topics, to commit offsets, to delete records and to get producer ids. It sends one request at a time, and remembers
+ * the acknowledged changes. After a crash, the broker must still have these changes. If the crash comes before the
+ * response to a request, the broker may or may not have made the change.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Randomness } from '@odradek/protocol/testing';

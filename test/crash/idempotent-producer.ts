@@ -1,7 +1,7 @@
 /**
  * An idempotent producer for tests that restart the broker. After a restart, the producer repeats the unanswered
- * requests in their order, with the same sequence numbers. It treats every error response as a failure of the test,
- * because a single running broker has no reason to refuse these requests.
+ * requests in the original order, with the same sequence numbers. The producer treats every error response as a failure
+ * of the test, because a single running broker has no reason to refuse these requests.
  */
 import type { Compression, CompressionName, Crc32c } from '@odradek/ports';
 import { ErrorCode, buildBatch } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Puts a broker under load, and then checks all its data. The clients that create the load modify every kind of data
- * that a broker stores. Several idempotent producers write over separate connections. Another client creates and
- * deletes topics, deletes records, and commits the offsets of groups.
+ * Puts a broker under load, and then checks all its data. The load comes from several clients. Together, these clients
+ * modify every kind of data that a broker stores. Several idempotent producers write over separate connections. Another
+ * client creates and deletes topics, deletes records, and commits the offsets of groups.
  */
 import type { CompressionName } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';

@@ -1,7 +1,7 @@
 /**
- * Creates record batches like those that a faulty or malicious producer could send. Their checksums are correct, so the
- * parser has to detect the damage. Some batches have damaged records inside valid compressed data. Other batches are
- * small, and decompress to a very large size.
+ * Creates record batches like those that a faulty or malicious producer could send. Even the damaged batches have
+ * correct checksums, so only the parser can detect the damage. Some batches have damaged records inside valid
+ * compressed data. Other batches are small, and decompress to a very large size.
  */
 import type { Compression, CompressionName, Crc32c } from '@odradek/ports';
 import { BATCH_HEADER_BYTES, BatchView, buildBatch } from '@odradek/protocol';

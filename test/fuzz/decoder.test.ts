@@ -1,6 +1,6 @@
 /**
- * Decodes damaged frames of every API and version. The decoder must either read a frame or throw an error, and must not
- * use much memory.
+ * Passes damaged frames of Kafka's protocol to the decoder, for every API and version. For each frame, the decoder must
+ * either return a result or throw an error. The decoder must not use much memory.
  */
 import { fuzzDecode } from '@odradek/protocol/testing';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
  * Computes expected results with Apache Kafka's own classes, for vectors.test.ts. The Java program golden/Vectors.java
- * reads each case as a line of JSON, and prints the results for this case on one or more lines.
+ * reads each test case (vector-cases.ts) as a line of JSON, and prints the results for this case on one or more lines.
  */
 import { fileURLToPath } from 'node:url';
 import type { Kafka } from '../support/java.ts';

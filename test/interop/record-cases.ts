@@ -1,6 +1,6 @@
 /**
  * Defines the test cases for records.test.ts. Each case is a list of records. All clients must write and read these
- * records in the same way. kcat can write a case only if all of its records have the same headers.
+ * records in the same way. The client kcat can write a case only if all records in that case have the same headers.
  */
 
 export interface Sample {

@@ -1,6 +1,6 @@
 /**
- * Tests how a link copies data from another cluster. A link is a part of the broker. The copied data consists of topics
- * and of the offsets that consumer groups have committed.
+ * A link is a part of the broker that copies topics between this cluster and another cluster. This file tests how a
+ * link copies topics from the other cluster, and how it copies the committed offsets of consumer groups.
  */
 import { createLink, deleteLink, describeLinks } from '@odradek/client/links';
 import { inlineFiles } from '@odradek/node';

@@ -1,7 +1,8 @@
 /**
- * Tests the last step of `odradek move`, the switch to the new cluster. The command first pauses the topics in the old
- * cluster. A producer with an open transaction can still write records, and can end its transaction. All other writes
- * wait. If the switch is cancelled, producers and consumers must continue in the old cluster.
+ * The command `odradek move` moves topics to a new cluster. This file tests the last step, the switch to the new
+ * cluster. For the switch, the command first pauses the topics in the old cluster. During the pause, a producer with an
+ * open transaction can still write records, and can end its transaction. All other writes wait. If the switch is
+ * cancelled, producers and consumers must continue in the old cluster.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,4 +1,7 @@
-/** Declares the functions of the test page in bundled-application.ts. A test calls them from outside the page. */
+/**
+ * Declares the functions that bundled-application.ts implements in a test page. A test calls these functions from
+ * outside the page.
+ */
 import type { Endpoint } from '@odradek/ports';
 
 export interface Outcome {

@@ -1,4 +1,7 @@
-/** Clocks that a test can change. One kind is for a web page and its workers, the other one for a broker process. */
+/**
+ * Provides two kinds of clocks whose time a test can change. One kind is for a web page and its workers. The other kind
+ * is for a broker process.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

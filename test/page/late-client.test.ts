@@ -1,8 +1,8 @@
 /**
  * Tests what happens when the network fails while a page loads its code. `openBus` starts a broker in a worker and
- * connects the page to the broker. The page first downloads the code of the worker and most of the client library. The
- * code for the admin functions (`bus.admin`) follows later. If the download of the client library fails, `openBus` must
- * try again. When everything is loaded, the page must work without a network.
+ * connects the page to the broker. The page first downloads most of the client library, and the worker's code. The code
+ * for the admin functions (`bus.admin`) follows later. If the download of the client library fails, `openBus` must try
+ * again. When everything is loaded, the page must work without a network.
  */
 import { expect, it } from 'vitest';
 import { findChromium } from '../support/chromium.ts';

@@ -1,7 +1,7 @@
 /**
- * Tests that a record from one browser arrives in another browser. The first browser sends the record to a server. The
- * other browser has a mirror, which is a local copy of the topic. The mirror receives new records from the server. The
- * test also measures how long a record takes from one browser to the other.
+ * Tests that a record from one browser arrives in another browser. The first browser sends the record to a topic on a
+ * server. The other browser has a mirror, which is a local copy of that topic. The mirror receives new records from the
+ * server. The test also measures how long a record takes from one browser to the other.
  */
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Starts a browser with two tabs and a cluster of three brokers, for offline.test.ts. A test can cut the network
- * between the browser and the brokers. It can also kill the browser and the brokers, and start them again.
+ * Starts three brokers and a browser for offline.test.ts. The brokers form a cluster, and the browser has two tabs. A
+ * test can cut the network between the browser and the brokers. It can also kill the browser and the brokers, and start
+ * them again.
  */
 import { Admin, readTopic } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

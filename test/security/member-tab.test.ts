@@ -1,7 +1,7 @@
 /**
- * Tests brokers in browser tabs that join a cluster whose brokers use TLS. The other brokers identify themselves with
- * certificates. A tab has no certificate, so it sends a token that identifies the tab's user. This token decides
- * whether the tab may join.
+ * Tests how a broker in a browser tab joins a cluster that uses TLS. The other brokers of the cluster identify
+ * themselves with certificates. A tab has no certificate, so it sends a token that identifies the tab's user. This
+ * token decides whether the tab may join.
  */
 import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';

@@ -1,5 +1,5 @@
 /**
- * Tests clients that log in with tokens of an identity provider (OAUTHBEARER). The broker limits the length of a
+ * Tests clients that log in with tokens from an identity provider (OAUTHBEARER). The broker limits the length of a
  * session (KIP-368). So a client must authenticate again before its session ends.
  */
 import { writeFile } from 'node:fs/promises';

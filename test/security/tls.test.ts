@@ -1,4 +1,7 @@
-/** Tests listeners with TLS. The clients are Odradek's own client, KafkaJS, kcat and other brokers. */
+/**
+ * Tests listeners that use TLS. The tests connect with KafkaJS, with kcat and with Odradek's own client. They also
+ * check TLS connections between brokers.
+ */
 import { spawnSync } from 'node:child_process';
 import { copyFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

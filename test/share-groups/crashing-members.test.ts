@@ -1,6 +1,7 @@
 /**
- * Tests a share group (KIP-932) whose members crash while they work. The members must accept every record exactly once.
- * `npm run campaign -- --only queues` repeats this test with new seeds.
+ * Tests a share group (KIP-932) whose members crash while they work. A member accepts a record by acknowledging it as
+ * processed. Each record must be accepted exactly once in the whole group. `npm run campaign -- --only queues` repeats
+ * this test with new seeds.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';

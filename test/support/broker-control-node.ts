@@ -1,6 +1,6 @@
 /**
  * Starts brokers for tests, each as a process of the `odradek` command. Tests in Node use this module directly. Tests
- * in a browser cannot start processes, so they call it through page-commands.ts.
+ * in a browser cannot start processes, so they call this module through page-commands.ts.
  */
 import type { BrokerControl, BrokerOptions, ControlledBroker } from './broker-control.ts';
 import { BrokerProcess } from './broker-process.ts';

@@ -1,4 +1,4 @@
-/** Creates a certificate authority and certificates for tests, with openssl in a temporary folder. */
+/** Uses openssl to create a certificate authority and certificates for tests. The files are in a temporary folder. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from './run.ts';

@@ -1,7 +1,7 @@
 /**
- * At the end of the run, prints a report about each failed test (at most FAILURES_SHOWN_MAX). A report contains the
- * error, the seed, the last log lines of the brokers, and the command that repeats only this test. The reports come
- * last, because often only the end of a long output is kept.
+ * At the end of the test run, prints a report about each failed test. At most FAILURES_SHOWN_MAX reports are printed. A
+ * report contains the error, the seed, the last log lines of the brokers, and the command that repeats only this test.
+ * The reports come last, because often only the end of a long output is kept.
  */
 import { relative } from 'node:path';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';

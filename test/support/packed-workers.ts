@@ -1,7 +1,7 @@
 /**
- * A Vite plugin that bundles each worker's program into one file, so that browser tests start faster. Without it, Vite
- * serves every module separately during tests. A broker has about three hundred modules, so tests with many brokers
- * would spend most of their time loading files.
+ * A Vite plugin that bundles the code of each Web Worker into one file, so that browser tests start faster. Without
+ * this plugin, Vite serves every module separately during tests. A broker has about three hundred modules, so tests
+ * with many brokers would spend most of their time loading files.
  */
 import { readFile } from 'node:fs/promises';
 import { dirname, relative, resolve } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * Starts WebKit, the engine of Safari, on a virtual display. A test can open one page, but cannot control the browser.
- * The program WebKitWebDriver could control the browser. This module does not use WebKitWebDriver, because the browser
- * would then store nothing on the disk.
+ * The program WebKitWebDriver could control the browser, but a browser that runs under WebKitWebDriver stores nothing
+ * on disk. So this module does not use that program.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';

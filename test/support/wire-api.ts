@@ -1,4 +1,7 @@
-/** Lists request and response schemas. Tests pass these schemas to the client in wire-client.ts. */
+/**
+ * The schemas of the Kafka requests and responses that tests use. Tests pass these schemas to the client in
+ * wire-client.ts.
+ */
 import * as wire from '@odradek/protocol';
 
 export const api = {

@@ -1,7 +1,7 @@
 /**
  * Kills brokers with kill -9 while transactions run. Each transaction must write to all of its partitions or to none of
- * them, even if the producer gets no response. At the same time, another program reads records and writes copies of
- * them in transactions. Each record must be copied exactly once.
+ * them, even if the producer gets no response. At the same time, the test uses transactions to copy records from one
+ * topic to another. Each record must be copied exactly once.
  */
 import { Admin, Bus, type Cluster } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';

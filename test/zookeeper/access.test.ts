@@ -1,6 +1,7 @@
 /**
- * Tests ZooKeeper's ACLs, which protect the nodes of the coordination tree. These ACLs also apply to clients that
- * access the tree over a Kafka connection. Also tests that the cluster's Kafka ACLs apply to ZooKeeper clients.
+ * Tests access control for the coordination tree, which is Odradek's equivalent of ZooKeeper's tree of znodes.
+ * ZooKeeper's ACLs protect the znodes, even if a client accesses the tree over a Kafka connection. The cluster's Kafka
+ * ACLs also apply to ZooKeeper clients.
  */
 import { readFileSync } from 'node:fs';
 import { Cluster, connect } from '@odradek/client';

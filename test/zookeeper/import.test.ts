@@ -1,6 +1,7 @@
 /**
- * Tests `odradek tree import`, which copies the nodes of a ZooKeeper server to a broker. Here the source is another
- * Odradek broker. apache.test.ts runs the same check with Apache ZooKeeper as the source.
+ * Tests `odradek tree import`, which copies znodes from a ZooKeeper server to an Odradek broker. Odradek also serves
+ * ZooKeeper's protocol, so these tests use a second Odradek broker as the source. apache.test.ts runs the same check
+ * with Apache ZooKeeper as the source.
  */
 import { expect, it } from 'vitest';
 import { freePort } from '../support/free-port.ts';

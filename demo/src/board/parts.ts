@@ -1,7 +1,7 @@
 /**
- * Defines the records of the topic that stores the demo's board. Each card has two records with different keys: one for
- * its text, and one for its place (column and position). So one person can edit a card while another person moves it,
- * and both changes remain.
+ * The demo shows a board with cards in columns, and stores this board in a topic. This file defines the topic's
+ * records. Each card has two records with different keys: one for its text, and one for its place (column and
+ * position). So one person can edit a card while another person moves it, and both changes remain.
  */
 import { topic } from '@odradek/client';
 import type { Message } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
  * Calculates the positions of cards in a column of the demo's board. A position is a string, and the cards are sorted
- * by these strings. Between two different strings, there is always another one. So a card that is moved gets a new
- * position, and all other cards keep theirs.
+ * by these strings. For any two different positions, there is a string that sorts between them. So when a card is
+ * moved, only that card gets a new position.
  */
 import { generateKeyBetween } from 'fractional-indexing';
 

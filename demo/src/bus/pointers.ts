@@ -1,7 +1,7 @@
 /**
  * The demo is a board with cards that several users edit together. This module sends the local user's name and pointer
- * position to the other users. Each page sends the position up to 20 times a second. If a message fails, it is not sent
- * again, because a newer position follows soon.
+ * position to the other users. Each browser tab sends the position up to 20 times a second. If a position cannot be
+ * sent, the tab does not try again, because a newer position follows soon.
  */
 import { BrokerError } from '@odradek/client';
 import type { Bus } from '@odradek/client';

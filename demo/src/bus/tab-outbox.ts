@@ -1,7 +1,8 @@
 /**
  * When a user edits the demo's board, this module keeps each change in `localStorage` until the brokers in the browser
  * have stored the change. If a tab is closed before that, another tab of the demo sends the closed tab's changes. So a
- * change may be sent twice. This does no harm, because the two records have the same key and the same value.
+ * change may be sent twice. The topic then has two records for this change. The duplicate does no harm, because both
+ * records have the same key and the same value.
  */
 import { toRecord } from '@odradek/client';
 import type { Bus, OutgoingMessage } from '@odradek/client';

@@ -1,8 +1,8 @@
 /**
  * The demo is a board with cards, and a topic stores this board. This module connects the board with the topic. The
  * topic is on the brokers in this browser, or on a server. If the topic is on a server, the page connects to the server
- * and reads the topic there. The brokers in this browser have no copy of this topic, because a cluster of brokers in a
- * browser cannot mirror a server's topics.
+ * and reads the topic there. In that case, the brokers in this browser have no copy of the topic, because a cluster in
+ * a browser cannot mirror a server's topics.
  */
 import type { Bus } from '@odradek/client';
 import type { StateBus } from '@odradek/state';

@@ -1,7 +1,7 @@
 /**
  * Holds the demo's state in one browser tab. In the demo, several people share a board of cards. The state contains the
- * board, the people, the states of the brokers, and the tab's Kafka client. Changes to the board wait until the client
- * is connected.
+ * board, the people, the states of the brokers, and the tab's Kafka client. If the user changes the board before the
+ * client is connected, the change waits for the connection.
  */
 import { Bus } from '@odradek/client';
 import { BusNetwork, openBus } from '@odradek/web/bus';

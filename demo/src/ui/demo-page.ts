@@ -1,5 +1,5 @@
 /**
- * Shows the whole page of the demo: the shared board, the names of the people who use it, the brokers, and the latest
+ * Shows the whole page of the demo: the shared task board, the names of the board's users, the brokers, and the latest
  * changes.
  */
 import { html, nothing } from 'lit';

@@ -1,7 +1,7 @@
 /**
  * Shows a form that connects the demo's task board to a server. If the board is already connected to a server, two
- * hyperlinks replace the form. One link opens the server's console. The other link returns to the board that exists
- * only in this browser. The address of the server is part of the page's URL.
+ * hyperlinks replace the form. One link opens the server's console. The other link leaves the server and opens the
+ * local board, which exists only in this browser. The address of the server is part of the page's URL.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

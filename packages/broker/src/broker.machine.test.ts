@@ -1,4 +1,4 @@
-/** Tests the state machine that runs the start and the shutdown of a broker. */
+/** Tests the state machine that controls how a broker starts and shuts down. */
 import { createActor, fromPromise, type SnapshotFrom } from 'xstate';
 import { getShortestPaths } from 'xstate/graph';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * Limits how many bytes the broker decompresses for one request. The log has a limit for the decompressed size of a
  * single batch, but a request can contain a thousand batches. The broker validates all of them in one turn of the event
- * loop. Without this limit, a request with many large batches would block all other clients.
+ * loop. Without a limit for the whole request, a request with many large batches would block all other clients.
  */
 import { CompressionError, type Compression, type CompressionName } from '@odradek/ports';
 

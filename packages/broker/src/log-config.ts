@@ -1,4 +1,7 @@
-/** Converts a topic's configuration, which has Kafka's keys, to the options of a partition's log (`LogConfig`). */
+/**
+ * Converts a topic's configuration to the options of a partition's log (`LogConfig`). The topic's configuration uses
+ * Kafka's names for settings, such as segment.bytes.
+ */
 import type { LogConfig } from '@odradek/log';
 import type { TopicConfig } from './config/index.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Interfaces of some services that handlers get in `BrokerServices`. They prevent a circular import: the services
- * import the handlers, and the handlers import `BrokerServices`. So `BrokerServices` imports these interfaces and not
- * the services.
+ * Defines interfaces for some of the services that request handlers use through `BrokerServices`. These services import
+ * the handlers, and the handlers import `BrokerServices`. If `BrokerServices` imported the services, the imports would
+ * be circular. So `BrokerServices` imports these interfaces instead.
  */
 import type {
   CloseTreeSessionRequest,

@@ -1,4 +1,4 @@
-/** The parts of a broker that the handlers use. */
+/** The parts of a broker that are available to its request handlers. */
 import type {
   GroupCoordinator,
   ShareStateClient,

@@ -1,8 +1,8 @@
 /**
  * Contains the current configuration of the broker. A value in the metadata log overrides the value with which the
- * broker was started. If there is neither, the default applies. Settings can change, so other code reads a setting from
- * this module each time the setting is needed. There are two exceptions: each replica and each open log has its own
- * copy of the settings that it uses. The replica manager updates these copies.
+ * broker was started. If a setting has neither value, the default applies. Settings can change, so other code reads a
+ * setting from this module each time the setting is needed. There are two exceptions: each replica and each open log
+ * has its own copy of the settings that it uses. The replica manager updates these copies.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
- * `odradek bench consume`: reads records as fast as the broker sends them. If there are several clients, the partitions
- * are divided among them.
+ * `odradek bench consume`: reads records as fast as the broker sends them. If the benchmark runs several consumers, the
+ * partitions are divided among the consumers.
  */
 import { Admin, Consumer } from '@odradek/client';
 import type { Cluster, TopicPartition } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Exports functions that read security settings and Kafka's properties files. This module also loads the code for the
- * broker's configuration, which most commands do not need. So a command imports this module only when it needs one of
- * the functions.
+ * Exports functions that read security settings and Kafka's properties files. Importing this module also loads the code
+ * for the broker's configuration. Most commands do not need that code. So a command imports this module only when the
+ * command needs one of the functions.
  */
 export {
   inlineFiles,

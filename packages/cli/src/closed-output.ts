@@ -1,8 +1,8 @@
 /**
  * Detects when the program that reads stdout, such as `head`, has closed the pipe. Node detects a closed pipe only at
  * the next write, which may never happen. So this process starts GNU tail with the same stdout. GNU tail exits with
- * SIGPIPE when the pipe is closed, even if nothing is written. Without GNU tail, the closed pipe is detected when the
- * next record is printed.
+ * SIGPIPE when the pipe is closed, even if nothing is written. This process watches for that exit.
+ * Without GNU tail, the closed pipe is detected when the next record is printed.
  */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** The start message of a development cluster: the address of each broker, and commands to try. */
+/**
+ * Builds the text that is printed when a development cluster has started. The text lists the address of each broker and
+ * some commands to try.
+ */
 import { formatTable } from './table.ts';
 import type { World } from './world.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Contains the checks of `odradek doctor` for the connection to the brokers. The checks try the addresses that the user
- * has given, the addresses that the brokers advertise, and a connection over WebSocket. They also compare this
- * machine's clock with the broker's clock.
+ * The command `odradek doctor` uses this module to check whether the brokers can be reached. The module connects to the
+ * addresses that the user has given and to the addresses that the brokers advertise. It also tries to connect over
+ * WebSocket, and compares this machine's clock with a broker's clock.
  */
 import { Admin, UnsupportedApi } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

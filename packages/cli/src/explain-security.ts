@@ -1,6 +1,6 @@
 /**
- * Adapts the client's error messages about TLS and logins to the `odradek` command. The new messages say which
- * command-line options solve the problem.
+ * Rewrites the client's error messages about TLS and authentication. The new messages say which options of the
+ * `odradek` command solve the problem.
  */
 import type { ClientSecurity } from '@odradek/node';
 

@@ -1,7 +1,7 @@
 /**
- * Calculates the rates per second for `odradek top`. Each rate comes from two samples of a counter. A rate is 0 if the
- * topic or group is new, or if the counter is lower than before because a broker has restarted. A rate is null if a
- * broker does not report the counter.
+ * Calculates the rates per second that `odradek top` shows for topics, groups and brokers. Each rate comes from two
+ * samples of a counter. A rate is 0 if the topic or group is new, or if the counter is lower than before because a
+ * broker has restarted. A rate is null if a broker does not report the counter.
  */
 import type { BrokerMetrics, Sample } from './top-sample.ts';
 

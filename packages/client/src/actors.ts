@@ -1,6 +1,6 @@
 /**
  * Asks an Odradek broker to describe the state machines that run inside it. Tools such as the broker's console show
- * these state machines. The module is separate from index.ts, because few web pages need it.
+ * these state machines. Few web pages need this module, so it has its own entry point and index.ts does not export it.
  */
 import { describeActorsRequest, describeActorsResponse } from '@odradek/protocol';
 import { check } from './admin/asking.ts';

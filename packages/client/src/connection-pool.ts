@@ -1,6 +1,6 @@
 /**
- * Opens connections to brokers when the client needs them. After a failure, the pool waits before it dials the same
- * address again. Each further failure makes this pause longer (KIP-580).
+ * Opens connections to brokers when the client needs them. If an attempt to connect fails, the pool waits before it
+ * tries the same address again. Each further failure makes this pause longer (KIP-580).
  */
 import type { Endpoint } from '@odradek/ports';
 import { BrokerConnection } from './broker-connection.ts';

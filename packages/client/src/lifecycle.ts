@@ -1,6 +1,6 @@
 /**
- * Runs small state machines without XState. Every web page that uses the client downloads this code when the page
- * loads. XState would make this download much larger (docs/architecture.md, "The client").
+ * Runs small state machines without the XState library. Every web page that uses the client downloads this code when
+ * the page loads. XState would make this download much larger (docs/architecture.md, "The client").
  */
 
 /**

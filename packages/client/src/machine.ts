@@ -1,6 +1,6 @@
 /**
- * A smaller replacement for XState's function `setup`. It supports only `createMachine`. XState's own `setup` would add
- * more than a kilobyte to every web page.
+ * A smaller replacement for XState's function `setup`. The replacement supports only `createMachine`. XState's own
+ * `setup` would add more than a kilobyte to every web page that uses the client library.
  */
 import { StateMachine } from 'xstate';
 import type { createMachine, setup as xstateSetup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * Reads topics from a source cluster for a broker that mirrors them (`@odradek/broker/mirror`). That broker keeps
- * copies of the topics.
+ * A broker can mirror topics: it keeps copies of topics from another cluster, the source cluster
+ * (`@odradek/broker/mirror`). The broker uses this module to read the topics from the source cluster.
  */
 import { ErrorCode, ZERO_UUID, fetchRequest, fetchResponse } from '@odradek/protocol';
 import type {

@@ -1,6 +1,6 @@
 /**
- * Reads partitions without a consumer group. A reader either stops at a given position, or keeps waiting for new
- * records.
+ * Reads records from partitions without joining a consumer group. A reader either stops at a given position, or keeps
+ * waiting for new records.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { Cluster } from './cluster.ts';

@@ -1,8 +1,8 @@
 /**
- * Contains the code that LZ4 and snappy share. Both formats split data into two kinds of pieces, but encode the pieces
- * differently. A literal contains bytes as they are. A match repeats earlier bytes, which begin at most 64 KiB before
- * the match. This module searches the data for matches. It also has the functions that copy the bytes of a literal or
- * of a match.
+ * Contains the code that LZ4 and snappy share. Both formats split data into literals and matches, but each format
+ * encodes them in its own way. A literal contains uncompressed bytes. A match repeats earlier bytes, which begin at
+ * most 64 KiB before the match. This module searches the data for matches. It also has the functions that copy the
+ * bytes of a literal or of a match.
  */
 
 /** In both formats a shorter match would save nothing. */

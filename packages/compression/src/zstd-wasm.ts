@@ -1,7 +1,7 @@
 /**
- * Compresses and decompresses zstd with WebAssembly, using zstd.wasm of the package @bokuweb/zstd-wasm 0.0.27. The
- * package's JavaScript code is not used, for two reasons: it starts asynchronously, and it trusts the decompressed size
- * that a frame declares.
+ * Compresses and decompresses zstd with WebAssembly, using zstd.wasm of the package @bokuweb/zstd-wasm 0.0.27. This
+ * module does not use the package's JavaScript code, for two reasons. That code can only be initialised asynchronously.
+ * It also trusts the decompressed size that a zstd frame declares, although this size may be false or too large.
  */
 import { CompressionError } from '@odradek/ports';
 import { corrupt, tooLarge } from './errors.ts';

@@ -1,4 +1,7 @@
-/** The actions of a classic group's state machine. They send responses to members and write records to the log. */
+/**
+ * The actions of the state machine for a group that uses the classic protocol. The actions send responses to members
+ * and write the group's metadata to __consumer_offsets.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupEffects } from './group-actors.ts';
 import type { GroupJoins } from './group-joins.ts';

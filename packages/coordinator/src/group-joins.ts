@@ -1,6 +1,6 @@
 /**
- * Carries out the decisions about JoinGroup requests (join-decision.ts). A static member that returns gets a new member
- * id, which replaces its old member id.
+ * Handles JoinGroup requests. join-decision.ts decides the result of each request, and this file carries out that
+ * decision. When a static member returns to the group, a new member id replaces its old one.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from './config.ts';

@@ -1,4 +1,7 @@
-/** Tests classic groups: joining, rebalances, static members, and the leader's assignment. */
+/**
+ * Tests groups that use Kafka's classic group protocol. The tests cover joining, rebalances, static members, and the
+ * assignment that the group leader sends.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { seededRandom } from '@odradek/ports/testing';
 import { describe, expect, it } from 'vitest';

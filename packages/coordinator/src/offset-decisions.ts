@@ -1,7 +1,7 @@
 /**
  * Decides how OffsetCommit, OffsetDelete and expiration change the committed offsets. The functions have no side
- * effects, and return the records to append. The functions for requests also return `replyAfter`, a function that
- * creates the response when the result of the append is known.
+ * effects, and return the records to append. The functions that handle a request also return the function `replyAfter`.
+ * When the append has succeeded or failed, `replyAfter` creates the response.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { GroupConfig } from './config.ts';

@@ -1,7 +1,7 @@
 /**
- * Manages the changes of one consumer group or share group until they are committed in the log of __consumer_offsets. A
- * change takes effect in memory at once, so that the next request sees it. Then the records of the change are appended
- * to that log. The response is sent when the records are committed.
+ * Manages each change to one consumer group or share group until the change is committed (fully replicated) in the log
+ * of __consumer_offsets. A change takes effect in memory at once, so that the next request sees it. Then the records of
+ * the change are appended to that log. The response is sent when the records are committed.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from './append-queue.ts';

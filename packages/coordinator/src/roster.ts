@@ -1,6 +1,7 @@
 /**
- * The list of the members of a classic group. The roster also chooses the group's leader and protocol. At the end of
- * the join phase, it removes dynamic members that have not joined.
+ * The roster is the list of the members of a classic group. The roster also chooses the group's leader and protocol. At
+ * the end of the join phase of a rebalance, the roster removes the dynamic members that have not rejoined with a
+ * JoinGroup request.
  */
 import type { GroupMetadata, MemberMetadata } from './records/records.ts';
 import type { RosterFacts } from './group.machine.ts';

@@ -1,7 +1,7 @@
 /**
  * A `Shard` manages one partition of __consumer_offsets that this broker leads. The `Shard` holds the groups in memory,
- * and queues the records that must be appended to the partition. It also holds the state that results from the records
- * that have already been replicated.
+ * and queues the records that must be appended to the partition. The field `image` holds the committed offsets of all
+ * groups, and the metadata of classic groups. A record changes `image` only after the record has been replicated.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from './append-queue.ts';

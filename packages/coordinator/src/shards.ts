@@ -1,4 +1,7 @@
-/** Manages the partitions of __consumer_offsets that this broker leads. There is one `Shard` for each of them. */
+/**
+ * Manages the partitions of __consumer_offsets that this broker leads. Each of these partitions has a `Shard`, an
+ * object that holds the partition's groups in memory.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { TIMER_DELAY_MS_MAX } from './config.ts';
 import { CoordinatorLoadError } from './coordinator-load-error.ts';

@@ -1,6 +1,6 @@
 /**
  * Tests the group coordinator with each version of its APIs. Every request and every response is encoded and decoded,
- * as between a client and a broker.
+ * as if it were sent over the network.
  */
 import * as protocol from '@odradek/protocol';
 import { decode, encode, ErrorCode, ZERO_UUID } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
  * Checks batches and appends them to the log. This step is synchronous, and stores the batches only in memory. Then
- * writer.ts writes the batches to disk, and reports when they are flushed. A refused append does not change the log.
+ * writer.ts writes the batches to disk, and reports when they are flushed. If the batches are rejected, the log does
+ * not change.
  */
 import {
   BatchView,

@@ -1,6 +1,6 @@
 /**
- * Tests a log with failing disks, damaged files, and callers that ignore backpressure. Each failure must cause a clear
- * error, and the log must not lose any acknowledged record.
+ * Tests how a log behaves when the disk fails, when files are damaged, and when callers ignore backpressure. Each
+ * failure must cause a clear error, and the log must not lose any acknowledged record.
  */
 import { describe, expect, it } from 'vitest';
 import {

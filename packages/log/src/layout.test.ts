@@ -1,7 +1,7 @@
 /**
  * Checks that the files in the folder of a partition have the same bytes as in Kafka 4.2. The test data is simple, so
- * that the expected bytes can be calculated by hand. Each batch contains one record with a value of four characters,
- * and has 72 bytes. A full segment has five batches, and the index interval is 100 bytes.
+ * that the expected bytes can be calculated by hand. Each batch has 72 bytes and contains one record, whose value has
+ * four characters. A full segment has five batches, and the index interval is 100 bytes.
  */
 import { describe, expect, it } from 'vitest';
 import { BatchView, leaderEpoch, offset, setBaseOffset, setLeaderEpoch } from '@odradek/protocol';

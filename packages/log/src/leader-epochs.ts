@@ -1,6 +1,7 @@
 /**
- * Stores the start offset of each leader epoch in this log. Followers use the epochs to find where their log differs
- * from the leader's log (KIP-101, KIP-279). Consumers use the epochs to notice that the log was truncated (KIP-320).
+ * Stores the start offset of each leader epoch in the log of one partition. Followers use the epochs to find where
+ * their log differs from the leader's log (KIP-101, KIP-279). Consumers use the epochs to notice that the log was
+ * truncated (KIP-320).
  */
 import { leaderEpoch, offset } from '@odradek/protocol';
 import type { LeaderEpoch, Offset } from '@odradek/protocol';

@@ -6,8 +6,8 @@
  * Invariants:
  *
  * - A file has at most one handle, and is closed only while no operation is using the file.
- * - Written bytes are synced on the handle that wrote them. Otherwise a write error could be missed. So a file with
- *   unsynced bytes is synced before it is closed.
+ * - Written bytes are synced on the handle that wrote them, because a sync on another handle might not report a write
+ *   error. So a file with unsynced bytes is synced before it is closed.
  */
 import type { AppendFile, Volume } from '@odradek/ports';
 import { LogClosedError, assert } from './errors.ts';

@@ -1,7 +1,7 @@
 /**
  * Reads and writes the file `recent-batches`, which contains the last five batches of each producer. With this file,
- * the broker recognises repeated batches after a restart. A producer snapshot in Kafka's format is not enough, because
- * it has only the last batch.
+ * the broker can still detect duplicate batches after a restart. A producer snapshot in Kafka's format is not enough,
+ * because the snapshot has only the last batch of each producer.
  */
 import type { Crc32c, Volume } from '@odradek/ports';
 import { offset } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Scans a log after an unclean stop, and removes an incomplete write at its end. */
+/** Scans a log after an unclean shutdown. If the log ends with an incomplete write, the scan removes that write. */
 import { isCrcValid, offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { endOf, damageReason } from './damage.ts';

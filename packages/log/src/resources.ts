@@ -1,7 +1,7 @@
 /**
- * The limits shared by all logs on one volume (a broker's storage). There are limits for the number of open files, the
- * memory for recently written batches, and the memory for the indexes of old segments. The broker creates one
- * LogResources for each volume, and passes it to every log on the volume.
+ * Holds the limits that all logs on one volume (a broker's storage) share. One limit applies to the number of open
+ * files. Two others apply to memory: one for recently written batches, and one for the indexes of old segments. The
+ * broker creates one LogResources for each volume, and passes it to every log on the volume.
  */
 import type { Clock, VolumeTraits } from '@odradek/ports';
 import { INDEX_BYTES_MAX, OPEN_FILES_RESERVE_RATIO, TAIL_BYTES_MAX } from './limits.ts';

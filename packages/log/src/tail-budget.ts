@@ -1,7 +1,7 @@
 /**
  * Each log keeps its newest batches in chunks of memory (tail.ts). This file limits the total size of these chunks
  * across all logs. When the limit is reached, the oldest chunks are dropped from memory, whichever log they belong to.
- * So busy logs get most of the memory.
+ * The logs that receive the most data create the most new chunks, so these logs get most of the memory.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { FREE_BYTES_MAX, REUSED_BYTES_MIN, TAIL_AGE_MS_MAX } from './limits.ts';

@@ -1,4 +1,4 @@
-/** Node's clock, random numbers, cryptography and checksums. They implement the interfaces in packages/ports. */
+/** Provides a clock, random numbers, cryptography and checksums in Node. packages/ports defines the interfaces. */
 import { randomFillSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

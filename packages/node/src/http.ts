@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a broker, for health checks, metrics and the web console. Requests that open a WebSocket
- * connection go to the function `onUpgrade`, which the caller supplies.
+ * The HTTP server of a broker, for health checks, metrics and the web console. If a request opens a WebSocket
+ * connection, the server passes the request to the function `onUpgrade`. The caller supplies this function.
  */
 import {
   createServer,

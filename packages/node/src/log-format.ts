@@ -1,7 +1,7 @@
 /**
- * Formats a line of the logger's JSON output for a terminal: "12:34:56.789 INFO message key=value". The stack trace of
- * an error follows on the next lines. Control characters are escaped, so that they cannot move the cursor or start a
- * new line.
+ * Converts one JSON line from the logger into text for a terminal: "12:34:56.789 INFO message key=value". The stack
+ * trace of an error follows on the next lines. Control characters are escaped, so that they cannot move the cursor or
+ * start a new line.
  */
 export function formatForPeople(json: string, colors: boolean): string {
   const { level, time, msg, error, ...fields } = JSON.parse(json) as LogLine;

@@ -1,5 +1,5 @@
 /**
- * Decides which listener the brokers of a cluster use to connect to each other, and whether these connections use TLS.
+ * Chooses the listener for connections between the brokers of a cluster, and decides whether these connections use TLS.
  */
 import {
   LISTENER_PROTOCOLS,

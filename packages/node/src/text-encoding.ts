@@ -1,7 +1,7 @@
 /**
  * Decodes text files in UTF-8 or UTF-16. UTF-16 is supported because the operator `>` of Windows PowerShell writes
  * files in this encoding. A file in UTF-16 must begin with a byte order mark. In UTF-8, the mark is optional. If a file
- * has another encoding, the error names the likely encoding.
+ * has another encoding, decoding fails with an error that says which encoding the file probably has.
  */
 
 interface Encoding {

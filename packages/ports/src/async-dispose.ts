@@ -1,6 +1,6 @@
 /**
- * Defines `Symbol.asyncDispose` in browsers that do not have it, before a class uses this symbol as the name of a
- * method.
+ * Defines `Symbol.asyncDispose` in browsers that do not have this symbol. The symbol must exist before a class uses it
+ * as the name of a method.
  */
 const symbols = Symbol as { asyncDispose?: typeof Symbol.asyncDispose };
 

@@ -1,6 +1,6 @@
 /**
- * Timers of any length, based on the timers of the host. In Node and browsers, a timer fires at once if its delay is
- * longer than 24 days. Retention times are often longer, so a long delay is split into steps.
+ * Timers of any length, based on the timers of the JavaScript runtime. In Node and browsers, a timer fires at once if
+ * its delay is longer than 24 days. Retention times are often longer, so a long delay is split into steps.
  */
 import type { Clock } from './clock.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The interface to the host's random numbers. In production they are cryptographically secure. In a simulation they
- * come from a seeded generator.
+ * The interface for getting random numbers. In production the numbers are cryptographically secure. In a simulation
+ * they come from a seeded generator.
  */
 export interface Random {
   /** Returns a uniformly distributed integer in [0, 2^32). */

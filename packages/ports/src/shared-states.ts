@@ -1,6 +1,6 @@
 /**
- * `sharingStates` is a faster replacement for XState's method `provide`. That method gives a state machine its
- * implementations, such as actions. But it also creates the objects for all states (the state nodes) again. In a
+ * `sharingStates` is a faster replacement for XState's method `provide`. XState's method gives a state machine its
+ * implementations, such as actions. But `provide` also creates the objects for all states (the state nodes) again. In a
  * simulation, creating these nodes took 10 % of the running time. `sharingStates` copies only the machine object and
  * reuses the state nodes.
  */

@@ -1,7 +1,7 @@
 /**
  * Defines a type for each kind of number, such as offsets, file positions, epochs and ids. So the compiler reports an
- * error if code passes a file position instead of an offset. Functions such as `offset` convert a plain number to such
- * a type, without a check.
+ * error if code passes a file position instead of an offset. Functions such as `offset()` convert a plain number to one
+ * of these types. They do not check the number.
  */
 type Brand<Name extends string> = number & { readonly __brand: Name };
 

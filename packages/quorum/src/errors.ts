@@ -1,7 +1,7 @@
 /**
- * The metadata quorum's errors that have no error code in Kafka's protocol. Each error message says what to do. If the
- * quorum refuses a change to the metadata (a ZooKeeper-like tree), none of these errors is thrown. The caller gets a
- * `TreeError` as the result instead.
+ * Defines errors that the metadata quorum throws. Kafka's protocol has no error codes for them. Each error message says
+ * what to do. If the quorum refuses a change to the metadata (a ZooKeeper-like tree), none of these errors is thrown.
+ * Instead, the quorum returns a `TreeError` to the caller.
  */
 export type QuorumErrorKind =
   /**

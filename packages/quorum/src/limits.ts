@@ -1,7 +1,7 @@
 /**
- * The limits of the metadata quorum, and of the tree in which it stores the cluster's metadata. Only the leader checks
- * the limits of the tree, before it accepts a change. When members replay the log, they do not check the limits again.
- * So members with different limits still build the same tree.
+ * Defines the limits of the metadata quorum and of its tree. The tree stores the cluster's metadata. Only the quorum's
+ * leader checks the limits of the tree. The leader does this before it accepts a change. When the quorum's members
+ * replay the log, they do not check the limits again. So members with different limits still build the same tree.
  */
 export interface TreeLimits {
   /** Size of a node's value. ZooKeeper's `jute.maxbuffer` has the same default, 1 MiB. */

@@ -1,4 +1,7 @@
-/** Defines the registration of a partition in the metadata log: its replicas, its ISR, its leader and its epochs. */
+/**
+ * Defines what the metadata log stores about a partition: the replicas, the ISR, the leader and the epochs. This data
+ * is called the partition's registration.
+ */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 
 /** The value of `leader` if the partition has no leader. */

@@ -1,6 +1,7 @@
 /**
- * Advances the high watermark of a leader, and acknowledges the produce requests whose records are now committed. In a
- * simulation, the simulator also receives each new high watermark and checks it.
+ * Advances the high watermark of a leader, and acknowledges the produce requests whose records are now committed. When
+ * the broker runs in Odradek's test simulator, each new high watermark is also reported to the simulator, which checks
+ * the value.
  */
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, type LeaderEpoch, type NodeId } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Decides whether a leader may skip a partition when it answers a follower's fetch request. The leader may skip the
- * partition if reading it would return nothing new, and would only update the time of the follower's last fetch.
+ * Decides whether a leader may skip a partition when it answers a follower's fetch request. The leader may do so if the
+ * partition has nothing new for the follower, and the only effect of reading the partition would be to update the time
+ * of the follower's last fetch.
  */
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';

@@ -1,7 +1,7 @@
 /**
- * Asks the controller to change the ISR of partitions (AlterPartition). Only one request is in flight at a time. The
- * next request contains all proposals that were made in the meantime. So a thousand partitions do not need a thousand
- * requests.
+ * Asks the controller to change the ISR of partitions (AlterPartition). Only one request is in flight at a time. ISR
+ * changes that are proposed in the meantime are sent together in the next request, up to a limit. So a thousand
+ * partitions do not need a thousand requests.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import {

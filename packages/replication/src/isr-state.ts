@@ -1,8 +1,8 @@
 /**
  * Contains a leader's view of the ISR: the committed ISR, and at most one proposed change. The leader sends the
  * proposed change to the controller. Until the controller answers, the leader does not know whether the change is
- * committed. So the leader advances the high watermark only over records that are on all replicas that might be in the
- * ISR. The field `maximal` lists these replicas.
+ * committed. So the field `maximal` lists every replica that might be in the ISR. The leader advances the high
+ * watermark past a record only when all of these replicas have the record.
  */
 import type { NodeId } from '@odradek/protocol';
 

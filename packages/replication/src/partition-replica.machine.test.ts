@@ -1,6 +1,7 @@
 /**
  * Tests the state machine of a partition replica. The tests check which role the replica has after each change of the
- * metadata, and what the replica does when its log fails. Each test decides when the disk operations finish.
+ * metadata, and what the replica does when its log fails. The disk operations are simulated, and finish only when the
+ * test completes them.
  */
 import { VolumeError } from '@odradek/ports';
 import { leaderEpoch, nodeId, offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * The state machine for the lifecycle and the role of one partition replica. First the replica opens its log. Then the
- * metadata log decides for each leader epoch whether the replica leads or follows. The code that appends and reads
- * records is in partition-replica.ts, and does not use the state machine.
+ * The state machine for the lifecycle and the role of one partition replica. First the replica opens its log. Then, in
+ * each leader epoch, the replica is the leader or a follower, as the cluster's metadata specifies. Records are appended
+ * and read in partition-replica.ts, without the state machine.
  */
 import { VolumeError } from '@odradek/ports';
 import { assign, fromPromise, setup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * Builds the system of a simulation run from its seed: the network, the brokers, the clients of each cluster, and the
- * fault injectors.
+ * Builds the parts of a simulation: the network, the brokers, the clients of each cluster, and the fault injectors. The
+ * simulation's seed determines the random choices.
  */
 import { History } from './checkers/history.ts';
 import { ObservedRules } from './checkers/observed.ts';

@@ -1,4 +1,7 @@
-/** Runs one task at a time for each name, in the order of the calls. Tasks with different names run concurrently. */
+/**
+ * Runs asynchronous tasks in named queues. Each queue runs one task at a time, in the order in which the tasks were
+ * added. Tasks in different queues run concurrently.
+ */
 export class TaskQueues {
   readonly #last = new Map<string, Promise<unknown>>();
   readonly #running = new Set<Promise<unknown>>();

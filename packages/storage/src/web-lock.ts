@@ -1,7 +1,7 @@
 /**
- * Takes a Web Lock, so that a broker's data in the browser has only one owner. All pages and workers of an origin can
- * access the same data. The browser releases the lock when the owner's page or worker ends for any reason. Another
- * worker can steal the lock from an owner that hangs.
+ * Takes a Web Lock, so that a broker's data in the browser has only one owner. The lock is needed because all pages and
+ * workers of an origin can access the same data. The browser releases the lock when the owner's page or worker ends for
+ * any reason. Another worker can steal the lock from an owner that hangs.
  */
 import { VolumeError } from '@odradek/ports';
 

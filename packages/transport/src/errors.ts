@@ -1,6 +1,6 @@
 /**
- * Turns network errors into messages that say what happened and what to do. There are functions for listeners that
- * cannot start, for attempts to connect, and for open connections.
+ * Gives network errors a text that says what happened and what to do. There is one function for each of three cases: a
+ * listener cannot start, an attempt to connect fails, or an open connection fails.
  */
 import { TransportError } from '@odradek/ports';
 import { formatAddress } from './address.ts';

@@ -1,8 +1,9 @@
 /**
- * Writes data to a socket. TCP connections and the server's end of WebSockets use this module. All data that is written
- * during one turn of the event loop is sent with one system call (writev). For this purpose the socket is corked at the
- * first write, and uncorked when the turn ends. With a hundred small requests in flight, corking gives four to six
- * times the throughput. With a single request in flight, corking costs nothing. The data is not copied.
+ * Writes data to a socket. This module is used for TCP connections, and for the server side of WebSocket connections.
+ * All data that is written during one turn of the event loop is sent with one system call (writev). For this purpose
+ * the socket is corked at the first write, and uncorked when the turn ends. With a hundred small requests in flight,
+ * corking gives four to six times the throughput. With a single request in flight, corking costs nothing. The data is
+ * not copied.
  *
  * A turn of the event loop ends only after all promise callbacks have run. A consumer often writes a request for more
  * records, and then processes the previous records in the same turn. If the request waited for the end of the turn, it

@@ -1,5 +1,6 @@
 /**
- * Gives a client in a browser its WebSocket connections, clock, random numbers, compression and checksums.
+ * Provides what a client needs to run in a browser: WebSocket connections, a clock, random numbers, compression and
+ * checksums.
  */
 import type { ClientHost } from '@odradek/client';
 import type { Crc32c } from '@odradek/ports';

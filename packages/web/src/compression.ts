@@ -1,6 +1,6 @@
 /**
- * Loads the codecs when a page reads or writes its first compressed batch. Pages that use no compression never load the
- * codecs.
+ * Loads the compression codecs when a web page reads or writes its first compressed batch. Pages that use no
+ * compression never load the codecs.
  */
 import { CompressionError } from '@odradek/ports';
 import type { Compression, CompressionName } from '@odradek/ports';

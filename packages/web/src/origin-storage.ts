@@ -1,7 +1,8 @@
 /**
- * Finds out how much storage the page's origin uses, how much it may use, and whether the stored data is persistent.
- * The browser's Storage API provides this information, but some browsers lack parts of this API: WebKitGTK has no
- * `navigator.storage`, and Safari 16 has no `estimate`. Pages without https cannot use the Storage API.
+ * Finds out how much storage the page's origin uses, how much the origin is allowed to use, and whether the stored data
+ * is persistent. The browser's Storage API provides this information, but some browsers lack parts of this API:
+ * WebKitGTK has no `navigator.storage`, and Safari 16 has no `estimate`. Pages without https cannot use the Storage
+ * API.
  */
 export interface OriginStorage {
   /** Bytes in use. Undefined if the browser does not tell. */

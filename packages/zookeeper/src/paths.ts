@@ -1,7 +1,7 @@
 /**
- * Converts between the paths of ZooKeeper's clients and the paths in the metadata tree. For these clients, and for all
- * other applications that use the tree, the root is the node /app. The cluster's own state is outside /app, so no path
- * of an application can reach this state.
+ * Odradek stores the cluster's metadata in a tree of nodes. This module converts between the paths in this tree and the
+ * paths that ZooKeeper clients use. For these clients, and for all other applications that use the tree, the root is
+ * the node /app. The cluster's own state is outside /app, so no path of an application can reach this state.
  */
 const APP_ROOT = '/app';
 const APP_PREFIX = `${APP_ROOT}/`;

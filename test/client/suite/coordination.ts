@@ -1,6 +1,6 @@
 /**
- * Tests of the coordination tree, which has nodes, sessions and watches like ZooKeeper. Locks and elections use this
- * tree, and are tested here, too. Apache Kafka has no such tree.
+ * Tests Odradek's coordination tree. Like ZooKeeper, the tree has nodes, sessions and watches. This file also tests the
+ * locks and elections that are built on the tree. Apache Kafka has no such tree.
  */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Bus } from '@odradek/client';

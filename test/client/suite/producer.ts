@@ -1,4 +1,7 @@
-/** Tests of the producer: contents, partitions, order, limits and timestamps of records. */
+/**
+ * Tests the producer. The tests check the contents, order and timestamps of records, the choice of a partition, and the
+ * limits on record size and buffer memory.
+ */
 import { describe, expect, it } from 'vitest';
 import { Consumer, Producer } from '@odradek/client';
 import type { ConsumerRecord, ProducerOptions, ProducerRecord } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Tests that a consumer group rebalances correctly. Ten members share a hundred partitions. Members join, leave and are
- * killed while they read records. A partition must never have two owners, and every record must be read.
+ * Tests that a consumer group rebalances correctly. A hundred partitions are divided among ten members. Members join,
+ * leave and are killed while they read records. A partition must never have two owners, and every record must be read.
  */
 import { describe, expect, it } from 'vitest';
 import { Producer } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Writes and reads test records with KafkaJS 2.2.4. KafkaJS represents the headers of a record as an object. If a
- * header occurs several times, its value is a list.
+ * Uses KafkaJS 2.2.4 to write and read the records of a test. KafkaJS represents the headers of a record as an object.
+ * If a header occurs several times, its value is a list.
  */
 import library, { CompressionTypes, Kafka, logLevel, type IHeaders } from 'kafkajs';
 // @ts-expect-error the package has no types

@@ -1,5 +1,5 @@
-// Computes the expected results for vectors.test.ts with Apache Kafka's classes, by running make-vectors.ts. Needs a
-// JDK with a compiler, and Maven with access to its registry. Run this script with
+// Runs make-vectors.ts, which uses Apache Kafka's classes to compute the results that vectors.test.ts expects. You need
+// a JDK with a compiler, and Maven with access to its registry. Run this script with
 // `node test/interop/golden/make.mjs`.
 import { build } from 'esbuild';
 import { fileURLToPath, pathToFileURL } from 'node:url';

@@ -1,6 +1,7 @@
 /**
  * Compares the responses of Odradek and Apache Kafka to requests from members of share groups (KIP-932). In these
- * groups, each client chooses its own member id. So the test can send the same requests to both brokers.
+ * groups, each client chooses its own member id. So the member ids do not depend on the broker, and the test can send
+ * the same requests to both brokers.
  */
 import { AcknowledgeType, type Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
  * Controls Firefox with WebDriver BiDi, a standard protocol. The tests do not use Playwright for Firefox, because
- * Playwright needs commands that the Firefox of Linux distributions does not have yet.
+ * Playwright needs commands that are not yet available in the Firefox builds of Linux distributions.
  */
 import { WebSocket } from 'ws';
 

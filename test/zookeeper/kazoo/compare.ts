@@ -1,6 +1,6 @@
 /**
  * Runs the tests of kazoo, a ZooKeeper client for Python, against ZooKeeper and Odradek. Prints and saves the results.
- * main.mjs describes the options.
+ * main.mjs describes the command-line options.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Converts a Kafka record to an AMQP message. Every record can be converted. If to-record.ts created the record from an
- * AMQP message, the AMQP types of the record's value and header values are known. If a Kafka client has written or
+ * AMQP message, the record's value and each header value have a known AMQP type. If a Kafka client has written or
  * changed the record, these types may be unknown. A value of unknown type becomes a string if it is valid UTF-8, and
  * otherwise stays bytes.
  */

@@ -1,8 +1,8 @@
 /**
  * A dispatcher distributes the messages of one queue or subscription round-robin among the consumers on this AMQP
  * server. A requeued message stays in the dispatcher and keeps its position in the queue. The dispatcher reads the
- * messages from a Kafka topic. It reports only the final outcome of each message, such as accepted or rejected, to the
- * broker.
+ * messages from a Kafka topic. The dispatcher tells the broker only the final outcome of each message, such as accepted
+ * or rejected.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';

@@ -1,9 +1,9 @@
 /**
  * Removes expired messages from queues that have no consumers, and moves these messages to the dead-letter exchange.
- * Programs use such a queue to delay messages: each message waits in the queue until the message expires. A queue
- * consists of a topic and a share group. The server first reads the oldest messages directly from the topic, without
- * locking them. The server then acquires (locks) only the expired messages through the share group. As in RabbitMQ, a
- * message expires only when it has reached the head of the queue.
+ * Programs use a queue without consumers to delay messages: each message waits in the queue until the message expires.
+ * A queue consists of a topic and a share group. The server first reads the oldest messages directly from the topic,
+ * without locking them. The server then acquires (locks) only the expired messages through the share group. As in
+ * RabbitMQ, a message expires only when it has reached the head of the queue.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * The interface of a source of records: a share group, or the partitions of a topic. A dispatcher (dispatcher.ts) takes
- * the records and distributes them to AMQP consumers.
+ * Declares `Feed`, the interface for a source of records. The records come either from a share group or directly from
+ * the partitions of a topic. A dispatcher (dispatcher.ts) takes the records and distributes them to AMQP consumers.
  */
 import type { ConsumerRecord } from '@odradek/client';
 

@@ -1,6 +1,7 @@
 /**
- * Fetches the records of an AMQP queue as one member of the queue's share group. The member holds only as many records
- * as its AMQP consumers can take, so that members on other servers get the rest.
+ * Implements one member of the share group of an AMQP queue. The member fetches records for its AMQP consumers. It
+ * fetches only as many records as these consumers can take now or will probably ask for soon. So members on other
+ * servers get the rest.
  */
 import { openQueueConsumer, type QueueConsumer, type QueueRecord } from '@odradek/client/queue';
 import type { Clock } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Asks the brokers for the size of a queue's backlog. The backlog consists of the messages that the queue's share group
- * has not yet accepted or rejected.
+ * Asks the brokers for the size of an AMQP queue's backlog. The AMQP server reads each queue from a Kafka topic through
+ * a share group. The backlog consists of the messages that this share group has not yet accepted or rejected.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { ignoring } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * The operators of JMS message selectors. As in SQL, a result is unknown (null) if an operand is unknown. The
- * exceptions are also those of SQL: `false AND unknown` is false, and `true OR unknown` is true.
+ * The operators of JMS message selectors. As in SQL, a result is unknown (null) if an operand is unknown. This rule has
+ * the same two special cases as in SQL: `false AND unknown` is false, and `true OR unknown` is true.
  */
 import { matchesPattern, type Wildcard } from '../wildcards.ts';
 import { invalidSelector, type Operand } from './tokens.ts';

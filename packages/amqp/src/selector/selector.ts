@@ -1,7 +1,7 @@
 /**
  * Parses a JMS message selector (Jakarta Messaging, section 3.8), such as `region = 'EU' AND total > 100`. The parser
  * uses recursive descent in the order of operator precedence. It starts with OR, which has the lowest precedence, and
- * ends with single values.
+ * ends with operands, such as names and literals.
  */
 import { DEPTH_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';

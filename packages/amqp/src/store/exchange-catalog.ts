@@ -1,6 +1,6 @@
 /**
- * Declares and deletes exchanges and bindings. Exchanges and bindings hold no messages, so only their definitions are
- * stored (definition-log.ts).
+ * Declares and deletes AMQP exchanges and bindings. Exchanges and bindings hold no messages, so only their definitions
+ * are stored (definition-log.ts).
  */
 import { AmqpError } from '../errors.ts';
 import { textIn, type Table } from '../values/value.ts';

@@ -1,7 +1,7 @@
 /**
- * Buffers the messages that a client publishes on a channel, and the client's acknowledgements on that channel, until
- * the client sends tx.commit. As in RabbitMQ, a commit is not atomic: if the server crashes during the commit, the
- * transaction might take effect only in part.
+ * A transaction on an AMQP 0-9-1 channel. The transaction buffers the client's published messages and the client's
+ * acknowledgements until the client sends tx.commit. As in RabbitMQ, a commit is not atomic: if the server crashes
+ * during the commit, the transaction might take effect only in part.
  */
 import type { Command } from '../connection/commands.ts';
 import type { Socket } from '../connection/socket.ts';

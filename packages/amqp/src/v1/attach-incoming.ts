@@ -1,6 +1,6 @@
 /**
  * Attaches an AMQP 1.0 link on which the client sends messages. The link's target is a queue, a topic or an exchange.
- * If the target has no address, each message goes to the address that the message contains.
+ * If the target has no address, each message goes to the address in the message's field `to`.
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';

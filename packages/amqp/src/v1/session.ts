@@ -1,4 +1,7 @@
-/** Implements one AMQP 1.0 session: attaches and detaches links, and handles the session's frames in order. */
+/**
+ * Implements one AMQP 1.0 session. The session handles its frames in order, and attaches and detaches links. In AMQP, a
+ * link carries messages in one direction, from a sender to a receiver.
+ */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';

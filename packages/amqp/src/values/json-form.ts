@@ -1,7 +1,8 @@
 /**
- * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has fewer types than AMQP. So
- * the AMQP types are stored in a second JSON value, which is called the shape. For example, a map with an int has the
- * JSON `{"count":3}` and the shape `{"count":"int"}`.
+ * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has fewer types than AMQP. To
+ * preserve the AMQP types, the conversion to JSON creates a second JSON value that names these types. This second value
+ * is called the shape. For example, an AMQP map in which `count` is the int 3 becomes the JSON `{"count":3}` and the
+ * shape `{"count":"int"}`.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { malformed } from '../errors.ts';

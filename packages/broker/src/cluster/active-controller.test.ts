@@ -1,7 +1,7 @@
 /**
- * Tests when the controller fences brokers that send no heartbeats. In some tests, the controller's own process was
- * suspended, or its timers are always late. The metadata quorum is simulated and commits every change that the
- * controller proposes.
+ * Tests that the controller fences a broker that sends no heartbeats, and does not fence the other brokers. In one
+ * test, the controller's own process is suspended for a while. In another test, the controller's timers always fire
+ * late. The metadata quorum is simulated and commits every change that the controller proposes.
  */
 import { silentLogger } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

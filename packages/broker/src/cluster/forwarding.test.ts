@@ -1,4 +1,7 @@
-/** Tests what happens to a client request for the controller while the cluster has no controller. */
+/**
+ * A broker forwards some requests from clients to the controller. This file tests what happens to such a request while
+ * the cluster has no controller.
+ */
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, ZERO_UUID, nodeId } from '@odradek/protocol';
 import { expect, it } from 'vitest';

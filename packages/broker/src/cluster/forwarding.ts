@@ -1,8 +1,8 @@
 /**
- * Only the controller can answer certain client requests. This module forwards these requests to the controller
- * (KIP-590). Before this broker sends the response to the client, it waits until its own metadata contains the
- * requested change. So the client's next request to this broker finds the change. While the cluster has no controller,
- * the request waits for an election, at most until the client's timeout.
+ * Forwards the client requests that only the controller can answer, such as CreateTopics (KIP-590). If a request
+ * changes the metadata, this broker responds to the client only after the broker's own metadata contains the change. So
+ * the client sees the change when it sends its next request to this broker. While the cluster has no controller, a
+ * request waits for an election, at most until the client's timeout.
  */
 import { ApiKey, ErrorCode } from '@odradek/protocol';
 import type { Body, Input, Message } from '@odradek/protocol';

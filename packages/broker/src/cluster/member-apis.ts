@@ -3,8 +3,9 @@
  *
  * - requests of the metadata quorum
  * - requests of brokers to the controller
- * - the controller's request for the state of replica logs
- * - write requests and session requests that brokers forward from ZooKeeper clients to the metadata quorum's leader
+ * - the request with which the controller asks a broker about the logs of that broker's replicas
+ * - ZooKeeper requests that change data or concern a session (a broker receives such a request from a client and
+ *   forwards it to the leader of the metadata quorum)
  *
  * Members use only one version of each API.
  */

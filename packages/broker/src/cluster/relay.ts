@@ -1,8 +1,8 @@
 /**
  * Forwards client requests to brokers that clients cannot reach, for example to a broker in a browser tab. A broker in
- * a tab connects to the other brokers itself, and receives the forwarded requests over these connections. If an
- * unreachable broker leads a partition, the metadata for clients names the forwarding broker as the leader of this
- * partition (handlers/current-leader.ts). So clients send their requests to the forwarding broker.
+ * a tab connects to the other brokers itself, and receives the forwarded requests over these connections. If clients
+ * cannot reach the leader of a partition, they are told that the forwarding broker is the leader
+ * (handlers/current-leader.ts). So clients send their requests to the forwarding broker.
  */
 import {
   ApiKey,

@@ -1,7 +1,7 @@
 /**
- * Implements both sides of a request for the state of replica logs (KIP-966). The controller asks, and a broker
- * answers. The controller sends these requests when all replicas of a partition may have lost committed records. The
- * controller then compares the logs and chooses the new leader.
+ * Sends and answers GetReplicaLogInfo requests (KIP-966). With such a request, the controller asks a broker for the
+ * state of the broker's logs. The controller asks when every replica of a partition may have lost committed records.
+ * The controller then compares the logs and chooses the new leader.
  */
 import {
   ErrorCode,

@@ -3,8 +3,8 @@
  *
  * - `leader.replication.throttled.rate` limits how many bytes per second a broker sends to other replicas.
  * - `follower.replication.throttled.rate` limits how many bytes per second a broker fetches.
- * - The topic keys `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas` list the
- *   replicas to which these limits apply.
+ * - The topic-level settings `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas` list
+ *   the replicas to which these limits apply.
  *
  * In-sync replicas are never throttled, because the leader waits for them before it acknowledges records (acks=all).
  */

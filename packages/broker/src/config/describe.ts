@@ -1,6 +1,7 @@
 /**
- * Describes configurations for the responses to DescribeConfigs and CreateTopics. The description contains the values
- * as text, their sources and their synonyms.
+ * Builds the descriptions of settings that DescribeConfigs and CreateTopics return. A description contains the value as
+ * text, the source of the value, and the synonyms. The synonyms list the setting's configured values and its default,
+ * in order of precedence.
  */
 import { brokerKeys, isBrokerKey } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

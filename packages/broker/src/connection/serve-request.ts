@@ -1,6 +1,6 @@
 /**
- * Passes a client request to the handler of its API. If another broker, such as the controller, is responsible for the
- * request, the request is forwarded to that broker.
+ * Passes a request from a client to the handler for the request's API. If another broker, such as the controller, is
+ * responsible for the request, the request is forwarded to that broker.
  */
 import type { Handler, RequestContext } from '../handlers/handler.ts';
 import type { BrokerServices } from '../services.ts';

@@ -1,6 +1,7 @@
 /**
- * Creates the metadata changes that delete a topic. For each broker with replicas of the topic, a metadata entry (a
- * pending deletion) lists the partitions whose files the broker must remove.
+ * Builds the operations that delete a topic from the cluster's metadata. The operations also store a pending deletion
+ * for each broker that has replicas of the topic. A pending deletion is an entry in the metadata. It lists the
+ * partitions whose files the broker must remove.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

@@ -1,6 +1,7 @@
 /**
- * Calculates the next state of a partition: its replicas, ISR, leader and epochs. All changes of partitions use this
- * code, except `Controller.beginEpochs`, which only begins new leader epochs. `changePartition` works in this order:
+ * Calculates the next state of a partition: its replicas, ISR, leader and epochs. The controller uses this code for
+ * every change to a partition. The exception is `Controller.beginEpochs`, which only begins new leader epochs.
+ * `changePartition` works in this order:
  *
  * 1. It completes a reassignment if the new replicas are in sync.
  * 2. It updates the list of eligible leader replicas (KIP-966).

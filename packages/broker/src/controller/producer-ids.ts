@@ -1,6 +1,7 @@
 /**
  * Supplies this broker with producer ids. They come from a block that the controller has allocated. When the block is
- * used up, the broker requests the next block. Concurrent callers wait for the same request.
+ * used up, the broker requests the next block. If several callers need an id at that time, the broker sends only one
+ * request, and all of them wait for the response.
  */
 import type { Random } from '@odradek/ports';
 import { producerId, type ProducerId } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
  * Elects a partition's leader when all in-sync replicas and all eligible leader replicas may have lost records
- * (KIP-966). One replica may still have all committed records, so the controller asks each replica for the state of its
- * log. A replica that is known to have all committed records leads at once. Otherwise the replica with the longest
- * undamaged log leads.
+ * (KIP-966). Some replica may nevertheless have all committed records, so the controller asks each replica for the
+ * state of its log. If a replica is known to have all committed records, the controller elects this replica
+ * immediately. Otherwise the controller elects the replica with the longest undamaged log.
  */
 import type { NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

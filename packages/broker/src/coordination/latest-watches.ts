@@ -1,8 +1,8 @@
 /**
  * Ensures that at most one WatchTree request waits on each connection. With this request, a client waits for changes of
- * the coordination tree, a tree of nodes like the one in ZooKeeper (docs/coordination.md). To add or remove watches,
- * the client sends a new request with all its watches. The previous request then ends, and returns the changes that it
- * has found.
+ * the coordination tree, a tree of nodes like the one in ZooKeeper (docs/coordination.md). The request lists the
+ * client's watches, which name the nodes to observe. To add or remove a watch, the client sends a new request with the
+ * complete list. The previous request then ends, and returns the changes that it has found.
  */
 import type { WaitLimits } from './tree-waits.ts';
 

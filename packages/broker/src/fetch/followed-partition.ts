@@ -2,7 +2,7 @@
  * Sends new records to all consumers that have reached the end of a partition and are waiting for more. The records are
  * read and encoded once, and the consumers get the same bytes.
  *
- * Sending to a thousand consumers takes some 20 ms. So the broker sends to a few consumers at a time, and lets the
+ * Sending to a thousand consumers takes about 20 ms. So the broker sends to a few consumers at a time, and lets the
  * event loop do other work in between. If records arrive faster than they can be sent, each consumer gets fewer
  * responses with more records in each.
  */

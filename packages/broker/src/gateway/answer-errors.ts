@@ -1,6 +1,7 @@
 /**
  * Looks for error codes in the responses that a gateway receives. A gateway passes requests from web pages to a Kafka
- * cluster. Some codes show that the gateway's metadata is outdated, for example because a partition has another leader.
+ * cluster. Some error codes show that the gateway's metadata is outdated, for example because the leader of a partition
+ * has changed.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,4 +1,7 @@
-/** Tests which API versions and features a gateway offers to its clients. */
+/**
+ * Tests which API versions and features a gateway offers to its clients. A gateway forwards the requests of clients to
+ * a Kafka cluster.
+ */
 import { ApiKey, nodeId } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import type { RequestContext } from '../handlers/handler.ts';

@@ -1,11 +1,11 @@
 /**
  * Defines the states of a gateway. A gateway forwards the requests of its clients to a Kafka cluster.
  *
- *   connecting  tries to reach the cluster for the first time: new connections of clients wait
- *   waiting     has not reached the cluster, and tries again: connections of clients are refused
- *   running     forwards the requests of clients
- *   cutOff      has lost the cluster: clients stay connected, and get errors after which they try again
- *   draining    sends the outstanding responses
+ *   connecting  The gateway tries to reach the cluster for the first time. New client connections wait.
+ *   waiting     The gateway has not reached the cluster, and tries again. Client connections are refused.
+ *   running     The gateway forwards the requests of clients.
+ *   cutOff      The gateway has lost contact with the cluster. Clients stay connected, and get retriable errors.
+ *   draining    The gateway sends the outstanding responses.
  *   stopped
  */
 import { assign, fromPromise, setup } from 'xstate';

@@ -1,9 +1,9 @@
 /**
  * A gateway forwards client requests to a Kafka cluster. This module stores the gateway's metadata about that cluster:
  * the brokers, and the topics that clients use. Clients connect only to the gateway, and cannot reach the brokers of
- * the cluster. So the stored metadata marks these brokers as unreachable for clients. If a request is for a broker with
- * this mark, the class Relay (cluster/relay.ts) forwards the request. The gateway relies on Relay to pass requests on
- * to the cluster. An ordinary broker uses the same class to reach brokers in browser tabs.
+ * the cluster. So the stored metadata marks these brokers as unreachable for clients. The class Relay
+ * (cluster/relay.ts) forwards requests that are meant for a broker with this mark. That is how the gateway passes
+ * requests on to the cluster. An ordinary Odradek broker also uses Relay, to reach brokers that run in browser tabs.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import {

@@ -1,7 +1,8 @@
 /**
- * Makes a gateway's clients stop using topics that are being moved to another cluster. The setting
- * `odradek.gateway.paused.topics` selects these topics. Producers get a retriable error. Members of consumer groups get
- * new assignments without these topics, so they commit their offsets and stop reading the topics.
+ * A gateway forwards the requests of its clients to a Kafka cluster. This module makes the clients stop using topics
+ * that are being moved to another cluster. The setting `odradek.gateway.paused.topics` selects these topics. Producers
+ * get a retriable error. Members of consumer groups get new assignments without these topics, so they commit their
+ * offsets and stop reading the topics.
  */
 import { withoutTopics } from '@odradek/coordinator';
 import {

@@ -1,7 +1,7 @@
 /**
  * Fetch: returns records to consumers and followers. Supports long polls, fetch sessions (KIP-227), isolation levels
- * and epoch fencing. The requests of followers contain a replica id. The broker accepts these requests on connections
- * between brokers, and refuses them on client connections.
+ * and leader epoch fencing. A request from a follower contains a replica id. The broker accepts a request with a
+ * replica id on connections between brokers, but refuses it on client connections.
  */
 import { ErrorCode, fetchRequest, fetchResponse, nodeId, type Body } from '@odradek/protocol';
 import { targetKey, type FetchTarget } from '../fetch/fetch-session.ts';

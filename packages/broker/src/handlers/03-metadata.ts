@@ -1,8 +1,8 @@
 /**
  * Handles the Metadata request, which asks for the brokers of the cluster and for the partitions of topics. A broker
- * has one address per listener. The response contains the addresses for the listener to which the client is connected.
- * If a requested topic does not exist, the broker creates it, but only if the request and the broker's configuration
- * allow this. After the broker has created a topic, it does not respond until clients can write to the topic.
+ * has one address per listener. The response contains each broker's address for the listener that the client used. If a
+ * requested topic does not exist, the broker creates it, but only if the request and the broker's configuration allow
+ * this. After the broker has created a topic, it does not respond until clients can write to the topic.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
  * Answers SaslHandshake on listeners without SASL. As in Kafka, the answer is the error ILLEGAL_SASL_STATE. On
- * listeners with SASL, security/sasl/sasl-session.ts answers the request, so it does not reach this handler.
+ * listeners with SASL, security/sasl/sasl-session.ts answers the request, so this handler is not called.
  */
 import { ErrorCode, saslHandshakeRequest, saslHandshakeResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests that the broker delays its response to DeleteRecords until the followers have deleted the records or the
- * request times out.
+ * Tests that the broker delays its response to DeleteRecords until the followers have deleted the records. If the
+ * request times out first, the broker stops waiting and responds.
  */
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, type Body, type deleteRecordsResponse } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * DescribeConfigs: returns the values in effect for topics, groups and brokers, with the source and the synonyms of
- * each value.
+ * DescribeConfigs: returns the current settings of topics, groups and brokers. For each setting, the response says
+ * where the value comes from. The response can also list the synonyms, which are the settings that can supply this
+ * value.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * SaslAuthenticate on a listener without SASL: returns the error ILLEGAL_SASL_STATE, as Kafka does. On listeners with
- * SASL, the request does not reach this handler, because the connection answers it (security/sasl/sasl-session.ts).
+ * Answers SaslAuthenticate on listeners without SASL. As in Kafka, the answer is the error ILLEGAL_SASL_STATE. On
+ * listeners with SASL, security/sasl/sasl-session.ts answers the request, so this handler is not called.
  */
 import { ErrorCode, saslAuthenticateRequest, saslAuthenticateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,7 @@
 /**
  * DescribeTopicPartitions: returns topics and their partitions in pages, ordered by the names of the topics (KIP-966).
- * If there are more partitions, the cursor in the response contains the first partition of the next page.
+ * If the partitions do not all fit in one response, the cursor in the response names the first partition of the next
+ * page.
  */
 import { elrOf, lastKnownElrOf } from '@odradek/replication';
 import {

@@ -1,6 +1,6 @@
 /**
  * InitializeShareGroupState: a group coordinator sends this request to the share coordinator. The share coordinator
- * then creates the state of a share group for certain partitions.
+ * then creates the state of a share group for the requested partitions.
  */
 import {
   initializeShareGroupStateRequest,

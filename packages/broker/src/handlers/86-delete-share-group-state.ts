@@ -1,4 +1,7 @@
-/** DeleteShareGroupState: deletes the state of share partitions. Group coordinators send this request. */
+/**
+ * DeleteShareGroupState: deletes the state that a share group has for the given partitions. Group coordinators send
+ * this request.
+ */
 import { deleteShareGroupStateRequest, deleteShareGroupStateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';
 

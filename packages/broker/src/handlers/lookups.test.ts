@@ -1,6 +1,6 @@
 /**
- * Tests requests that look something up, such as ListOffsets, OffsetForLeaderEpoch, DescribeProducers, DescribeLogDirs
- * and Metadata. Also tests DeleteRecords and InitProducerId.
+ * Tests the requests that look up information, such as ListOffsets, OffsetForLeaderEpoch, DescribeProducers,
+ * DescribeLogDirs and Metadata. Also tests DeleteRecords and InitProducerId.
  */
 import { ManualClock } from '@odradek/ports/testing';
 import {

@@ -1,4 +1,4 @@
-/** Tests transaction requests of faulty or slow clients. */
+/** Tests how the broker handles transactional requests from clients that are faulty or slow. */
 import {
   ErrorCode,
   batchesIn,

@@ -1,7 +1,7 @@
 /**
- * Stops a broker. `shutDown` performs a controlled shutdown. After a failure, `giveUp` and then `abandon` are called.
- * These functions close only the components that have already been created, so they can also stop a broker that has not
- * finished starting.
+ * Stops a broker. `shutDown` performs a controlled shutdown. If the broker fails, `giveUp` closes all connections, and
+ * then `abandon` closes the remaining components. All three functions close only the components that have already been
+ * created, so they can also stop a broker that has not finished starting.
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from '../clean-shutdown.ts';

@@ -1,7 +1,7 @@
 /**
  * A link connects this cluster to another cluster. This file runs the links that copy topics from the other cluster to
- * this broker. The class `Mirror` copies the records. Every few seconds, such a link also copies the committed offsets
- * of groups.
+ * this broker. Each of these links uses the class `Mirror` to copy the records. Every few seconds, the link also copies
+ * the offsets that consumer groups have committed.
  */
 import { isPattern, nameSelector, topicSelector } from './topic-patterns.ts';
 import { Mirror } from '../mirror/mirror.ts';

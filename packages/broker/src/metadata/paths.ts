@@ -1,6 +1,6 @@
 /**
- * Builds and parses the paths of the cluster's metadata, a tree like that of ZooKeeper. No other file builds these
- * paths.
+ * The cluster's metadata is a tree of nodes, as in ZooKeeper. This file builds and parses the paths of these nodes. No
+ * other file builds these paths. The table shows each path and the value of its node.
  *
  * /cluster                                {clusterId}
  * /brokers/<nodeId>                       BrokerNode

@@ -1,6 +1,6 @@
 /**
- * Copies records from another cluster (the source) to topics of this cluster (the mirrors). Mirrors use the same
- * fetcher as followers. For a mirror, the fetcher identifies itself as a client, not as a replica. So the fetcher
+ * Copies records from another cluster (the source) to topics of this cluster (the mirrors). Mirrors and followers use
+ * the same fetcher class. For a mirror, the fetcher identifies itself as a client, not as a replica. So the fetcher
  * receives only records below the source's high watermark. Batches are appended unchanged, with the offsets and leader
  * epochs of the source.
  */

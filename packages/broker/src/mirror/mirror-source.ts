@@ -1,6 +1,7 @@
 /**
- * The class `Mirror` copies topics from a source cluster, and reads these topics through the interface in this file.
- * `Mirror` sends only ordinary client requests, so the source cluster can treat this broker like any other client.
+ * The class `Mirror` runs in a broker and copies topics from a source cluster. This file defines the interface through
+ * which `Mirror` reads these topics. `Mirror` sends only ordinary client requests, so the source cluster can treat the
+ * broker like any other client.
  *
  * `@odradek/client/mirror-source` implements this interface with the connections of Odradek's client library. The
  * program that runs the broker passes the implementation to `Mirror`.

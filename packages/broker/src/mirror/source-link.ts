@@ -1,7 +1,7 @@
 /**
- * Connects a replica fetcher to one broker of the source cluster. The fetcher mirrors topics from that cluster. The
- * source cluster has its own leader epochs. So this module replaces the leader epochs in the fetcher's requests with
- * the epochs of the source cluster.
+ * Connects a replica fetcher to one broker of another cluster, called the source cluster. The fetcher copies topics
+ * from that cluster. The source cluster has its own leader epochs. So this module replaces the leader epochs in the
+ * fetcher's requests with the epochs of the source cluster.
  */
 import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

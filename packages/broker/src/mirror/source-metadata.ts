@@ -1,6 +1,6 @@
 /**
- * Stores metadata of the source, which is the cluster that this broker mirrors. The metadata lists the source's topics,
- * and has the leader and the high watermark of each partition.
+ * Stores metadata of the source, which is the cluster that this broker mirrors. This metadata contains the source's
+ * topics. For each partition, it also contains the leader and the high watermark.
  */
 import { ZERO_UUID, type LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '@odradek/replication';

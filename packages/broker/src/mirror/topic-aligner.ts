@@ -1,7 +1,7 @@
 /**
- * Creates a mirror (a copy) for each topic of another cluster. That cluster is called the source. If a topic in the
- * source gets more partitions, its mirror gets more partitions, too. If the source is replaced by another cluster,
- * mirrors whose topics do not exist in the new source are deleted.
+ * Creates a mirror (a copy) of each selected topic of another cluster. That cluster is called the source. If a topic in
+ * the source gets more partitions, its mirror gets more partitions, too. If the source is replaced by another cluster,
+ * this module deletes the mirrors of the topics that the new source does not have.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { NewEpoch } from '../controller/controller.ts';

@@ -1,6 +1,6 @@
 /**
- * Selects the configuration of a mirror. A mirror is a copy of a topic from another cluster. The original topic is
- * called the source. The mirror gets some of the source's settings.
+ * Builds the topic configuration of a mirror. A mirror is a copy of a topic from another cluster. The mirror gets some
+ * of the settings of the original topic, which is called the source.
  */
 
 /** Settings for retention and compaction. Every mirror gets them. */

@@ -3,10 +3,11 @@
  * decides when to connect, and when to try again after a failure. Requests do not pass through the state machine.
  *
  *   idle            nothing needs the connection
- *   connecting      the transport connects
+ *   connecting      the transport is opening the connection
  *   authenticating  both sides send a hello, the message that identifies them (hello.ts)
  *   up              requests can be sent
- *   backingOff      waits longer after each failure; a new request does not shorten the wait
+ *   backingOff      the broker waits before it tries again, longer after each failure;
+ *                   a new request does not shorten the wait
  *   closed          the connection is closed and will not be opened again
  */
 import { assign, fromPromise, setup } from 'xstate';

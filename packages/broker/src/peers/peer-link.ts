@@ -1,6 +1,7 @@
 /**
- * Sends requests to one other member of the cluster. A request opens the connection if necessary, and waits until the
- * connection is up or the timeout ends. If a request fails after it was sent, the other member may have handled it
+ * Sends requests to one other member of the cluster. If there is no connection when a request is made, this module
+ * opens one. The request waits until the connection is up or the timeout expires. During the backoff after a connection
+ * failure, requests fail immediately. If a request fails after it was sent, the other member may have handled it
  * already. For this reason, a failed request is not sent again.
  */
 import { sharingStates } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Tests that the members of a cluster can send each other requests, and refuse connections that do not come from a
- * member. The connections are in memory, without a network.
+ * Tests that the members of a cluster can send requests to each other. Also tests that a member refuses connections
+ * that do not come from another member. The connections are in memory, without a network.
  */
 import { silentLogger, type Connection } from '@odradek/ports';
 import {

@@ -1,7 +1,7 @@
 /**
- * Limits how fast clients connect (KIP-612). If too many clients connect to a listener, the next connections wait in
- * order. If one address connects faster than its quota allows, its next connection is closed after a wait. Without the
- * wait, the client would try again at once.
+ * Limits how fast clients connect (KIP-612). If connections arrive at a listener too fast, the next ones wait in a
+ * queue. If connections from one IP address arrive faster than the quota for this address allows, the broker closes the
+ * next one after a delay. Without this delay, the client would try again at once.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MetadataImage } from '../metadata/image.ts';

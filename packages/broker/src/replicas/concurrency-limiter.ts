@@ -1,7 +1,8 @@
 /**
- * Limits how many logs are opened or removed at the same time, because a topic may have thousands of logs. After many
- * operations in a row, the limiter also lets the event loop do other work. This is necessary if the logs are stored in
- * memory and not on a disk. Operations in memory never wait, so thousands of them would block the event loop.
+ * Limits how many logs are opened or removed at the same time. A topic may have thousands of logs, and each operation
+ * in progress needs memory. After many operations in a row, the limiter also pauses, so that the event loop can do
+ * other work. The pause is necessary if the logs are stored in memory and not on a disk. Operations in memory never
+ * wait, so thousands of them would block the event loop.
  */
 import type { Clock } from '@odradek/ports';
 

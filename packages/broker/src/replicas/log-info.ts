@@ -1,7 +1,7 @@
 /**
- * Describes the log of a replica: where it ends, and whether records may be missing. The controller needs this
- * description if no replica is certain to have every committed record. In this case, the controller compares the logs
- * to choose a leader (KIP-966).
+ * Describes the log of a replica: where it ends, and whether records may be missing. Sometimes the controller does not
+ * know which replica, if any, has all committed records. The controller then compares the descriptions of the logs to
+ * choose a leader (KIP-966).
  */
 import type { LogEnd } from '@odradek/log';
 import type { VolumeTraits } from '@odradek/ports';

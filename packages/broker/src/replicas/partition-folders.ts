@@ -1,4 +1,7 @@
-/** Handles folders of partitions whose logs are not open: finds the topic that owns a folder, and removes folders. */
+/**
+ * Works on the folder of a partition while the partition's log is not open. `PartitionFolders` can find the topic that
+ * owns the folder, and can remove the folder.
+ */
 import { decodePartitionMetadata } from '@odradek/log';
 import type { FileEntry, Volume } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';

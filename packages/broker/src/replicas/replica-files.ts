@@ -1,7 +1,7 @@
 /**
- * Opens, closes and removes the log of a replica, and moves a damaged log to another folder. The state machine that
- * manages the replica calls these operations. The operations also update the offsets in the checkpoint files, such as
- * the log's recovery point.
+ * Opens, closes and removes the log of a replica, and moves a damaged log to another folder. These operations are
+ * called by the replica's state machine. The operations also update the offsets in the checkpoint files, such as the
+ * log's recovery point.
  */
 import { folderOf, type LogCorruptError, type LogOptions, type PartitionLog } from '@odradek/log';
 import type { Clock, FileEntry, Logger, Volume } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Each replica has a state machine that determines its role: leader, follower or offline. The functions in this file
- * wait until a replica has a role, or until its state machine has ended.
+ * Each replica has a state machine that determines the replica's role: leader, follower or offline. The functions in
+ * this file wait until a replica has one of these roles, or until the state machine has ended.
  */
 import type { Clock } from '@odradek/ports';
 import { waitFor } from 'xstate';

@@ -1,7 +1,7 @@
 /**
- * Creates a replica on this broker and starts its state machine. If the broker later finds damaged records while
- * reading the replica's log, this module reports the damage to the state machine. The state machine can then replace
- * the log with a copy from another replica.
+ * Creates a replica on this broker and starts the replica's state machine. If the broker later finds damaged records
+ * while reading the replica's log, this module reports the damage to the state machine. The state machine can then
+ * replace the log with a copy from another replica.
  */
 import { VolumeError, type Clock, type Logger } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** The log of the share coordinator: the partitions of __share_group_state that this broker leads. */
+/**
+ * Appends and deletes records in the share coordinator's log. This log consists of the partitions of
+ * __share_group_state that this broker leads.
+ */
 import type { AppendedRecords, ShareStateHost } from '@odradek/coordinator';
 import { ErrorCode, offset } from '@odradek/protocol';
 import { appendRecords, type BatchStamp } from '../coordinators/coordinator-log.ts';

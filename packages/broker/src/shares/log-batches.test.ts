@@ -1,4 +1,4 @@
-/** Tests how the batches for a member of a share group are selected from the bytes of a log. */
+/** Tests which batches the broker selects for a member of a share group. The input is the bytes read from a log. */
 import { BatchView, buildBatch, crc32cJs, endTxnMarker, setBaseOffset } from '@odradek/protocol';
 import { offset, producerEpoch, producerId, type EndTxnKind } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

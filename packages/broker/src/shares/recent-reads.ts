@@ -1,7 +1,7 @@
 /**
- * For each partition, caches the batches that were last read from disk. A member of a share group continues to read a
- * partition where the previous member stopped, often in the same batch. So one read from disk serves several members.
- * Batches that the log already has in memory are not cached.
+ * For each partition, caches the batches that were last read from disk. The members of a share group read the same
+ * partition. One member continues at the offset where another member stopped, often in the same batch. So one read from
+ * disk serves several members. Batches that the log already has in memory are not cached.
  */
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';
 

@@ -1,4 +1,4 @@
-/** Tests how the members of a share group read one partition on its leader. */
+/** Tests how the members of a share group read one partition from the partition's leader. */
 import { MemoryPersister, SharePartition, SharePartitionActors } from '@odradek/coordinator';
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, type Uuid } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Kafka requests that brokers send to each other for transactions. */
+/** Lists the Kafka APIs that one broker calls on another broker to carry out transactions. */
 import {
   ApiKey,
   addPartitionsToTxnRequest,

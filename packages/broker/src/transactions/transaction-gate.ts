@@ -1,7 +1,7 @@
 /**
- * Admits transactional batches to partitions. The first batch of a transaction in a partition waits for the transaction
- * coordinator. The coordinator has to confirm that the partition belongs to the transaction. Later requests with the
- * same transactional id wait, too, so that the batches stay in order.
+ * Decides when a transactional batch may be appended to a partition. When a transaction first writes to a partition,
+ * the batch waits until the transaction coordinator confirms that the partition belongs to the transaction. Later
+ * requests with the same transactional id wait, too, so that the batches stay in order.
  */
 import type { ProducerIdentity } from '@odradek/coordinator';
 import { ErrorCode, producerEpoch, producerId } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Returns the functions that implement the methods of `Admin`. A web page loads this code when it first calls one of
- * the methods.
+ * Returns the functions that implement the methods of `Admin`. A web page loads these functions at the first call of an
+ * `Admin` method.
  */
 import { loadAdminFunctions } from '#admin';
 import type { AbortSignalLike } from '@odradek/ports';

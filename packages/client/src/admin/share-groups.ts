@@ -1,4 +1,7 @@
-/** These functions list, set and delete the offsets at which share groups continue to read (KIP-932). */
+/**
+ * Functions that list, set and delete the start offsets of share groups (KIP-932). A start offset is the position from
+ * which a group continues to read a partition.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import type { Cluster } from '../cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';

@@ -1,6 +1,7 @@
 /**
- * The entry point for applications. A bus is connected to one cluster. It has a producer and any number of consumers.
- * Closing the bus closes all of them. Topics can have typed keys and values (topic.ts).
+ * The entry point for applications. A bus is connected to one cluster. The bus has one producer and any number of
+ * consumers. Closing the bus closes the producer and the consumers, except for consumers that `newConsumer` has
+ * created. Topics can have typed keys and values (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';

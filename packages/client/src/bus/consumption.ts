@@ -1,4 +1,7 @@
-/** Reads a topic for `Bus.consume`: one message after the other, several at once, or in batches. */
+/**
+ * Reads a topic for `Bus.consume`. The application can process the messages one after the other, in parallel, or in
+ * batches.
+ */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';

@@ -1,7 +1,7 @@
 /**
- * Joins a consumer group, takes over partitions, gives partitions back, and commits offsets. A state machine decides
- * when the consumer takes over partitions and when it gives them back. The interface to this state machine is in
- * group-membership.ts.
+ * Joins a consumer group and commits offsets. Also starts reading the partitions that are assigned to the consumer, and
+ * gives up the partitions that are revoked. A state machine decides when the consumer starts reading a partition or
+ * gives one up. The interface to this state machine is in group-membership.ts.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Handles each partition in the response to a fetch request. Records are buffered until the application takes them.
- * After an error, the handler looks for the new leader or resets the position. If a retry cannot help, the handler ends
- * the consumer.
+ * After an error, the handler looks for the new leader or resets the position. If a retry cannot help, the handler
+ * stops the consumer with the error.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

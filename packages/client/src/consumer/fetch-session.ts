@@ -1,7 +1,7 @@
 /**
- * The fetch session with one broker (KIP-227). The broker remembers the partitions and their offsets. So a request
- * lists only what has changed since the previous request. If the broker has no session for this client, the next
- * request lists all partitions.
+ * The fetch session with one broker (KIP-227). The broker remembers which partitions this client fetches, and the fetch
+ * offset of each partition. So a request lists only what has changed since the previous request. If the broker has no
+ * session for this client, the next request lists all partitions.
  */
 import { keyOf } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';

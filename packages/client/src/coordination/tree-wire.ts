@@ -1,7 +1,8 @@
 /**
- * Sends requests for the coordination tree (docs/coordination.md) to any broker. Failed requests are repeated, except
- * writes that may have taken effect. Some brokers may have an older state of the tree than others. But the client never
- * returns an older state than it has returned before.
+ * Sends requests that read, write or watch the coordination tree, which works like ZooKeeper (docs/coordination.md).
+ * Any broker can answer these requests. Failed requests are repeated, except writes that may have taken effect. Some
+ * brokers may have an older state of the tree than others. But the client never returns an older state than it has
+ * returned before.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import {

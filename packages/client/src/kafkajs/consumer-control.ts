@@ -1,6 +1,6 @@
 /**
- * Carries out the seeks and pauses that a KafkaJS application requests. Some seeks have to wait. If the consumer does
- * not have the partition yet, the seek waits for the assignment. If the application is processing a batch of the
+ * Handles a KafkaJS application's calls to `seek`, `pause` and `resume`. A seek may have to wait. If the partition is
+ * not yet assigned to the consumer, the seek waits for the assignment. If the application is processing a batch of the
  * partition, the seek waits until the processing ends.
  */
 import type { Consumer } from '../consumer/consumer.ts';

@@ -1,6 +1,6 @@
 /**
- * Stores which topics and partitions an application has paused. A paused topic includes partitions that are added
- * later. Single partitions of a paused topic can be resumed.
+ * Stores which topics and partitions an application has paused. If a whole topic is paused, partitions that are added
+ * to the topic later are paused too. The application can resume individual partitions of a paused topic.
  */
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 

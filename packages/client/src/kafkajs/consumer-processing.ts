@@ -1,6 +1,7 @@
 /**
  * Passes fetched batches to the application by calling `eachMessage` or `eachBatch`, as KafkaJS does. After the
- * application has processed a record, its offset is marked as resolved (KafkaJS's `resolveOffset`), and then committed.
+ * application has processed a record, the record's offset is marked as ready for a commit. KafkaJS calls such an offset
+ * "resolved" (`resolveOffset`). With `autoCommit`, the resolved offsets are then committed.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { consumerEvents } from './constants.ts';

@@ -1,7 +1,8 @@
 /**
  * Exports the parts of KafkaJS's API that are the same in Node.js and in browsers. `@odradek/node/kafkajs` and
- * `@odradek/web/kafkajs` add the parts that differ. These parts are the network connections and the class that holds
- * the bytes of a record's key or value. That class is `Buffer` in Node.js and `PortableBuffer` in browsers.
+ * `@odradek/web/kafkajs` add the two parts that differ. One part is the code for network connections. The other is the
+ * class that holds the bytes of a record's key or value. That class is `Buffer` in Node.js and `PortableBuffer` in
+ * browsers.
  */
 export {
   AclOperationTypes,

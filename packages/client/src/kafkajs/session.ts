@@ -1,6 +1,7 @@
 /**
- * Connects one producer, consumer or admin of the KafkaJS API to the cluster. Each of them has its own connections, as
- * in KafkaJS. `connect` creates a `Cluster` object, which holds these connections. `disconnect` closes this object.
+ * Connects one client of the KafkaJS API (a producer, a consumer or an admin client) to the cluster. As in KafkaJS,
+ * each client has its own connections. `connect` creates a `Cluster` object, which holds these connections.
+ * `disconnect` closes this object.
  */
 import type { Dial, Endpoint } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

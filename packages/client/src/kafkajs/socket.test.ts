@@ -1,7 +1,6 @@
 /**
- * Tests `ConnectionSocket`, which KafkaJS can use in place of a TCP socket. Also tests `observeDial`, which tells a
- * listener about the requests and responses on a connection. Each test acts as the broker at the other end of the
- * connection.
+ * Tests `ConnectionSocket`, which KafkaJS can use in place of a TCP socket. Also tests `observeDial`, which reports the
+ * requests and responses of a connection to callbacks. Each test acts as the broker at the other end of the connection.
  */
 import type { Connection, ConnectionHandler } from '@odradek/ports';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,8 @@
 /**
- * Contains the state machine of a group member that gets its partitions from the broker. The group is a consumer group
- * with the new protocol (KIP-848) or a share group (KIP-932). The broker sends the assignment in its answers to the
- * member's heartbeats. The state machine decides which step is next, and group-member.ts carries out the step.
+ * Contains the state machine of a group member that gets its partitions from the broker. The group is either a share
+ * group (KIP-932) or a consumer group that uses the new protocol (KIP-848). The broker sends the assignment in its
+ * answers to the member's heartbeats. The state machine decides which step is next, and group-member.ts carries out the
+ * step.
  */
 import { assign, fromPromise, sendTo } from 'xstate';
 import { heartbeatMachine } from '../consumer/heartbeat.machine.ts';

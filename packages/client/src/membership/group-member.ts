@@ -1,7 +1,7 @@
 /**
- * A member of a group. This class sends heartbeats, takes over partitions and gives them back. A state machine decides
- * when these steps happen. Consumer groups and share groups use different heartbeat requests, so each kind of group has
- * its own `HeartbeatApi`.
+ * A member of a group. This class sends heartbeats, accepts assigned partitions, and releases revoked partitions. A
+ * state machine decides when these steps happen. Consumer groups and share groups use different heartbeat requests, so
+ * each kind of group has its own `HeartbeatApi`.
  */
 import { sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';

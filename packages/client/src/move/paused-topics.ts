@@ -1,9 +1,9 @@
 /**
- * Pauses topics that move to another cluster (docs/move.md). This module sets the topic configuration `odradek.paused`
- * at the source cluster. The setting has these effects:
+ * Pauses topics that are being moved to another cluster (docs/move.md). This module sets the topic configuration
+ * `odradek.paused` at the source cluster. The setting has these effects:
  *
- * - Producers get a retriable error. They repeat their requests until a gateway takes over the address of the source
- *   cluster. The gateway forwards the requests to the target cluster.
+ * - Producers get a retriable error. They repeat their requests until a gateway (docs/gateway.md) takes over the
+ *   address of the source cluster. The gateway forwards the requests to the target cluster.
  * - The partitions of the topics are revoked from the members of consumer groups.
  * - Open transactions can still write to the topics. The coordinator aborts each transaction that does not end within
  *   its timeout.

@@ -3,10 +3,10 @@
  * move. The progress of a partition consists of two offsets: the next offset to copy from the source, and the matching
  * offset at the target.
  *
- * The move stores its progress at the target, as the offset commits of a dedicated consumer group. Each commit has the
- * source offset as its offset, and the target offset in its metadata. Kafka deletes the committed offsets of a group
- * that is idle for a week. If the commits are gone, the progress comes from the index that translates source offsets to
- * target offsets (offset-index.ts).
+ * The move stores its progress at the target, as the committed offsets of a dedicated consumer group. It commits the
+ * source offset, and puts the target offset in the metadata of that commit. Kafka deletes the committed offsets of a
+ * group that is idle for a week. If the committed offsets are gone, the progress comes from the index that translates
+ * source offsets to target offsets (offset-index.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { listPartitionOffsets } from '../admin/offsets.ts';

@@ -1,8 +1,8 @@
 /**
  * Creates a topic in the target cluster when the topic moves between clusters (docs/move.md). The new topic gets the
- * same number of partitions as the source topic. It also gets the source topic's own settings, except for Odradek's
- * settings and those that the target refuses. The settings for timestamps and batch size may differ until the move is
- * finished.
+ * same number of partitions as the source topic. The source topic's configuration overrides are copied too. Two kinds
+ * are left out: settings that exist only in Odradek, and settings that the target cluster refuses. Until the move is
+ * finished, the two topics may have different settings for timestamps and for the maximum batch size.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';

@@ -1,7 +1,7 @@
 /**
- * Converts entries of an outbox to records of a local topic, and back. An outbox stores records on a local broker, for
- * example in a browser tab, until they can be sent to a server. An entry is one of these waiting records. A header of
- * the local record names the destination topic on the server.
+ * An outbox stores records on a local broker, for example in a browser tab, until they can be sent to a server. Before
+ * a record is stored, this module adds a record header that names the destination topic on the server. When the stored
+ * record is read, this module converts it to an `OutboxEntry`, which contains the original record and its destination.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Remembers the result of each record that an outbox (a local store of unsent records) has sent to the server. The
- * result says where the server has stored the record, or why the server has refused it.
+ * An outbox stores records locally and sends them to a server. This module remembers the result of each sent record.
+ * The result says where the server has stored the record, or why the server has refused it.
  */
 import type { JournalRecord } from './journal.ts';
 

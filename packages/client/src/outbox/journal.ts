@@ -1,8 +1,9 @@
 /**
  * Reads and writes the journal of an outbox (docs/outbox.md). An outbox stores records on a local broker. The outbox's
- * sender uploads these records to the server. The journal is a local topic that contains the state of the sender. Each
- * record of the journal contains the whole state, so the last record is enough to recover. Only one sender may run at a
- * time. If a sender finds that another sender has written to the journal, it gets the error `SenderFenced`.
+ * sender uploads these records to another cluster, the server. The journal is a local topic that contains the state of
+ * the sender. Each record of the journal contains the whole state, so the last record is enough to recover. Only one
+ * sender may run at a time. If a sender finds that another sender has written to the journal, it gets the error
+ * `SenderFenced`.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { AbortSignalLike } from '@odradek/ports';

@@ -1,13 +1,14 @@
 /**
  * An outbox stores records locally (docs/outbox.md). The outbox's sender is the component that uploads these records to
  * the server. The sender writes each of its decisions to a journal, as an event. This file defines the ledger, which is
- * the state that results from these events. The sender works in this order, so that the server stores each record
- * exactly once:
+ * the state that results from these events. The sender takes the following steps in order, so that the server stores
+ * each record exactly once:
  *
  * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
  *    sequence numbers.
  * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure, the sender repeats
- *    the same batches with the same numbers. So the server recognises a batch that it has already stored (KIP-98).
+ *    the same batches with the same sequence numbers. So the server recognises a batch that it has already stored
+ *    (KIP-98).
  * 3. When all batches have a result, the sender writes the results to the journal (`settled`).
  */
 import type { Identity } from '../producer/producer.machine.ts';

@@ -1,6 +1,7 @@
 /**
- * Sends the requests of an outbox (a local store of unsent records) to the server. This class does not repeat failed
- * requests. `OutboxSender` does that.
+ * Sends the requests of an outbox (a local store of unsent records) to the server. Failed requests are retried by
+ * `OutboxSender`, not by this class. The exception is `survey`, which repeats its metadata request while a topic is
+ * being created.
  */
 import { ErrorCode, batchesIn, errorName } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';

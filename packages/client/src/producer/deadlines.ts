@@ -1,7 +1,7 @@
 /**
- * Extends the timeouts of a producer's waiting records after a long pause. Such a pause occurs when the computer sleeps
- * or the browser freezes the page. Without the extension, records would time out although their responses arrive a
- * moment after the pause.
+ * After a long pause of the program, this module extends the timeouts of the records that are waiting in a producer.
+ * Such a pause occurs when the computer sleeps or the browser freezes the page. Without the extension, records would
+ * time out although their responses arrive a moment after the pause.
  */
 export interface Wait {
   deadlineMs: number;

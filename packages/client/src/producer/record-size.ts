@@ -1,6 +1,6 @@
 /**
- * Estimates the uncompressed size of a record. The producer uses this one estimate for both buffer memory and request
- * size. The estimate is slightly more than the real size.
+ * Estimates the uncompressed size of a record. The producer uses the same estimate to limit its buffer memory and to
+ * limit the size of its requests. The estimate is slightly more than the real size.
  */
 import type { ProducerRecord } from './producer-options.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Reads messages from a queue (a topic that a share group reads, KIP-932), and decodes their keys and values. The
- * program processes one message after the other, or several at once.
+ * Reads messages from a queue, and decodes their keys and values. A queue is a topic that a share group reads
+ * (KIP-932). The application can process the messages one at a time, or several at once.
  */
 import { AcknowledgeType } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';

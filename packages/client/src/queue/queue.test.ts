@@ -1,6 +1,6 @@
 /**
- * Tests queues (share groups, KIP-932) with a fake broker: deliveries, acknowledgements, locks, and partitions that get
- * a new leader.
+ * Tests queues (share groups, KIP-932) with a fake broker. The tests cover the delivery, acknowledgement and locking of
+ * messages. They also check that a queue follows a partition to its new leader.
  */
 import { describe, expect, it } from 'vitest';
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,8 @@
 /**
- * Keeps track of a client's share session with one broker, the leader of the session's partitions (KIP-932). The broker
- * remembers the session's partitions, so a request names only added and removed partitions. The session epoch rises by
- * one with each request. The first request of a session cannot contain acknowledgements.
+ * Keeps track of a client's share session with one broker (KIP-932). This broker is the leader of the partitions in the
+ * session. The broker remembers these partitions, so a request has to list only the partitions that the client adds or
+ * removes. The session epoch rises by one with each request. The first request of a session cannot contain
+ * acknowledgements.
  */
 
 /** A partition as requests name it. */

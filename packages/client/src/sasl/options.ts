@@ -1,7 +1,7 @@
 /**
- * The options with which a client logs in to brokers that require SASL. `LoginTiming` sets the timeout for the requests
- * of a login. It also sets how long before the end of a SASL session the client logs in again. `SaslOptions` adds the
- * mechanism and the credentials.
+ * The options with which a client logs in to brokers that require SASL. The client logs in again before its SASL
+ * session ends. `LoginTiming` sets how early this happens, and the timeout for each login request. `SaslOptions` adds
+ * the mechanism and the credentials.
  */
 export interface LoginTiming {
   /**

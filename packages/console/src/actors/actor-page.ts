@@ -1,6 +1,6 @@
 /**
- * Shows one state machine (actor) of a broker. The page contains the statechart with the active states, and the events
- * that the actor accepts. The page also lists the transitions that have happened since it was opened.
+ * Shows one state machine (actor) of a broker. The page draws the statechart and marks the active states. The page also
+ * lists the events that the actor accepts, and the latest transitions that were observed while the page was open.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Computes arrows between two boxes, from border to border. The arrows are curved, so that two arrows in opposite
- * directions do not overlap.
+ * Computes the arrows of a statechart, in which each state is drawn as a box. An arrow runs from the border of one box
+ * to the border of another. The arrows are curved, so that two arrows in opposite directions do not overlap.
  */
 export interface Box {
   readonly left: number;

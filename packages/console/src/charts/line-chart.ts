@@ -1,6 +1,6 @@
 /**
- * A line chart over time. Text above the chart shows the latest values, or the values at the pointer. Screen readers
- * get only this text.
+ * A line chart of values over time. Text above the chart shows the latest values, or the values under the mouse
+ * pointer. Screen readers get only this text.
  */
 import { LitElement, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,4 +1,4 @@
-/** A UI element that shows a shell command, and a button that copies the command to the clipboard. */
+/** A UI element that shows a shell command. The element has a button that copies the command to the clipboard. */
 import { LitElement, css, html } from 'lit';
 import type { TemplateResult } from 'lit';
 import { base } from '../look/base.ts';

@@ -1,4 +1,4 @@
-/** Shows the state of a group as a coloured badge, and its type as a word. */
+/** Shows the state of a group as a coloured badge, and the type of the group as a word. */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 

@@ -1,6 +1,6 @@
 /**
- * A dialog that resets the offsets of a group without members. The user first sees a preview of the new offsets. This
- * dialog fires the event "moved" after the reset, and the event "closed" when it closes.
+ * A dialog that resets the offsets of a group. The group must have no members. The user first sees a preview of the new
+ * offsets. This dialog fires the event "moved" after the reset, and the event "closed" when it closes.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Chooses where the list of records gets its rows: from the log itself, from a search, or from a live tail, which shows
- * only new records.
+ * The console shows the records of a topic in a list. This module chooses the source of the list's rows: the log
+ * itself, a search, or a live tail. A live tail shows only new records.
  */
 import type { Bus } from '@odradek/client';
 import { LiveTail } from './live-tail.ts';

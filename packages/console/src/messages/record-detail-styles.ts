@@ -1,4 +1,4 @@
-/** Styles of the details of a record. */
+/** The CSS for the view that shows one complete record (record-detail.ts). */
 import { css } from 'lit';
 
 export const recordDetailStyles = css`

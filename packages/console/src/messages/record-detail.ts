@@ -1,4 +1,7 @@
-/** Shows one complete record: position, timestamp, headers, key and value. Fires the events "closed" and "resend". */
+/**
+ * Shows one complete record: partition, offset, timestamp, headers, key and value. Fires the event "closed" when the
+ * user closes the view, and the event "resend" when the user wants to send the record again.
+ */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { readRanges } from '@odradek/client';

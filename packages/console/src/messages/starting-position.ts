@@ -1,6 +1,6 @@
 /**
- * Finds the start and the end of each partition of a topic. If the user has asked to start at an offset or at a time,
- * this module also finds the matching offset in each partition.
+ * Finds the earliest and the latest offset of each partition of a topic. If the user wants to read from a given offset
+ * or timestamp, this module also finds the matching offset in each partition.
  */
 import type { Admin } from '@odradek/client';
 

@@ -1,6 +1,6 @@
 /**
- * Takes samples of the whole cluster with requests of Kafka's protocol. A sample contains log end offsets, the sizes of
- * the logs, and the response times of the brokers. Two samples are needed to calculate rates.
+ * Sends Kafka requests to measure the whole cluster. The result of one measurement is a sample. A sample contains log
+ * end offsets, the sizes of the logs, and the response times of the brokers. Two samples are needed to calculate rates.
  */
 import type { Admin, BrokerInfo } from '@odradek/client';
 

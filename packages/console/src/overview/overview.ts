@@ -1,5 +1,6 @@
 /**
- * Shows throughput, response times and replication of the whole cluster. The view sends no requests while it is paused.
+ * This view of the web console shows the throughput, the response times and the state of replication for the whole
+ * cluster. While the view is paused, it sends no requests.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,4 +1,4 @@
-/** Styles of the frame around the views: navigation and notifications. */
+/** Styles for the parts of the web console that appear in every view, such as the navigation bar and notifications. */
 import { css } from 'lit';
 
 export const consoleStyles = css`

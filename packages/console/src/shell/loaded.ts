@@ -1,6 +1,6 @@
 /**
  * Loads data about the cluster for a Lit element. The data is requested either once or at regular intervals. The
- * repeated requests stop while the page is hidden.
+ * request is not repeated while the page is hidden.
  */
 import type { ReactiveController, ReactiveControllerHost } from 'lit';
 

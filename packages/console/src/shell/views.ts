@@ -3,9 +3,9 @@
  *
  * 1. Write an element that extends `View` (shell/view.ts), in its own folder. `this.route` holds the query parameters
  *    and the view's path within the console. The path contains, for example, the name of a topic.
- * 2. Use `Loaded` (shell/loaded.ts) for data from the cluster. Use look/ for tables, buttons, fields and colours. Use
- *    elements/ for notices, for dialogs, and for commands that the user can copy.
- * 3. Add an entry here.
+ * 2. Use `Loaded` (shell/loaded.ts) for data from the cluster. Use the folder look/ for tables, buttons, fields and
+ *    colours. Use the folder elements/ for notices, for dialogs, and for commands that the user can copy.
+ * 3. Add the view to the list in this file.
  * 4. Add a test to test/console, which has a test for each view.
  */
 import type { ElementClass, View } from './view.ts';

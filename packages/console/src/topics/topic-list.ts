@@ -1,4 +1,6 @@
-/** All topics of the cluster, with search, sorting and a dialog to create a topic. */
+/**
+ * Shows a list of the cluster's topics. The user can search and sort the list, and can open a dialog to create a topic.
+ */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { CommandLineElement } from '../elements/command-line.ts';

@@ -1,7 +1,7 @@
 /**
- * Tests a consumer group with random operations. Members join, leave, vanish, change their topics, or give up
- * partitions slowly. Topics get more partitions, the log is slow or refuses records, and the coordinator restarts.
- * These invariants must hold:
+ * Tests a consumer group with random operations. Members join, leave, vanish, change their subscriptions, or are slow
+ * to give up partitions. Topics get more partitions. Writes to the coordinator's log are delayed or fail. The
+ * coordinator restarts. These invariants must hold:
  *
  * - No two members of the group ever have the same partition.
  * - A restart of the coordinator does not change the group.

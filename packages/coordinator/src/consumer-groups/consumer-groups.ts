@@ -1,7 +1,8 @@
 /**
  * Manages the consumer groups of one partition of __consumer_offsets. For a group with members, the coordinator keeps a
- * state machine, deadlines, and the changes that are not yet committed in this partition (consumer-group.ts). For an
- * empty group, the coordinator keeps only the state that is recorded in the partition (group-state.ts).
+ * state machine, deadlines, and pending changes (consumer-group.ts). A change is pending until its records are
+ * committed in the partition's log. For an empty group, the coordinator keeps only the state that is recorded in the
+ * partition (group-state.ts).
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';

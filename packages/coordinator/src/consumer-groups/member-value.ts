@@ -1,7 +1,7 @@
 /**
- * Reads and writes ConsumerGroupMemberMetadataValue, the record with the subscription of a group member. schemas.ts
- * does not describe this record, because Odradek's schemas cannot express the record's tagged field. The field contains
- * a struct or null, and Kafka encodes the null as a zero byte.
+ * Reads and writes the record ConsumerGroupMemberMetadataValue, which stores the subscription of a group member.
+ * schemas.ts does not describe this record, because Odradek's schemas cannot express the record's tagged field. The
+ * field contains a struct or null, and Kafka encodes the null as a zero byte.
  */
 import { decode, write, Writer } from '@odradek/protocol';
 import type { Reader } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Tests that the records of consumer groups have Kafka's binary format. */
+/**
+ * The coordinator stores the state of consumer groups as records in __consumer_offsets. This file tests that these
+ * records have Kafka's binary format.
+ */
 import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
 import fc from 'fast-check';

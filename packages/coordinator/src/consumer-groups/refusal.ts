@@ -1,4 +1,4 @@
-/** The reason why a request of a member is refused. */
+/** The error code and the message with which the coordinator refuses a request from a member of a consumer group. */
 import type { ErrorCode } from '@odradek/protocol';
 
 export interface Refusal {

@@ -1,6 +1,7 @@
 /**
- * The schemas of the records of consumer groups in __consumer_offsets (KIP-848), as in Kafka. Each key begins with an
- * int16: the kind of the record, for example EPOCH_KEY.
+ * Consumer groups (KIP-848) are stored as records in __consumer_offsets. This file defines the schemas of these
+ * records. The schemas are the same as in Kafka. Each key begins with an int16 that identifies the kind of record, for
+ * example EPOCH_KEY.
  */
 import { array, bytes, int8, int32, int64, message, string, uuid } from '@odradek/protocol/schema';
 

@@ -1,8 +1,8 @@
 /**
- * Defines the records of the group coordinator, and encodes and decodes them. When a coordinator writes a record, it
- * encodes an object, and applies this object to its state in memory. When a coordinator loads the log, it decodes the
- * record, and applies the decoded object. Both cases must lead to the same state, so the decoded object must equal the
- * original object.
+ * Defines the records of the group coordinator, and encodes and decodes them. In memory, a record is an object. When a
+ * coordinator writes a record, it encodes the object for the log and applies the original object to the coordinator's
+ * state. When a coordinator loads the log, it decodes each record and applies the decoded object. Both cases must lead
+ * to the same state, so the decoded object must equal the original object.
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

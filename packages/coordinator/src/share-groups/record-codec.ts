@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the records that describe share groups in __consumer_offsets. The records have Kafka's format, so
- * that Kafka's tools can read them.
+ * Encodes and decodes the records that describe share groups. These records are stored in the topic __consumer_offsets.
+ * They have Kafka's format, so that Kafka's tools can read them.
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message } from '@odradek/protocol';

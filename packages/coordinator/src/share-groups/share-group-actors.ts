@@ -1,6 +1,6 @@
 /**
- * Creates an XState actor for each share group when the group gets its first member. To save memory, all actors share
- * one state machine.
+ * Creates an XState actor for each share group when the group gets its first member. To save memory, all actors use the
+ * same state machine.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Answers the requests for share groups. Errors are returned as error codes, not thrown. */
+/** Answers requests about share groups, such as heartbeats. Errors are returned as error codes, not thrown. */
 import { ErrorCode } from '@odradek/protocol';
 import { topicPartitions } from '../consumer-groups/partitions.ts';
 import type { RequestContext } from '../messages.ts';

@@ -1,7 +1,7 @@
 /**
  * The state machine of one share group. As in Kafka, a group with members is always Stable. There is no rebalance,
- * because several members can read the same partition. share-group-state.ts contains the rest of the state, such as the
- * list of members.
+ * because several members can read the same partition. The group's data, such as the list of members, is in
+ * share-group-state.ts.
  */
 import { setup } from 'xstate';
 

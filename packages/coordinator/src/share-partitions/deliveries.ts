@@ -1,7 +1,7 @@
 /**
- * Tracks the delivery states of the records in a share partition. Consecutive records with the same state form a range.
- * acquire.ts and acknowledge.ts decide how the states change. A record is finished when its final state (acknowledged
- * or archived) has been written to storage.
+ * Tracks the delivery states of the records in a share partition. A range is a sequence of consecutive records that
+ * have the same state. The files acquire.ts and acknowledge.ts decide how the states change. A record is finished when
+ * its final state (acknowledged or archived) has been written to storage.
  *
  * Invariants:
  *

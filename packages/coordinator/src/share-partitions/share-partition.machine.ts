@@ -7,8 +7,8 @@
  * - fenced: this broker has stopped the deliveries, for example because another broker leads the partition.
  * - failed: the stored delivery state could not be read.
  *
- * After `fenced` or `failed`, the next fetch creates a new state machine. Deliveries are not events of the state
- * machine, because there are too many deliveries.
+ * After `fenced` or `failed`, the next fetch creates a new state machine. Deliveries are too frequent to send each one
+ * to the state machine as an event.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import { assign, setup } from 'xstate';

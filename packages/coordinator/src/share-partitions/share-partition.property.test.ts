@@ -1,6 +1,6 @@
 /**
- * Runs random operations on one share partition. During the test, the leader changes, and attempts to store the
- * partition's state can be slow or fail. These invariants must always hold:
+ * Runs random operations on one share partition. The partition's leader changes during the test. An attempt to store
+ * the partition's state can be slow or can fail. These invariants must always hold:
  *
  * - No record is held by two members at the same time.
  * - A record is never delivered again after its acknowledgement was confirmed.

@@ -1,7 +1,7 @@
 /**
  * Delivers the records of one partition to the members of one share group. This class runs on the leader of the
  * partition. The leader responds to a member's acknowledgement only after the share coordinator has stored the result.
- * A new leader loads this stored state, so it does not deliver the finished records again.
+ * A new leader loads the stored results, so it does not deliver acknowledged or archived records again.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
  * In a share group, each record has a delivery state. This file merges new states into the stored states. The new state
- * of a record always replaces the stored state, even if the stored state was final. For example, the share coordinator
- * stores an acknowledgement, but the partition leader never receives the coordinator's response. The leader then
- * delivers the record again, so the state of the record changes again.
+ * of a record always replaces the stored state, even if the stored state was final (acknowledged or archived). For
+ * example, suppose that the share coordinator stores an acknowledgement, but the partition leader never receives the
+ * coordinator's response. The leader then delivers the record again, so the state of the record changes again.
  */
 import type { StateBatch } from '../share-partitions/persister.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Sends requests to the share coordinators to read and change the states of share partitions. Such a state says which
- * records of a partition a share group has finished processing. After a temporary error, a request is repeated for a
- * limited time. Requests for the same coordinator are sent together.
+ * Sends requests to the share coordinators to read and change the states of share partitions. The state of a share
+ * partition says which records a share group has finished processing in one topic partition. After a temporary error, a
+ * request is repeated for a limited time. Requests for the same coordinator are sent together.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

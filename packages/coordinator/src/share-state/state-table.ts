@@ -1,8 +1,9 @@
 /**
  * A table with the states of share partitions. A share partition is a topic partition as one share group sees it. The
- * states are stored in the topic __share_group_state, and each partition of that topic has its own table. In the log, a
- * state consists of one snapshot and the updates that follow the snapshot. The table sorts the states by the log
- * offsets of their snapshots. Records before the oldest of these snapshots can be deleted from the log.
+ * states are stored in the topic __share_group_state. Each partition of __share_group_state has its own table. In the
+ * log of such a partition, a state consists of one snapshot and the updates that follow the snapshot. The table sorts
+ * the states by the log offsets of their snapshots. Records before the oldest of these snapshots can be deleted from
+ * the log.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';

@@ -1,7 +1,7 @@
 /**
  * A clock for tests. Its time changes only when a test calls `advance` or `suspend`. `advance` runs all timers that
- * become due, one after the other. After each timer, it waits until the promises have settled. `suspend` simulates a
- * process that is paused for a while, so timers run late.
+ * become due, one after the other. After each timer, `advance` lets pending promise callbacks run. `suspend` simulates
+ * a process that is paused for a while, so timers run late.
  */
 import type { Clock } from '@odradek/ports';
 

@@ -1,6 +1,7 @@
 /**
- * Sets of characters for the regular expressions that select topics. Topic names have only ASCII characters, so each
- * set is a table of 128 entries. If a pattern contains a character that is not ASCII, this character matches nothing.
+ * Implements sets of characters. They are used in the regular expressions that select topics. Topic names have only
+ * ASCII characters, so each set is a table of 128 entries. If a pattern contains a character that is not ASCII, this
+ * character matches nothing.
  */
 export const CHARS = 128;
 

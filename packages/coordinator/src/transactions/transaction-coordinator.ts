@@ -3,8 +3,9 @@
  * current producer, the partitions of the transaction, and the outcome. Each id is stored in one partition of
  * __transaction_state. The leader of that partition is the coordinator for the id.
  *
- * A producer may start a transaction while its previous transaction is still ending. Kafka then answers
- * CONCURRENT_TRANSACTIONS at once. This coordinator lets the request wait, and returns that error only after a timeout.
+ * A producer may start a transaction while its previous transaction is still ending. Kafka then refuses the producer's
+ * request at once, with the error CONCURRENT_TRANSACTIONS. Odradek's coordinator lets the request wait, and returns
+ * that error only after a timeout.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';

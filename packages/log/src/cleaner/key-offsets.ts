@@ -1,7 +1,7 @@
 /**
  * A map from each key to its last offset, for one round of compaction. When the map reaches `bytesMax`, the rest of the
  * log waits for the next round. The map stores complete keys, so that two keys are never confused. Kafka's map stores
- * only digests of 16 bytes.
+ * only a 16-byte digest of each key.
  */
 /** The memory for one entry, without its key. */
 const ENTRY_BYTES = 24;

@@ -1,7 +1,7 @@
 /**
  * The test suite for all transports, such as TCP and WebSocket. It checks the rules in ../transport.ts. Each transport
  * has a test file that calls `connectionContract` and passes a function for opening connections. Each file in
- * connection/ contains the tests of one subject.
+ * connection/ tests one aspect of a connection, such as closing or backpressure.
  */
 import { afterEach, describe } from 'vitest';
 import { testBackpressure, testDropping } from './connection/backpressure.ts';

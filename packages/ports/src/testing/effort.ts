@@ -1,8 +1,8 @@
 /**
- * Determines how many random cases a unit test tries. By default a test tries only a few cases. Their seed comes from
- * the environment variable COMMIT_SEED, which changes with each Git commit. To repeat the cases of an earlier run, set
- * TEST_SEED to the seed of that run. `npm run campaign` sets TEST_ROUNDS, so that the tests try more cases
- * (docs/testing.md).
+ * Determines how many random cases a unit test tries. By default a test tries only a few cases. The seed for these
+ * cases comes from the environment variable COMMIT_SEED, which changes with each Git commit. To repeat the cases of an
+ * earlier run, set TEST_SEED to the seed of that run. `npm run campaign` sets TEST_ROUNDS, so that the tests try more
+ * cases (docs/testing.md).
  */
 const env = (): Readonly<Record<string, string | undefined>> =>
   typeof process === 'undefined' ? {} : process.env;

@@ -3,10 +3,10 @@
  *
  * Changes by version:
  *
- * - 1: the type of the key: a group or a transactional id
+ * - 1: the request says whether its key is a group id or a transactional id
  * - 4: several keys in one request, and a list of coordinators in the response (KIP-699)
  * - 5: the error TRANSACTION_ABORTABLE
- * - 6: keys of share groups
+ * - 6: a key type for share groups
  */
 import { array, errorCode, int8, int32, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 3: several members in one request, also by instance id (KIP-345)
+ * - 3: one request can remove several members, and can identify a member by its group instance id (KIP-345)
  * - 5: a reason in the request (KIP-800)
  */
 import { array, errorCode, string } from '../schema/fields.ts';

@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 3: name and version of the client (KIP-511), and features in the response
+ * - 3: the request contains the name and version of the client software (KIP-511), and the response lists features
  * - 4: the response can contain features whose minimum version is 0 (KAFKA-17011)
  *
  * The header of the response always has version 0, even if the response is flexible. If the version of a request is too

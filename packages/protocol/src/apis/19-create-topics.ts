@@ -3,10 +3,10 @@
  *
  * Changes by version:
  *
- * - 4: -1 selects the broker's default number of partitions or replicas
- * - 5: the configuration in the response (KIP-525)
- * - 6: the error THROTTLING_QUOTA_EXCEEDED (KIP-599)
- * - 7: topic ids in the response
+ * - 4: the number of partitions or replicas can be -1, which selects the broker's default
+ * - 5: the response contains the configuration of each topic (KIP-525)
+ * - 6: the response can contain the error THROTTLING_QUOTA_EXCEEDED (KIP-599)
+ * - 7: the response contains the id of each topic
  */
 import { array, boolean, errorCode, int8, int16, int32, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,8 +1,8 @@
 /**
  * Defines the request and response of WatchTree (API key 20105) in version 0, which is flexible.
  *
- * With this request, a client waits until nodes in Odradek's coordination tree change. This tree works like ZooKeeper's
- * tree of znodes (docs/coordination.md). Kafka has no such API.
+ * A client sends this request to wait for changes to the nodes of Odradek's coordination tree. This tree works like
+ * ZooKeeper's tree of znodes (docs/coordination.md). Kafka has no API like WatchTree.
  */
 import { array, boolean, errorCode, int32, int64, int8, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -4,7 +4,7 @@
  *
  * Changes by version:
  *
- * - 4: several transactions in one request between brokers (KIP-890)
+ * - 4: a broker can send several transactions to another broker in one request (KIP-890)
  * - 5: the error TRANSACTION_ABORTABLE
  *
  * Clients use only the versions up to 3.

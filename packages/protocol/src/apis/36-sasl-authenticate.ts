@@ -1,7 +1,7 @@
 /**
  * Defines the request and response of SaslAuthenticate (API key 36) in versions 0 to 2. Version 2 is flexible.
  *
- * New in version 1: the lifetime of the session (KIP-368).
+ * New in version 1: the session lifetime, which tells the client when it has to authenticate again (KIP-368).
  */
 import { bytes, errorCode, int64 } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

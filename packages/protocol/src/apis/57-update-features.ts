@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 1: a downgrade can be safe or unsafe, and a client can have updates validated without applying them
+ * - 1: a downgrade can be safe or unsafe, and a client can ask the broker to validate updates without applying them
  * - 2: if one update fails, all features stay unchanged
  */
 import { array, boolean, errorCode, int8, int16, int32, string } from '../schema/fields.ts';

@@ -1,8 +1,9 @@
 /**
- * Defines the request and response of ConsumerGroupHeartbeat (API key 68) in versions 0 and 1. Both are flexible.
+ * Defines the request and response of ConsumerGroupHeartbeat (API key 68) in versions 0 and 1. Both versions are
+ * flexible.
  *
- * In version 0, the broker creates the member ids. In version 1, members create their ids, and can subscribe to all
- * topics that match a regular expression.
+ * In version 0, the broker creates the member ids. In version 1, each member creates its own id, and can subscribe to
+ * all topics that match a regular expression.
  */
 import { array, errorCode, int32, string, struct, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

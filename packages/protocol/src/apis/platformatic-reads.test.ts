@@ -1,4 +1,7 @@
-/** Encodes responses with this package and decodes them with @platformatic/kafka. The values must stay the same. */
+/**
+ * Encodes responses with @odradek/protocol and decodes them with @platformatic/kafka. The decoded values must equal the
+ * original values.
+ */
 import { seeds } from '@odradek/ports/testing';
 import * as platformatic from '@platformatic/kafka';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,8 @@
 /**
- * Contains functions that declare the fields of a message. A field is plain data: its kind, the versions that contain
- * it, and its default value. Kafka declares its messages in JSON files and generates code from these files. Odradek
- * needs no code generator for messages, because TypeScript infers the types of messages from the field declarations.
+ * Contains functions that declare the fields of a protocol message, such as a request or a response. Each declaration
+ * is plain data: the field's type, the versions that contain the field, and its default value. Kafka declares its
+ * messages in JSON files and generates code from these files. Odradek needs no code generator for messages, because
+ * TypeScript infers the types of messages from the field declarations.
  */
 import type { ErrorCode } from '../error-codes.ts';
 import type { Uuid } from '../ids.ts';

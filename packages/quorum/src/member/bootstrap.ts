@@ -1,8 +1,8 @@
 /**
- * Determines the first voters of a new metadata quorum. Usually the configured voter with the lowest id does this,
- * after all other configured voters have reported an empty log. There is one exception. If voters are added to the
- * configuration of a quorum that had only one voter, the original voter determines the set of voters, even if its id is
- * not the lowest.
+ * Determines the initial set of voters of a new metadata quorum. Usually the configured voter with the lowest id
+ * determines this set, after all other configured voters have reported that their logs are empty. There is one
+ * exception. If voters are added to the configuration of a quorum that had only one voter, the original voter
+ * determines the set of voters, even if its id is not the lowest.
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import { alignmentOf } from './alignment.ts';

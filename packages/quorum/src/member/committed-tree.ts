@@ -1,7 +1,7 @@
 /**
- * Contains the committed metadata of the cluster, as a tree of nodes like ZooKeeper's. Callbacks can watch the tree for
- * changes. A callback is called only after a whole batch of the metadata log has been applied. So the callbacks see the
- * same states of the tree on every member of the metadata quorum.
+ * Contains the committed metadata of the cluster. The metadata is a tree with ZooKeeper's data model. Callbacks can
+ * watch the tree for changes. A callback is called only after a whole batch of the metadata log has been applied. So
+ * the callbacks see the same states of the tree on every member of the metadata quorum.
  */
 import type { Logger } from '@odradek/ports';
 import {

@@ -1,7 +1,7 @@
 /**
- * Tests that a member of the quorum loses no acknowledged change in a power failure. The test repeats one scenario, and
- * each time the power fails before a different disk operation. After the failure, the member starts again. By default,
- * only every sixth disk operation is used as a point of failure.
+ * Tests that a member of the quorum loses no acknowledged change in a power failure. The test repeats one scenario many
+ * times. In each repetition, the power fails before a different disk operation. After the failure, the member starts
+ * again. By default, only every sixth disk operation is used as a point of failure.
  */
 import { MemoryDisk, type MemoryOperation } from '@odradek/storage/memory';
 import { everyNth, seededRandom } from '@odradek/ports/testing';

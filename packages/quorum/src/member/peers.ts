@@ -1,8 +1,8 @@
 /**
  * The interface through which a member of the metadata quorum sends requests to the other members. The broker
- * implements it. The requests and responses are those of Kafka's protocol. If a promise rejects, no response has
- * arrived, and it is unknown whether the other member has processed the request. Implementations need no timeout,
- * because `QuorumMember` already limits each wait.
+ * implements this interface. The requests and responses are those of Kafka's protocol. Each method returns a promise of
+ * the response. If the promise rejects, no response has arrived, and it is unknown whether the other member has
+ * processed the request. Implementations need no timeout, because `QuorumMember` already limits each wait.
  */
 import type {
   BeginQuorumEpochRequest,

@@ -1,6 +1,7 @@
 /**
- * The states of a quorum member that is a voter and has no leader. The voter looks for a leader, asks for pre-votes,
- * and becomes a candidate. quorum-member.machine.ts contains the whole state machine.
+ * Defines the states of a voter in the metadata quorum while the voter knows no leader. The voter first looks for a
+ * leader. If it finds none, it asks the other voters whether they would vote for it (a pre-vote). If a majority agrees,
+ * the voter becomes a candidate. quorum-member.machine.ts contains the whole state machine.
  */
 import {
   failed,

@@ -1,4 +1,7 @@
-/** Types for the state machine of a quorum member: its context, its events, and the names of the member's roles. */
+/**
+ * Each member of the metadata quorum runs a state machine. This file declares the types for the machine's data (its
+ * context), for the machine's events, and for the names of the member's roles.
+ */
 import type { LeaderEpoch, NodeId, Offset, Uuid } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';
 import type { ElectionState } from './election.ts';

@@ -1,7 +1,7 @@
 /**
  * Writes a quorum member's epoch and vote to the file quorum-state. The writes happen in the order in which they were
- * requested. While the metadata log is being truncated or replaced, writes wait. If the disk is full, the write is
- * repeated until there is space.
+ * requested. A write is delayed while the metadata log is being truncated or replaced. If the disk is full, the write
+ * is repeated until there is space.
  */
 import { FullVolumeRetry } from '@odradek/ports';
 import { asError, QuorumError } from '../errors.ts';

@@ -1,7 +1,7 @@
 /**
- * Ends the sessions of clients that have been silent for their session timeout. As in ZooKeeper, the end of a session
- * deletes the session's ephemeral nodes from the metadata tree. Only the leader of the metadata quorum tracks these
- * timeouts. The leader proposes the end of a session, and the session ends when the proposal is committed.
+ * Ends a client's session if nothing arrives from the client within the session timeout. As in ZooKeeper, the end of a
+ * session deletes the session's ephemeral nodes from the metadata tree. Only the leader of the metadata quorum tracks
+ * these timeouts. The leader proposes the end of a session, and the session ends when the proposal is committed.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { SESSION_TICK_MS } from '../limits.ts';

@@ -1,5 +1,5 @@
 /**
- * Tests at which points a quorum member takes snapshots of the metadata. Also tests how the member restores the
+ * Tests that a quorum member takes snapshots of the metadata at the right times. Also tests how the member restores the
  * metadata from a snapshot after a restart.
  */
 import type { MemoryVolume } from '@odradek/storage/memory';

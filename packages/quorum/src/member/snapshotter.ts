@@ -1,7 +1,7 @@
 /**
- * Takes snapshots of the tree that contains the cluster's metadata. The records of the metadata log are applied to this
- * tree. A new snapshot is due when `intervalBytes` bytes of records have been applied since the last snapshot. Only one
- * snapshot is taken at a time.
+ * Takes snapshots of the cluster's metadata. The metadata is a tree, which is built by applying the records of the
+ * metadata log. A new snapshot is due when `intervalBytes` bytes of records have been applied since the last snapshot.
+ * Only one snapshot is taken at a time.
  */
 import type { Logger } from '@odradek/ports';
 import type { Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes Kafka's VotersRecord (KIP-853). This control record contains all voters of the quorum. It
- * replaces the previous VotersRecord.
+ * Encodes and decodes Kafka's VotersRecord (KIP-853). This control record lists all voters of the quorum. Each new list
+ * in the log replaces the previous list.
  */
 import { decode, encode, message, nodeId, Reader } from '@odradek/protocol';
 import { array, int16, int32, string, struct, uint16, uuid } from '@odradek/protocol/schema';

@@ -3,7 +3,7 @@
  * faults. ElectionSafety and LogMatching are names from the Raft paper. A member's tree is its copy of the metadata.
  *
  *   ElectionSafety      an epoch has at most one leader
- *   VoteOnce            a member votes once in an epoch
+ *   VoteOnce            a member votes for at most one candidate in an epoch
  *   LogMatching         batches with the same offset and epoch are the same in all logs
  *   CommittedKept       all members commit the same batches, and a new leader has every committed batch
  *   CommittedDurable    a majority of the voters has every committed batch on its disk

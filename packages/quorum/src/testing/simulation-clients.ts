@@ -1,6 +1,7 @@
 /**
- * The clients of a simulated metadata quorum. They write and read two nodes of the metadata tree, and record all
- * operations. At the end of the simulation this history must be linearizable.
+ * The clients of a simulated metadata quorum. The quorum stores its data in a tree, and the clients write and read the
+ * values at two paths of that tree. Every operation is recorded in a history. At the end of the simulation, the history
+ * must be linearizable.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { Observation } from './linearizability.ts';

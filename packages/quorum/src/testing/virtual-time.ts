@@ -1,6 +1,7 @@
 /**
  * Simulates time for tests of the metadata quorum. The time jumps from one planned event to the next. After each event,
- * all callbacks of settled promises run before time continues. So the same seed always gives the same history.
+ * all callbacks of settled promises run before time continues. So a simulation with the same random seed always runs
+ * the same events in the same order.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

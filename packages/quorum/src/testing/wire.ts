@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes all requests and responses between the quorum members of a test, as on a real connection. So a
- * test fails if the encoding omits a field.
+ * In tests, this module encodes and decodes all requests and responses that the members of the metadata quorum
+ * exchange, as on a real connection. So a test fails if the encoding omits a field.
  */
 import {
   beginQuorumEpochRequest,

@@ -1,7 +1,7 @@
 /**
  * Defines the operations on the metadata tree, and the results of these operations. The tree contains the cluster's
- * metadata (tree.ts), and its operations are like ZooKeeper's. A refused operation changes nothing. Such an operation
- * returns a `TreeError` and does not throw.
+ * metadata (tree.ts). The operations are like ZooKeeper's. If the tree refuses an operation, nothing changes. The
+ * operation then returns a `TreeError` and does not throw.
  */
 import type { TreeLimits } from '../limits.ts';
 import type { AclEntry, NodeAttributes } from './attributes.ts';

@@ -1,6 +1,7 @@
 /**
- * Checks, splits and joins the paths of nodes in the metadata tree. Paths are written as in ZooKeeper, and "/" is the
- * root. Only valid paths are stored in the tree, so other code can split them without a check.
+ * Functions that validate, split and join paths. A path identifies a node in the metadata tree. Paths are written as in
+ * ZooKeeper, and "/" is the root. Only valid paths are stored in the tree, so other code can split a stored path
+ * without validating it.
  */
 import type { TreeLimits } from '../limits.ts';
 

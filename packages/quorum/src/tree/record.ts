@@ -1,9 +1,9 @@
 /**
  * Defines the records of the metadata log. They describe the metadata tree, which has nodes and sessions like
- * ZooKeeper's. A record contains the new state of one tree node or session. A change can have conditions, such as an
- * expected version. The record does not contain these conditions, because the leader checks them before it writes the
- * record. A multi-operation combines several operations into one atomic change. The records of a multi-operation are in
- * one batch, so either all or none of them survive a crash.
+ * ZooKeeper's. A record contains the new state of one tree node or session. A request to change the tree can have
+ * conditions, such as the expected version of a node. The record does not contain these conditions, because the leader
+ * checks them before it writes the record. A multi-operation combines several operations into one atomic change. The
+ * records of a multi-operation are in one batch, so either all or none of them survive a crash.
  */
 import type { NodeAttributes } from './attributes.ts';
 import type { ImportedStat, SessionEnd, SessionId } from './node.ts';

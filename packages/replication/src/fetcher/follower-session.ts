@@ -1,7 +1,7 @@
 /**
- * Contains the follower's side of an incremental fetch session (KIP-227). An incremental request names only two kinds
- * of partitions: those whose position has changed since the last request, and those that the leader must remove from
- * the session.
+ * Contains the follower's side of an incremental fetch session (KIP-227). An incremental request names a partition only
+ * if the partition's fetch parameters (such as the fetch offset) have changed since the last request, or if the leader
+ * must add the partition to the session or remove it.
  */
 import { ErrorCode, type FetchResponse, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { Input, Uuid, fetchRequest } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * The state machine of a `LeaderFetcher`, which copies partitions from one other broker. Its main states are idle,
- * fetching, and backing off after a failure. leader-fetcher.ts sends the requests.
+ * The state machine of a `LeaderFetcher`. A `LeaderFetcher` copies partitions from one other broker. The main states
+ * are idle, fetching, and backing off after a failure. leader-fetcher.ts sends the requests.
  */
 import { fromPromise, setup } from 'xstate';
 import type { NodeId } from '@odradek/protocol';

@@ -3,7 +3,8 @@
  * `follower.replication.throttled.rate`, in bytes per second.
  *
  * Each limit is a token bucket. A full bucket contains as many bytes as the limit allows in one second. A response may
- * take more bytes than the bucket contains. In this case, the next fetch waits until the missing bytes are refilled.
+ * take more bytes than the bucket contains. The level of the bucket is then negative, and the next fetch waits until
+ * the level is above zero again.
  */
 import type { Clock } from '@odradek/ports';
 

@@ -1,6 +1,6 @@
 /**
- * Tests that the simulator's checkers report every broken rule, for example a lost record, and accept correct
- * behaviour.
+ * Tests the simulator's checkers. They must report every violation of a rule, such as the loss of a record. They must
+ * also accept correct behaviour.
  */
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../time/scheduler.ts';

@@ -1,7 +1,7 @@
 /**
- * Checks the records that simulated clients copy in transactions. The clients copy each record of one partition to
- * every partition of another topic. So each partition of the other topic must contain the copies of all records, once
- * and in order.
+ * Checks that records are copied correctly in a simulation. The simulated clients use transactions to copy each record
+ * of one source partition to every partition of a target topic. So each partition of the target topic must contain
+ * exactly one copy of each record, in the original order.
  */
 import type { History } from './history.ts';
 

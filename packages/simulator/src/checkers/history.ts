@@ -1,7 +1,7 @@
 /**
  * Stores the operations of the clients in a simulation run, and their results. Each new result is compared with the
- * earlier ones, and the run ends at the first contradiction. At the end of a run all records are read again, and
- * final-log.ts checks them.
+ * earlier ones, and the run ends at the first contradiction. At the end of a run, a client reads the whole log of each
+ * partition, and final-log.ts checks these logs.
  */
 import type { Scheduler } from '../time/scheduler.ts';
 

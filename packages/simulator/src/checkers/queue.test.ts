@@ -1,7 +1,7 @@
 /**
  * Tests the simulator's check of queues. A queue is a topic that is consumed by a share group. The check must report
- * each lost message. It must also report a message that is delivered more often than the limit allows, is delivered to
- * two members at the same time, or is delivered again after a member has accepted the message.
+ * each lost message. The check must also report three kinds of wrong delivery: a message exceeds the delivery limit,
+ * two members hold a message at the same time, or an accepted message is delivered again.
  */
 import { AcknowledgeType } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Models the log of one replica: the base offset, the epoch and a digest of each batch. The model is built from the
- * appends and truncations that the broker reports. So the simulator knows the log even while the broker is down.
+ * Models the log of one replica. For each batch, the model stores the base offset, the epoch and a digest. The model is
+ * built from the appends and truncations that the broker reports. So the simulator knows the log even while the broker
+ * is down.
  */
 export class ReplicaModel {
   /** The offset of the next record. */

@@ -1,4 +1,4 @@
-/** Kills and pauses clients. */
+/** Injects two kinds of fault into a simulation: killing a client and pausing a client. */
 import type { FaultContext, Undo } from './fault-context.ts';
 
 export function killClient({ randomness, clients, trace }: FaultContext): Undo {

@@ -1,7 +1,7 @@
 /**
- * Defines bugs for the code of consumer groups. Tests add these bugs to the code on purpose, and the simulator must
- * find each bug. The bugs concern groups in which the broker assigns the partitions (KIP-848). known-bug.ts explains
- * where the bugs come from.
+ * Defines deliberate bugs that test the simulator. Tests insert these bugs into the code that implements consumer
+ * groups, and the simulator must find each bug. The bugs concern groups in which the broker assigns the partitions
+ * (KIP-848). known-bug.ts explains where the bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Runs the clients of one simulated cluster, and creates its topics. Also checks the conditions that must be met after
- * the faults have ended, for example that every reader has read everything.
+ * Creates the topics of one simulated cluster, and runs the cluster's clients. The simulator injects faults while the
+ * clients run. After the faults have ended, this file checks the final state. For example, every reader must have read
+ * everything.
  */
 import { checkFinalLog } from '../checkers/final-log.ts';
 import type { PartitionHistory } from '../checkers/history.ts';

@@ -1,7 +1,7 @@
 /**
  * Simulates an application that copies each record of one topic to every partition of another topic. The application
  * reads as a member of a consumer group. It uses one transaction to write the copies and to commit the group's offset.
- * Sometimes the copying fails in the middle of a transaction.
+ * At random, the application simulates a failure in the middle of a transaction.
  */
 import { topic } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';

@@ -1,8 +1,8 @@
 /**
  * Checks the state of the cluster at the end of a simulation:
  *
- * - Both the topic list and the committed offsets of the consumer group agree with the operations that the cluster has
- *   acknowledged.
+ * - The consumer group's committed offsets and the cluster's list of topics agree with the operations that the cluster
+ *   has acknowledged.
  * - No reassignment is in progress.
  * - All replicas are in sync.
  */

@@ -1,6 +1,6 @@
 /**
- * Passes the heartbeat requests of consumer groups (KIP-848) and their successful responses to `OwnershipCheck`
- * (checkers/ownership.ts).
+ * Passes each ConsumerGroupHeartbeat request (KIP-848) to `OwnershipCheck` (checkers/ownership.ts). If the request
+ * succeeds, the check also gets the assignment from the response.
  */
 import { ErrorCode, type ConsumerGroupHeartbeatResponse } from '@odradek/protocol';
 import type { GroupHeartbeat, OwnershipCheck } from '../checkers/ownership.ts';

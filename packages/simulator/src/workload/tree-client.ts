@@ -1,7 +1,8 @@
 /**
- * Simulates an application that uses the coordination tree, which is like ZooKeeper's. The application writes unique
- * values, reads them, and takes a lock from time to time. After writing a node of the tree, the application notifies
- * the other clients directly. These clients read the node at once, and must not get an older value.
+ * Simulates an application that uses the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes. The
+ * application writes unique values, reads them, and takes a lock from time to time. After writing a node, the
+ * application directly notifies its other instances. These instances read the node at once, and must not get an older
+ * value.
  */
 import { Coordination, TreeRefused } from '@odradek/client/coordination';
 import type { TreeCheck } from '../checkers/tree.ts';

@@ -1,8 +1,8 @@
 /**
- * Maps each key of a table to a row. A row is the latest value of one key of a topic. The rows are divided into parts.
- * A snapshot of the table stores each part separately, so only the changed parts have to be written again. A snapshot
- * can store a part in a compact form, as columns (columns.ts). A part that is loaded from such a snapshot keeps the
- * compact form until one of its rows is needed as an object.
+ * Maps each key of a table to a row. A table is built from a topic, and a row is the latest value that the topic has
+ * for one key. The rows are divided into parts. A snapshot of the table stores each part separately, so only the
+ * changed parts have to be written again. A snapshot can store a part in a compact form, as columns (columns.ts). A
+ * part that is loaded from such a snapshot keeps the compact form until one of its rows is needed as an object.
  */
 import { ColumnRows, propertyOf, type Columns } from './columns.ts';
 

@@ -1,7 +1,7 @@
 /**
  * A table has one row for each key of a topic. When enough rows have changed, this module saves a snapshot of the rows
- * in the browser's storage. On the next visit, the web page loads the snapshot, and reads only later records from the
- * table's topic.
+ * in the browser's storage. On the user's next visit, the web page loads the snapshot. From the topic, the page then
+ * reads only the records that are newer than the snapshot.
  */
 import { serdes } from '@odradek/client/serdes';
 import type { Snapshots } from '../snapshots.ts';

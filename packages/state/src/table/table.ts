@@ -1,6 +1,7 @@
 /**
- * Keeps a table in memory. Each row is the latest value of one key of a topic. If the application has changed a row and
- * the change is not sent yet, the changed row takes precedence. This class does no I/O.
+ * Keeps the contents of a topic in memory as a table. The table has one row for each record key, with the latest value
+ * for that key. If the application has changed a row and the change is not sent yet, the table returns the changed row
+ * instead of the value from the topic. This class does no I/O.
  */
 import { PartedMap, sourceOf, type RowSource } from './parted-map.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Finds the rows that the live queries of TanStack DB need. With `syncMode: 'on-demand'`, a collection loads only these
- * rows. So a query of a large table does not wait until all rows are loaded.
+ * Finds the rows that the live queries of TanStack DB need. TanStack DB keeps the rows of a table in a collection. With
+ * `syncMode: 'on-demand'`, the collection loads only the rows that the queries need. So a query does not have to wait
+ * for all rows of a large table.
  */
 import { makeComparator } from '@tanstack/db';
 import type { LoadSubsetOptions } from '@tanstack/db';

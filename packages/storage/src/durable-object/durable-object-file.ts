@@ -1,4 +1,6 @@
-/** Implements one open file of a broker in the storage of a Cloudflare Durable Object. */
+/**
+ * Implements a file that a broker has opened. The file's data is kept in the storage of a Cloudflare Durable Object.
+ */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import { closedError, countError, growthError } from '../volume-errors.ts';
 import type { FileTables } from './file-tables.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements `Volume`, the interface for the files of a broker, in the storage of a Cloudflare Durable Object.
- * Cloudflare never runs two instances of the same Durable Object at once, so the files have only one owner. An attempt
- * to open a second volume in the same Durable Object fails.
+ * Keeps the files of a broker in the storage of a Cloudflare Durable Object. Implements `Volume`, the interface through
+ * which a broker accesses its files. Cloudflare never runs two instances of the same Durable Object at once, so the
+ * files have only one owner. An attempt to open a second volume in the same Durable Object fails.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -1,6 +1,6 @@
 /**
- * The methods of a Durable Object's `ctx.storage` that a broker uses to store its files. The Durable Object must have
- * the SQLite storage backend.
+ * A broker can store its files in a Cloudflare Durable Object. This file declares the methods of the Durable Object's
+ * `ctx.storage` that the broker needs for this purpose. The Durable Object must have the SQLite storage backend.
  */
 export interface DurableObjectStorageLike {
   readonly sql: {

@@ -1,4 +1,7 @@
-/** Opens an IndexedDB database as a volume, in which a broker in a browser stores its files. */
+/**
+ * Opens an IndexedDB database as a `Volume`, the interface through which a broker stores its files. Brokers that run in
+ * a browser can use this volume.
+ */
 import type { Volume } from '@odradek/ports';
 import { takeWebLock } from '../web-lock.ts';
 import { Database, type Durability } from './database.ts';

@@ -1,6 +1,6 @@
 /**
- * An open file in an IndexedDB database. A caller may start several appends without waiting. If one append fails, all
- * later appends and syncs fail until the file is truncated. So the file never has a gap.
+ * An open file in an IndexedDB database. A caller may call `append` several times without waiting. If one of these
+ * calls fails, all later calls to `append` and `sync` fail until the file is truncated. So the file never has a gap.
  */
 import type { AppendFile, VolumeError } from '@odradek/ports';
 import { appendFailedError, closedError, countError, growthError } from '../volume-errors.ts';

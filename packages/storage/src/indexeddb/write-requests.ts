@@ -1,6 +1,6 @@
 /**
- * Declares the types of write requests, for example to append to a file or to truncate it. These requests wait in a
- * queue until group-writer.ts writes them to IndexedDB.
+ * Declares the types for requests that change a file, such as a request to append bytes or to truncate the file. These
+ * requests wait in a queue until group-writer.ts writes them to IndexedDB.
  */
 import type { VolumeError } from '@odradek/ports';
 import type { WriteTransaction } from './schema.ts';

@@ -1,7 +1,7 @@
 /**
  * Implements `Volume` on a simulated disk in memory. `Volume` is the interface through which a broker accesses its
- * files. The file operations use no timers, unless a test delays the disk (`pace`, `hold`). So simulations can run in
- * virtual time.
+ * files. The file operations set no timers of their own, so a simulation can run them on a simulated clock. A test can
+ * delay the operations with the disk's option `pace`, or block them with the disk's method `hold`.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -1,4 +1,4 @@
-/** Creates folders durably. */
+/** Creates a folder and calls fsync on its parent folder, so that the new folder survives a crash of the machine. */
 import { dirname } from 'node:path';
 import { VolumeError } from '@odradek/ports';
 import { isErrorOf, type Io } from './io.ts';

@@ -1,6 +1,7 @@
 /**
- * Combines sync requests for a file, so that many callers share one sync (group commit). Only one sync runs at a time.
- * Requests that arrive during a sync share the next sync. Writes continue during a sync.
+ * Combines requests to sync a file to disk, so that one sync serves many callers (group commit). Only one sync runs at
+ * a time. If requests arrive while a sync is running, these requests share a later sync. Callers can continue to write
+ * to the file during a sync.
  */
 import type { VolumeError } from '@odradek/ports';
 

@@ -1,4 +1,7 @@
-/** Opens a folder of the file system as a volume, in which a broker in Node stores its files. */
+/**
+ * Opens a folder of the file system as a `Volume`, for a broker that runs in Node. `Volume` is the interface through
+ * which a broker stores its files.
+ */
 import * as nodeFs from 'node:fs';
 import type { BufferPool, Volume } from '@odradek/ports';
 import { createIo, type NodeFs } from './io.ts';

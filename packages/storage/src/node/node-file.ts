@@ -1,6 +1,7 @@
 /**
- * Implements `AppendFile`, the interface for a broker's open files, on a file system. The class uses `FileWriter` to
- * combine small appends into larger writes. It uses `GroupSync` to combine simultaneous sync requests into one sync.
+ * `AppendFile` is the interface for a broker's open files. `NodeFile` implements this interface on a file system.
+ * `NodeFile` uses `FileWriter` to combine small appends into larger writes, and `GroupSync` to combine simultaneous
+ * sync requests into one sync.
  */
 import { VolumeError, type AppendFile, type BufferPool } from '@odradek/ports';
 import { closedError, countError, growthError, syncFailedError } from '../volume-errors.ts';

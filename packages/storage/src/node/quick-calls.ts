@@ -1,5 +1,5 @@
 /**
- * Runs short file system calls synchronously instead of in Node's thread pool. The short calls are small reads, small
+ * Runs short calls to the file system synchronously, not in Node's thread pool. The short calls are small reads, small
  * writes, and calls such as open, stat and rename. The kernel serves such a call from its caches in a few microseconds.
  * A round trip to the thread pool takes ten times as long. Flushes always use the thread pool.
  *

@@ -1,4 +1,7 @@
-/** The real file system with injected faults, for tests: failing calls, short writes and delays. */
+/**
+ * Wraps the real file system so that tests can inject faults. A test can make a call fail, delay a call, or limit the
+ * number of bytes that each write stores.
+ */
 import * as nodeFs from 'node:fs';
 import type { NodeFs } from './io.ts';
 

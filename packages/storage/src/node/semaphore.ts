@@ -1,7 +1,8 @@
 /**
  * Limits how many tasks run at the same time. Waiting tasks start in the order in which they were passed to `run`. The
  * broker's file storage (the volume) uses this class for operations that open a file or a folder for a short time. Each
- * operation needs a file descriptor, and thousands of operations may be requested at once.
+ * operation needs a file descriptor, and thousands of operations may be requested at once. Without a limit, the process
+ * could run out of file descriptors.
  */
 export class Semaphore {
   readonly #runningMax: number;

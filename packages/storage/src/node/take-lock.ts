@@ -1,7 +1,7 @@
 /**
- * Creates the lock file of a folder, or replaces the lock file of a process that has ended. Node has no lock that the
- * system releases when a process ends, so old lock files stay. If several processes try to replace a lock file at the
- * same time, only one succeeds.
+ * Locks a folder by creating a lock file. Node offers no lock that the operating system releases when a process ends.
+ * So a process can leave a stale lock file behind, and this module replaces such a file. If several processes try to
+ * replace a lock file at the same time, only one succeeds.
  */
 import { join } from 'node:path';
 import { VolumeError } from '@odradek/ports';

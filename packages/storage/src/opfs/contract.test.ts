@@ -1,7 +1,7 @@
 /**
- * Tests a broker's storage in the browser's origin private file system (OPFS). These are the tests that every
- * implementation of `Volume` must pass. They run in a worker, because only workers have synchronous access to the
- * files.
+ * Tests a broker's storage in the browser's origin private file system (OPFS). This file runs the tests that every
+ * implementation of the storage interface `Volume` must pass. The tests run in a worker, because only workers have
+ * synchronous access to the files.
  */
 import { expect, it } from 'vitest';
 import { outcomesFrom } from './run-in-worker.testing.ts';

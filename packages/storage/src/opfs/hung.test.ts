@@ -1,6 +1,7 @@
 /**
- * Tests that a new worker can take over a broker's files in OPFS while the old worker hangs. When the old worker
- * resumes, its writes must fail. Only Chromium supports such a takeover.
+ * Tests that a new worker can take over a broker's files while the old worker hangs. The files are in the browser's
+ * origin private file system (OPFS). When the old worker resumes, its writes must fail. Only Chromium supports such a
+ * takeover.
  */
 import { expect, it } from 'vitest';
 import { server } from 'vitest/browser';

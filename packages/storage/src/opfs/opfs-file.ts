@@ -1,7 +1,7 @@
 /**
  * A file that a broker has opened in the browser's origin private file system (OPFS). The methods `append`, `truncate`
- * and `read` do their work synchronously, so they take effect in the order of the calls. Requests to flush the file
- * (`sync`) wait for the next turn of the event loop, and then run together (group-flush.ts).
+ * and `read` do their work synchronously, so they take effect in the order of the calls. The method `sync` waits for
+ * the next turn of the event loop. One flush then serves all waiting calls of `sync` (group-flush.ts).
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import {

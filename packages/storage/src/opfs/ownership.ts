@@ -1,7 +1,7 @@
 /**
- * Ensures that only one worker owns a broker's files, even if the previous owner hangs (fencing). Each owner has a
- * number, and one shared file contains the number of the present owner. After a flush, an owner checks that this file
- * still contains its own number. Only then does the owner report the data as durable.
+ * Uses fencing to ensure that only one worker owns a broker's files, even if the previous owner hangs. Each owner has a
+ * number, and one shared file contains the number of the current owner. After a flush, a worker reads the shared file.
+ * The worker reports the data as durable only if the number in that file is still the worker's own.
  */
 import { readUpTo, writeAll, type Directory, type SyncHandle } from './handles.ts';
 import { openHandle } from './open-handle.ts';

@@ -1,6 +1,7 @@
 /**
- * Runs tests in a worker. The worker uses vitest's own runner, so the test files use the normal `describe`, `it` and
- * `expect`. The worker sends the results to the page, which reports each of them as a test.
+ * Runs tests in a web worker. The worker uses vitest's own runner, so the test files use the normal `describe`, `it`
+ * and `expect`. The worker sends the results to the page that started the worker. The page reports each result as a
+ * test.
  */
 import { startTests } from 'vitest/internal/browser';
 

@@ -1,6 +1,6 @@
 /**
- * Reads DER, the encoding of certificates and PKCS #12 files (X.690). Supports only the parts of DER that these files
- * use.
+ * Reads data in the DER encoding (X.690). Certificates and PKCS #12 files use this encoding. Only the parts of DER that
+ * occur in these two formats are supported.
  */
 
 export interface DerNode {

@@ -1,7 +1,7 @@
 /**
  * Formats the subject of a certificate as Java does (RFC 2253). Kafka's ACLs and ssl.principal.mapping.rules refer to
- * this text. Node's own format differs from Java's in the order of the subject's parts, and in which characters are
- * escaped.
+ * subjects in this format. Node's own format differs from Java's in the order of the subject's parts, and in which
+ * characters are escaped.
  */
 import { Tag, childrenOf, present, readNodes, readObjectIdentifier, type DerNode } from './der.ts';
 

@@ -1,8 +1,8 @@
 /**
  * Opens the bus of a web page. The bus consists of a broker that all tabs share, and a client of this broker. With the
  * option `upstream`, the bus also connects to a server. This module is the only part of the bus that a page loads
- * before rendering. When the page calls `openBus`, that function loads the broker's worker and most of the client
- * (tab-bus.ts) in parallel.
+ * before rendering. The broker's worker and most of the client (tab-bus.ts) are loaded later, in parallel, when the
+ * page calls `openBus`.
  */
 import { Cluster } from '@odradek/client/cluster';
 import type { Credentials } from '../credentials/token-source.ts';

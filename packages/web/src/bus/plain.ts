@@ -1,8 +1,8 @@
 /**
- * Checks a message before it is stored as JSON by channel.ts, Odradek's durable replacement for BroadcastChannel. The
- * check throws if JSON would silently change the message. For example, the message must not contain a map, a date or a
- * buffer, and its arrays must not contain `undefined`. The browser's BroadcastChannel, in contrast, accepts all of
- * these values.
+ * Odradek's durable replacement for BroadcastChannel (channel.ts) stores messages as JSON. `assertPlain` checks each
+ * message first, and throws if JSON would silently change the message. For example, the message must not contain a map,
+ * a date or a buffer, and its arrays must not contain `undefined`. The browser's BroadcastChannel, in contrast, accepts
+ * all of these values.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

@@ -1,7 +1,8 @@
 /**
  * Defines `TabBus`, the client in one browser tab. All tabs share one local broker, and each tab uses this broker
- * through a `TabBus`. `TabBus` extends `Bus`, the general client class of packages/client. `TabBus` creates topics on
- * first use. It also adds functions for working with a remote broker (the server), such as `publish` and `flush`.
+ * through a `TabBus`. `TabBus` extends `Bus`, the general client class of packages/client. `TabBus` creates a topic
+ * when the topic is first used. `TabBus` also adds methods such as `publish` and `flush`, which work with a remote
+ * broker (the server).
  */
 import { Bus, toRecord } from '@odradek/client';
 import type {

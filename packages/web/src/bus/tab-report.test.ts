@@ -1,7 +1,7 @@
 /**
  * Tests what a page learns about the state of the shared broker. All tabs share one broker, which runs in the worker of
- * one tab. When another tab takes over and starts a new broker, the old broker may still be stopping. The page must not
- * see the problems of the old broker.
+ * one tab. When another tab starts a new broker to replace the old one, the old broker may still be stopping. The page
+ * must not see the problems of the old broker.
  */
 import type { BusStatus } from '@odradek/client';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * The messages between browser tabs and the worker that runs the tabs' shared cluster of brokers. The messages are sent
- * over a BroadcastChannel.
+ * Browser tabs can share a cluster of brokers, which runs in a worker. This file defines the messages between the tabs
+ * and that worker. The messages are sent over a BroadcastChannel.
  */
 
 export type BrokerState =

@@ -1,6 +1,7 @@
 /**
- * Creates the workers of pages that use the package `odradek`. The worker's program is a string in a module of the
- * package. So a bundler sees only an ordinary import, and does not have to create a separate file for the worker.
+ * Creates Web Workers for a web page that imports the package `odradek`. One module of that package contains the
+ * worker's code as a string. So a bundler sees only an ordinary import, and does not have to create a separate file for
+ * the worker.
  */
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
 import { loadProgram } from 'odradek:worker-program';

@@ -1,6 +1,6 @@
 /**
  * Replaces Node's Buffer when KafkaJS 2.2.4 runs in a web page. The class has only the methods that KafkaJS uses.
- * Numbers are big-endian, text is UTF-8, and `slice` returns a view.
+ * Numbers are big-endian, and text is UTF-8. `slice` returns a view of the same bytes, not a copy.
  */
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,7 +1,7 @@
 /**
- * Decides which topics a browser copies from a server. The broker in the browser needs this selection even before it
- * can reach the server. A client may request a selected topic that has not been copied yet. In that case, the broker
- * must not create an empty topic with the same name.
+ * Decides which topics a browser copies from a server. A client may ask the broker in the browser for a selected topic
+ * that has not been copied yet. In that case, the broker must not create an empty topic with the same name. So the
+ * broker needs to know the selection even before the server is reachable.
  */
 import { topicSelector } from '@odradek/broker/topic-patterns';
 

@@ -1,8 +1,8 @@
 /**
  * Opens connections from a browser tab to the leader. The leader is the worker that runs one or more brokers for all
- * tabs. For each connection, the tab sends the address of the target broker. The tab closes all connections when
- * another worker becomes the leader, or when the leader sends no more heartbeats. The client then opens new
- * connections.
+ * tabs. For each connection, the tab tells the leader the address of the broker to connect to. The tab closes all
+ * connections when another worker becomes the leader, or when the leader stops sending heartbeats. The Kafka client in
+ * the tab then opens new connections.
  */
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';

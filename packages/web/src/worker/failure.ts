@@ -1,4 +1,4 @@
-/** Converts the failure of a worker to an error for the page. */
+/** Converts a failure that the broker's web worker reports into an `Error` object for the web page. */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 import type { Failure } from './control.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Tests when a broker in a browser considers its storage unusable: after several failed reads in a row, or when the
- * storage is closed.
+ * Tests that a broker in a browser considers its storage unusable in two cases: the storage is closed, or several
+ * attempts to read fail in a row.
  */
 import { VolumeError, type Clock, type Volume, type VolumeErrorKind } from '@odradek/ports';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Copies a tree of nodes (znodes) from a running ZooKeeper server to Odradek. ZooKeeper has no atomic read of a whole
- * tree. So the import reads all copied nodes a second time, and reports those that have changed in the meantime.
+ * Copies a tree of nodes (znodes) from a running ZooKeeper server to Odradek. Nodes can change during the import, and
+ * ZooKeeper offers no way to read a whole tree atomically. So after copying, this module checks the nodes in ZooKeeper
+ * again and reports those that have changed.
  */
 import { childPath, parentOf } from '@odradek/quorum';
 import { CONFIG_PATH, QUOTA_PATH, SYSTEM_PATH } from '../paths.ts';

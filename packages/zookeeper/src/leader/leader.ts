@@ -3,10 +3,10 @@
  * ZooKeeper's leader, and runs this code. The leader executes the calls that the brokers send to it. A call is one
  * operation, such as a write request or the renewal of a session (calls.ts).
  *
- * The leader remembers which connection owns each session. If a write request of the session comes from another
- * connection, the leader rejects the request. So a delayed write request from a client's old connection cannot take
- * effect after the write requests from the client's new connection. A new leader does not know which connections own
- * the sessions, so all clients have to connect again, as with Apache ZooKeeper.
+ * The leader remembers which connection owns each session. If a write request for a session comes from a connection
+ * that does not own the session, the leader rejects the request. So a delayed write request from a client's old
+ * connection cannot take effect after the write requests from the client's new connection. A new leader does not know
+ * which connections own the sessions, so all clients have to connect again, as with Apache ZooKeeper.
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';

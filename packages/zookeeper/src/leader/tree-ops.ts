@@ -1,6 +1,6 @@
 /**
- * Converts a write request from a ZooKeeper client into an operation on the metadata tree. Odradek stores the znodes in
- * this tree.
+ * Converts a write request from a ZooKeeper client into an operation on the metadata tree. This tree holds the metadata
+ * of the cluster, and Odradek also stores the znodes there.
  */
 import type { TreeOp } from '@odradek/quorum';
 import { toStoredAcl } from '../access/acls.ts';

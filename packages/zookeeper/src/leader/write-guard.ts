@@ -1,7 +1,7 @@
 /**
- * Checks the ACLs and quotas for the operations in one write of a ZooKeeper client. The leader of the metadata quorum
- * runs these checks when it decides whether to accept the write. The checks read the metadata tree, which stores
- * ZooKeeper's nodes. This tree contains all earlier writes, including writes that are not committed yet.
+ * Checks each operation in a ZooKeeper client's write request against the ACLs and quotas. The leader of the metadata
+ * quorum runs these checks when it decides whether to accept the write. The checks are based on the metadata tree,
+ * which stores the znodes. This tree contains all earlier writes, including writes that are not committed yet.
  */
 import {
   NodePermission,

@@ -1,8 +1,8 @@
 /**
  * Sends calls to the leader of the metadata quorum. A call is one operation, such as a client's write or the renewal of
- * a session. One request can contain many calls. This server keeps a copy of the coordination tree, and answers a call
- * only after the call's changes are in this copy. So a client reads its own writes, and gets its watch events before
- * the response.
+ * a session. One request can contain many calls. The server that sends a call has its own copy of the coordination tree
+ * (the tree of znodes). That server answers the client only after the call's changes are in this copy. So a client can
+ * always read what it has written, and receives its watch events before the response.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import type { Answer, Call, LeaderResponse } from '../leader/calls.ts';

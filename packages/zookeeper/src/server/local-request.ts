@@ -1,6 +1,6 @@
 /**
  * Declares the types for ZooKeeper requests that a broker answers locally. The cluster stores its metadata in a tree of
- * nodes, and the broker answers these requests from its own copy of the tree.
+ * ZooKeeper nodes (znodes). The broker answers these requests from its own copy of the tree.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';

@@ -1,6 +1,6 @@
 /**
- * Answers the ZooKeeper requests that a server handles itself, such as reads, watches and logins. The server does not
- * forward these requests to the leader of the metadata quorum.
+ * Answers the ZooKeeper requests that a server handles itself, such as requests to read a znode, to set a watch or to
+ * log in. The server does not forward these requests to the leader of the metadata quorum.
  */
 import { MalformedFrame, type Reader } from '@odradek/protocol';
 import { logIn } from '../access/caller.ts';

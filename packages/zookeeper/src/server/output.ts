@@ -1,4 +1,4 @@
-/** Collects the responses and watch events for one client, and sends them together. */
+/** Collects the messages for one client (responses and watch notifications), and sends the messages together. */
 import type { Connection } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import { Code, Xid, type EventType } from '../wire/codes.ts';

@@ -1,7 +1,8 @@
 /**
- * Executes the requests of one client in the order in which they arrive. Write requests are forwarded to the leader of
- * the metadata quorum, and do not wait for earlier write requests. A read request waits for earlier write requests. A
- * write request waits for earlier read requests, because these read requests must not see the result of the write.
+ * Executes the requests of one ZooKeeper client in the order in which they arrive. The server forwards each write
+ * request to the leader of the metadata quorum, without waiting for the responses to earlier write requests. A read
+ * request waits for earlier write requests. A write request waits for earlier read requests, because these read
+ * requests must not see the result of the write.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';

@@ -1,8 +1,8 @@
 /**
- * Each broker can run this server for ZooKeeper clients. The server uses the broker's copy of the metadata tree to
- * answer read requests and to trigger watches. When a client sends a write request or a session request, the server
- * forwards the request to the broker that leads the metadata quorum. The ZooKeeper server of that broker handles the
- * request.
+ * Each broker can run this server for ZooKeeper clients. The znodes are stored in the metadata tree, which also holds
+ * the cluster's metadata. The server uses the broker's copy of this tree to answer read requests and to trigger
+ * watches. If a request writes to the tree, or opens, renews or closes a session, the server forwards the request to
+ * the broker that leads the metadata quorum. The ZooKeeper server of that broker handles the request.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';

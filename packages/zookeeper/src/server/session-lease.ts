@@ -3,11 +3,10 @@
  * is certain to exist.
  *
  * A renewal keeps the session alive for one session timeout. Whenever the client receives a response from this server,
- * the client assumes that its session stays alive for another two thirds of the timeout. These two thirds must end
- * before the session can expire. So the server responds to the client only during the first third of the timeout. The
- * server measures this time from the moment when it sent its last successful renewal. A renewal is successful when the
- * leader has confirmed it. Because of this time limit, the client notices a lost connection before the leader can give
- * the client's locks to other clients.
+ * the client assumes that its session stays alive for another two thirds of the timeout. The session must not expire
+ * during that period. So the server responds to the client only during the first third of the timeout. The server
+ * measures the timeout from the moment when it sent the last renewal that the leader has confirmed. With this rule, the
+ * client notices a lost connection before the leader can give the client's locks to other clients.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';

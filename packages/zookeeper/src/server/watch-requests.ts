@@ -1,4 +1,7 @@
-/** Answers the requests that add, restore and remove watches. */
+/**
+ * Answers the requests with which ZooKeeper clients add, restore and remove watches. A watch notifies a client when a
+ * node changes.
+ */
 import type { Reader } from '@odradek/protocol';
 import type { TreeNode } from '@odradek/quorum';
 import { toTree } from '../paths.ts';

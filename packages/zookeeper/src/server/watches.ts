@@ -1,4 +1,7 @@
-/** Keeps the watches of the clients of one server, and notifies the clients when the tree changes. */
+/**
+ * Stores the watches that ZooKeeper clients have set on this server. When a change in the tree of znodes matches a
+ * watch, the server notifies the client that set the watch.
+ */
 import {
   parentOf,
   TREE_LIMITS,

@@ -1,4 +1,7 @@
-/** Encodes ZooKeeper's write requests for tests. Each write can be sent alone or as part of a multi-operation. */
+/**
+ * Encodes ZooKeeper's write requests for tests. Each write can be sent alone or as part of a multi request, which
+ * applies several operations atomically.
+ */
 import { utf8Encode } from '@odradek/protocol';
 import type { AclEntry } from '@odradek/quorum';
 import { OPEN_ACL } from '../access/acls.ts';

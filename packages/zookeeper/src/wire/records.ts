@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes structures that occur in several ZooKeeper messages: ACLs, the headers inside a `multi` request
- * or response, and the Stat (the metadata of a znode).
+ * Encodes and decodes structures that occur in several ZooKeeper messages, such as ACLs and the Stat (the metadata of a
+ * znode). Also encodes and decodes the headers inside `multi` requests and responses.
  */
 import type { Reader } from '@odradek/protocol';
 import type { AclEntry, TreeNode } from '@odradek/quorum';

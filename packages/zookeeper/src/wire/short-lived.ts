@@ -1,6 +1,7 @@
 /**
- * Copies small byte arrays into shared buffers. Allocating a separate buffer for a copy would cost more than all other
- * work for a request. A copy keeps the whole shared buffer in memory, so do not keep a copy for long.
+ * Makes copies of small byte arrays, and puts many copies into one larger buffer. Allocating a separate buffer for each
+ * copy would cost more than all other work for a request. Use a copy only for a short time, because the whole buffer
+ * stays in memory as long as the copy is referenced.
  */
 const BUFFER_BYTES = 8 * 1024;
 const COPY_BYTES_MAX = 1024;

@@ -1,7 +1,8 @@
 /**
  * A gateway forwards the requests of clients to a Kafka cluster. When these clients reach the end of a partition, this
  * module waits for new records on their behalf. If many clients wait for records from the same partition, the gateway
- * sends only one fetch request for this partition. The same request can contain other partitions with the same leader.
+ * sends only one fetch request for this partition. One fetch request can cover several partitions that have the same
+ * leader.
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Uuid } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Logs each refused request, as Kafka's authorizer does. Each principal gets at most five lines per second, so that a
- * client cannot fill the disk. Further refusals are only counted, and the count is logged at the end of the second.
+ * Writes a log line when a request is refused, as Kafka's authorizer does. The broker writes at most five such lines
+ * per second for each principal, so that a client cannot fill the disk. Further refusals are only counted, and the
+ * count is logged at the end of the second.
  */
 import type { Clock, LogFields, Logger } from '@odradek/ports';
 

@@ -1,7 +1,7 @@
 /**
  * Parses the value of `sasl.jaas.config`. The value names a Java login module with its options, for example
- * `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";`. Error messages contain no
- * values of options, because these may be passwords.
+ * `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";`. An option's value may be a
+ * password, so error messages never include the values of options.
  */
 
 export interface JaasConfig {

@@ -1,6 +1,6 @@
 /**
- * The mechanism OAUTHBEARER (RFC 7628): the client sends a signed token, which an identity provider has issued. The
- * session ends when the token expires, or after `connections.max.reauth.ms` if that is earlier.
+ * The SASL mechanism OAUTHBEARER (RFC 7628): the client sends a signed token, which an identity provider has issued.
+ * The session ends when the token expires, or after `connections.max.reauth.ms`, whichever comes first.
  */
 import type { VerifyToken } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol';

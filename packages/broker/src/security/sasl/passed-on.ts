@@ -1,7 +1,8 @@
 /**
  * Reads the logins that clients send to a gateway. A gateway is a server that forwards requests to a Kafka cluster. The
- * gateway passes each login on to the cluster, which checks the password or the token. SCRAM logins cannot be passed
- * on, because the client never sends its password.
+ * gateway passes each login on to the cluster, which checks the password or the token. The gateway needs the password
+ * or the token to log in to the cluster. So it cannot pass on SCRAM logins, in which the client never sends its
+ * password.
  */
 import { base64ToBytes } from '@odradek/protocol/sasl';
 import { utf8Decode } from '@odradek/protocol';

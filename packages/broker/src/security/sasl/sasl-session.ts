@@ -1,7 +1,8 @@
 /**
  * Handles the SASL authentication of one connection. The client chooses a mechanism with SaslHandshake, and then sends
- * tokens in SaslAuthenticate requests. If the login fails, the connection ends. If the session has a time limit, the
- * client later has to authenticate again (KIP-368).
+ * the mechanism's messages (tokens) in SaslAuthenticate requests. If the authentication fails, the connection ends. If
+ * it succeeds, a session begins. If this session has a time limit, the client later has to authenticate again
+ * (KIP-368).
  */
 import type { Clock } from '@odradek/ports';
 import {

@@ -1,7 +1,8 @@
 /**
- * Keeps the SCRAM credentials of the cluster's metadata in memory, by mechanism and user. If a user does not exist, the
- * login continues with an invented credential (a decoy), and fails as if the password were wrong. So a client cannot
- * find out which users exist. The salt of a decoy depends on the user name, and is the same on all brokers.
+ * The cluster's metadata contains the SCRAM credentials of the users. This module keeps these credentials in memory,
+ * indexed by mechanism and user name. If a user does not exist, the login continues with an invented credential (a
+ * decoy), and fails as if the password were wrong. So a client cannot find out which users exist. The salt of a decoy
+ * depends on the user name, and is the same on all brokers.
  */
 import type { Cryptography } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';

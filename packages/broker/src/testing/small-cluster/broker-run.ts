@@ -1,6 +1,6 @@
 /**
  * Simulates one process of a broker, from its start to its end. The broker opens its log, registers itself, and sends
- * heartbeats. It is the leader or a follower of the cluster's only partition.
+ * heartbeats. The cluster has only one partition, and the broker is the leader or a follower of this partition.
  */
 import { PartitionLog, type LogConfig, type LogCorruptError, type LogEnd } from '@odradek/log';
 import { silentLogger } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Implements a counter that several processes can increase at the same time. A process reads the counter and writes the
- * new sum. The write is refused if another process has changed the counter in the meantime. Then the process reads the
- * counter again and repeats the write.
+ * Implements a counter that several processes can increase at the same time. A process reads the counter, adds a
+ * number, and writes the sum. The write is refused if another process has changed the counter in the meantime. In that
+ * case, the first process reads the counter again and retries with the new value.
  */
 import { utf8Decode } from '@odradek/protocol';
 import { parentOf } from '../tree-path.ts';

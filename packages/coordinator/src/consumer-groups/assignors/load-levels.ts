@@ -1,7 +1,7 @@
 /**
- * Finds the member that has the fewest or the most partitions, without a search through all members. Members with the
- * same number of partitions are in one set. Within a set, the member that was added first is found first. Each member
- * is represented by a number, its index in the input of the assignor.
+ * Finds the group member that has the fewest or the most partitions, without a search through all members. Members with
+ * the same number of partitions are in one set. Within a set, the member that was added first is found first. Each
+ * member is identified by its index in the assignor's list of members.
  */
 export class LoadLevels {
   readonly #loads: readonly number[];

@@ -1,6 +1,7 @@
 /**
- * A simulated broker for tests of share groups. It has the log of one partition of __consumer_offsets, and a share
- * coordinator with its own log. Tests can delay or refuse appends. A restart reads both logs again.
+ * A simulated broker for tests of share groups. The broker has the log of one partition of __consumer_offsets. It also
+ * has a share coordinator, which has a second log. A test can make the broker delay or refuse to append records. When
+ * the broker restarts, it reads both logs again.
  */
 import { silentLogger } from '@odradek/ports';
 import { ErrorCode, Reader } from '@odradek/protocol';

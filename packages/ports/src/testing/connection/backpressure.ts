@@ -1,6 +1,6 @@
 /**
- * Tests a connection whose receiver does not read. The connection must slow the sender down, and `destroy` must drop
- * queued bytes.
+ * Tests a connection whose receiver does not read. The connection must slow the sender down. If the sender calls
+ * `destroy`, the connection must drop the bytes that are still queued.
  */
 import { expect, it } from 'vitest';
 import { nextTurn, patternBytes, Recorder } from './recorder.ts';

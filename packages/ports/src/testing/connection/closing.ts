@@ -1,4 +1,4 @@
-/** Tests what happens at both ends when one end closes or destroys the connection. */
+/** Tests what happens at both ends of a connection when one end closes or destroys the connection. */
 import { expect, it } from 'vitest';
 import { nextTurn, patternBytes, Recorder, sameBytes } from './recorder.ts';
 import type { ConnectionSubject } from './subject.ts';

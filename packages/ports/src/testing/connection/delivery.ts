@@ -1,6 +1,6 @@
 /**
- * Tests that bytes arrive in order. Also tests that no bytes arrive before the receiver has called `start`, or while
- * the receiver has paused the connection.
+ * Tests that a connection delivers bytes in the order in which they were sent. The connection must deliver nothing
+ * until the receiver calls `start`. It must also deliver nothing while the receiver has paused it.
  */
 import { expect, it } from 'vitest';
 import { patternBytes, Recorder, sameBytes } from './recorder.ts';

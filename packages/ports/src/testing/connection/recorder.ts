@@ -1,4 +1,7 @@
-/** A connection handler that records the calls it receives. This file also creates the bytes that the tests send. */
+/**
+ * Helpers for the tests of connections. `Recorder` is a connection handler that keeps track of the calls to its
+ * methods. `patternBytes` creates the bytes that the tests send.
+ */
 import type { Connection, ConnectionHandler } from '../../transport.ts';
 
 /** The constructor starts the connection. */

@@ -1,5 +1,5 @@
 /**
- * Tests which files and bytes a volume (a store for files) still contains after a crash of the machine. The tests check
+ * Tests that a volume (a store for files) keeps the right files and bytes when the machine crashes. The tests check
  * rules 2 and 3 in the comment on `VolumeTraits` (ports/src/volume.ts). If the test setup of a volume cannot simulate a
  * crash, the tests do nothing.
  */

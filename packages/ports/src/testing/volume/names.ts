@@ -1,4 +1,7 @@
-/** Tests which file names are valid, how names are listed, and when a file can be opened. */
+/**
+ * Tests the file names of a volume (a broker's file storage): which names are valid, how names are listed, and when a
+ * file can be opened.
+ */
 import { describe, expect, it } from 'vitest';
 import { FILE_NAME_LENGTH_MAX, FILE_NAME_SEGMENT_LENGTH_MAX } from '../../volume.ts';
 import { pattern, refused, text, whole, type VolumeSubject } from './subject.ts';

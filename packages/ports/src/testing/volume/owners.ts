@@ -1,6 +1,6 @@
 /**
- * Tests that only one owner at a time can open a volume, the storage of a broker. A closed volume must refuse all
- * operations.
+ * A volume is the storage of a broker. This file tests that only one owner at a time can open a volume. A closed volume
+ * must refuse all operations.
  */
 import { describe, expect, it } from 'vitest';
 import type { AppendFile } from '../../volume.ts';

@@ -1,6 +1,6 @@
 /**
- * For tests: a worker that takes part in the election of a leader. While it leads, it echoes each message of a client,
- * with the worker's id as a prefix.
+ * A web worker for tests of the leader election among browser tabs. While this worker is the leader, it echoes each
+ * message that a client sends. The reply starts with the worker's id.
  */
 import { createBrowserClock } from '../../host.ts';
 import { hang } from '../../worker/hang-on-request.testing.ts';
