@@ -189,7 +189,9 @@ export const FILE_NAME_LENGTH_MAX = 768;
  */
 export const SMALL_FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-const fileNamePattern = /^[A-Za-z0-9._-]+(?:\/[A-Za-z0-9._-]+)*$/;
+/** The lookahead excludes the segments `.` and `..`. */
+const SEGMENT = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._-]{1,${FILE_NAME_SEGMENT_LENGTH_MAX}}`;
+const fileNamePattern = /* @__PURE__ */ new RegExp(`^${SEGMENT}(?:/${SEGMENT})*$`);
 
 /**
  * Whether a name is valid. All adapters use this function. Calls with an invalid name reject with 'invalid'.
@@ -198,16 +200,7 @@ const fileNamePattern = /^[A-Za-z0-9._-]+(?:\/[A-Za-z0-9._-]+)*$/;
  * parts of names. So when the last file in `a/` is removed, a new file may have the name `a`.
  */
 export function isFileName(name: string): boolean {
-  return (
-    name.length <= FILE_NAME_LENGTH_MAX &&
-    fileNamePattern.test(name) &&
-    name
-      .split('/')
-      .every(
-        (segment) =>
-          segment !== '.' && segment !== '..' && segment.length <= FILE_NAME_SEGMENT_LENGTH_MAX,
-      )
-  );
+  return name.length <= FILE_NAME_LENGTH_MAX && fileNamePattern.test(name);
 }
 
 /** Throws VolumeError 'invalid' if `name` is not a valid name. */
