@@ -9,14 +9,13 @@ import { seededRandom } from '../testing/test-broker.ts';
 import { NODE_IDS, ThreeBrokers } from '../testing/three-brokers.ts';
 
 it('a replica rejoins the ISR if it recovers before its broker sees the offline report in the metadata', async () => {
-  let metadataWrites: { readonly of: number; readonly resumed: Promise<void> } | undefined;
+  /** A broker's writes to its metadata log wait for this promise. */
+  const metadataDelays = new Map<number, Promise<void>>();
   const cluster = new ThreeBrokers((id) => ({
     disk: new MemoryDisk({
       random: seededRandom(id),
       pace: (_, name) =>
-        metadataWrites?.of === id && name.startsWith('__cluster_metadata-')
-          ? metadataWrites.resumed
-          : undefined,
+        name.startsWith('__cluster_metadata-') ? metadataDelays.get(id) : undefined,
     }),
   }));
   await cluster.start();
@@ -43,7 +42,7 @@ it('a replica rejoins the ISR if it recovers before its broker sees the offline 
   const partition = () => leader.broker.image.partition('words', 0)!;
 
   let resume = (): void => {};
-  metadataWrites = { of: others[0]!, resumed: new Promise((resolve) => (resume = resolve)) };
+  metadataDelays.set(others[0]!, new Promise((resolve) => (resume = resolve)));
   follower.disk.failNext('append', 'full', 0, 'words-0/');
   await cluster.finish(produce(leader.connect(), 'words', ['second']));
   expect(offlineOf(partition())).toEqual([others[0]]);
