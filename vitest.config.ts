@@ -93,6 +93,7 @@ export default defineConfig({
           // `npm test` runs the system tests and the browsers at the same time, and they need cores too.
           maxWorkers: Math.ceil(availableParallelism() / (isNpmTest ? 2 : 1)),
           testTimeout: 120_000,
+          hookTimeout: 120_000,
           expect: patient,
           sequence: { groupOrder: 0 },
         },
