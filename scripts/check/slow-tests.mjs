@@ -17,16 +17,20 @@ const SLOW_TESTS = [
   'packages/web/src/worker/{share,start}-broker.test.ts',
 ];
 
-/** Each of these files takes one to three seconds. It runs only if a file in the same folder has changed. */
+/** Each of these files takes up to three seconds. It runs only if a file in the same folder has changed. */
 const NEARBY_TESTS = [
   'packages/broker/src/connection/connections.test.ts',
+  'packages/broker/src/cluster/{broken-link,offline-replicas}.test.ts',
+  'packages/broker/src/controller/controller.test.ts',
   'packages/broker/src/coordination/coordination.test.ts',
   'packages/broker/src/fetch/fetch-sessions.test.ts',
-  'packages/broker/src/handlers/{78-share-fetch,advertised}.test.ts',
+  'packages/broker/src/handlers/{01-fetch,78-share-fetch,advertised,lookups}.test.ts',
   'packages/broker/src/lifecycle.test.ts',
   'packages/broker/src/mirror/mirror.test.ts',
   'packages/broker/src/quotas/throttling.test.ts',
   'packages/broker/src/replicas/shortages.test.ts',
+  'packages/coordinator/src/consumer-groups/*.property.test.ts',
+  'packages/coordinator/src/share-partitions/*.property.test.ts',
 ];
 
 /** Returns the glob patterns of the tests to skip in these areas. */
