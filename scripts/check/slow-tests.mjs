@@ -17,7 +17,7 @@ const SLOW_TESTS = [
   'packages/web/src/worker/{share,start}-broker.test.ts',
 ];
 
-/** Each of these files takes up to three seconds. It runs only if a file in the same folder has changed. */
+/** Each of these files takes a few seconds. It runs only if a file in the same folder has changed. */
 const NEARBY_TESTS = [
   'packages/broker/src/connection/connections.test.ts',
   'packages/broker/src/cluster/{broken-link,offline-replicas}.test.ts',
@@ -31,6 +31,8 @@ const NEARBY_TESTS = [
   'packages/broker/src/replicas/shortages.test.ts',
   'packages/coordinator/src/consumer-groups/*.property.test.ts',
   'packages/coordinator/src/share-partitions/*.property.test.ts',
+  'packages/transport/src/message-port/*.test.ts',
+  'packages/transport/src/websocket/websocket.test.ts',
 ];
 
 /** Returns the glob patterns of the tests to skip in these areas. */
