@@ -99,7 +99,8 @@ export const benchmarks = (jsonl) => {
 - **Kafka's tools** share both cores with the broker, and the producer tool alone uses most of them. This producer has
   at most five batches of 16 KiB in flight. So with flush on, it waits for a flush after every 80 KiB. The row \`raw
   append+flush\` sends the same requests to a minimal server, from a client that needs almost no CPU time.
-- **10,000 partitions.** Every partition has its own XState actor, folder and files. The row \`raw file calls\` creates,
+- **10,000 partitions.** Every partition has its own XState actor, folder and files. The folder is created by the first
+  write to the partition, so its cost is in \`first write to each\`, not in \`create\`. The row \`raw file calls\` creates,
   reads and flushes the same files without a broker.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.

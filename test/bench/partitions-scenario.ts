@@ -33,11 +33,12 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
   const samples = {
     create: [] as number[],
     describe: [] as number[],
+    'first write to each': [] as number[],
     start: [] as number[],
     'start after kill -9': [] as number[],
     'a write to each': [] as number[],
   };
-  const limits = { create: [] as number[], 'start after kill -9': [] as number[] };
+  const limits = { 'first write to each': [] as number[], 'start after kill -9': [] as number[] };
   const memory: number[] = [];
   const timed = async <T>(into: number[], work: () => Promise<T>): Promise<T> => {
     const startedAt = performance.now();
@@ -51,7 +52,7 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
     const first = await odradek(context, directory);
     await timed(samples.create, () => createPartitions(first.target));
     await timed(samples.describe, () => describe(context, first.target));
-    await writeToEach(first.target);
+    await timed(samples['first write to each'], () => writeToEachPartition(first.target));
     first.process.kill('SIGKILL');
     await new Promise((resolve) => first.process.once('exit', resolve));
     const second = await timed(samples['start after kill -9'], () => odradek(context, directory));
@@ -63,8 +64,7 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
     await third.stop();
     const rawDirectory = join(context.folder, 'many-raw');
     const raw = rawPartitions(rawDirectory, TOPICS.length * PARTITIONS_PER_TOPIC);
-    await timed(limits.create, raw.create);
-    await raw.write();
+    await timed(limits['first write to each'], () => raw.create().then(raw.write));
     await timed(limits['start after kill -9'], raw.recover);
     for (const used of [directory, rawDirectory]) rmSync(used, { recursive: true });
     context.progress(`   ${NAME}, round ${n + 1}: ${JSON.stringify(samples)}`);

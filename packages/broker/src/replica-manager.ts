@@ -17,7 +17,8 @@ import type { LiveActor } from './actors/live-actor.ts';
 import type { Replication } from './cluster/replication.ts';
 import type { ImageDelta, MetadataImage, PendingDeletion, TopicImage } from './metadata/image.ts';
 import { closeReplicas } from './replicas/close-replicas.ts';
-import { HostedReplicas, type HostedReplica } from './replicas/hosted-replicas.ts';
+import type { HostedReplica } from './replicas/hosted-replica.ts';
+import { HostedReplicas } from './replicas/hosted-replicas.ts';
 import { finishDeletions, reportStrays } from './replicas/leftovers.ts';
 import { logInfoOf, type LogInfo } from './replicas/log-info.ts';
 import { byFolder } from './replicas/partition-folders.ts';
@@ -79,6 +80,7 @@ export class ReplicaManager {
     const files = new ReplicaFiles({
       ...options,
       checkpoints,
+      hasPredecessor: (hosted) => removals.predecessorsOf(hosted).length > 0,
       untilGone: (hosted) => removals.untilGone(hosted),
     });
     this.#checkpoints = checkpoints;
@@ -98,7 +100,7 @@ export class ReplicaManager {
       shortages: this.#shortages,
       mirrorFeed: (topic) => this.#feedOf(topic),
     });
-    this.#starting = { ...options, hosted: this.#hosted, machine };
+    this.#starting = { ...options, hosted: this.#hosted, files, machine };
   }
 
   checkpointRecoveryPoints(): Promise<void> {
@@ -191,7 +193,7 @@ export class ReplicaManager {
       this.#options.logger,
     );
     this.#files.filesByFolder = undefined;
-    await Promise.all([...this.#hosted.values()].map(({ actor }) => settled(actor)));
+    for (const hosted of [...this.#hosted.values()]) if (!hosted.isSettled) await settled(hosted);
     if (deletions.length > 0) await this.#checkpoints.rewrite();
     this.#isRecovered = true;
     for (const deletion of deletions) this.#options.onDeleted(deletion);

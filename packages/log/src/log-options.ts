@@ -33,6 +33,8 @@ export interface LogOptions extends Omit<LogPorts, 'resources'> {
   readonly leaderEpochMax?: number;
   /** The files of the folder, if the owner has already listed them together with other folders. */
   readonly files?: readonly FileEntry[];
+  /** If `files` is empty, the folder is created with the log's first file, and not when the log is opened. */
+  readonly defersFolder?: boolean;
   /** producer.id.expiration.ms */
   readonly producerIdExpirationMs?: number;
   /** If the disk is full or no file can be opened, the log does not fail. Appends wait until the write succeeds. */

@@ -2,7 +2,7 @@
  * Finds the largest timestamp of a sealed segment (one that no longer grows). Avoids loading the segment's indexes,
  * which can be megabytes in size. A lookup by time uses this timestamp to decide whether it can skip a segment.
  */
-import type { Volume } from '@odradek/ports';
+import { readEnd } from './file-end.ts';
 import { areConsistent, indexesOf } from './indexes.ts';
 import { segmentEnd } from './log-state.ts';
 import type { LogContents } from './log-state.ts';
@@ -49,13 +49,4 @@ async function readFromIndexEnds(
   // Without an entry before the largest timestamp, the check would scan the segment from its start.
   const isCovered = offsets.count < LAST_ENTRIES || offsets.entryBefore(max.offset) !== undefined;
   return isCovered && (await areConsistent(segment, offsets, times)) ? max : undefined;
-}
-
-async function readEnd(
-  volume: Volume,
-  name: string,
-  length: number,
-): Promise<Uint8Array | undefined> {
-  if (volume.readEnd !== undefined) return volume.readEnd(name, length);
-  return (await volume.readSmall(name))?.slice(-length);
 }

@@ -2,6 +2,7 @@
 import { FullVolumeRetry } from '@odradek/ports';
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
+import { DeferredFolder } from './deferred-folder.ts';
 import { DelayedDeletion } from './delayed-deletion.ts';
 import { asError } from './errors.ts';
 import type { LogOptions } from './log-options.ts';
@@ -24,8 +25,10 @@ export interface LogListener {
 
 export async function recoverContents(options: LogOptions): Promise<LogContents> {
   const { volume, clock, logger, crc32c, compression, random, config } = options;
+  const folder = folderOf(options.topic, options.partition);
+  const isFolderDeferred = options.defersFolder === true && options.files?.length === 0;
   const ports: LogHost = {
-    volume,
+    volume: isFolderDeferred ? new DeferredFolder(volume, folder, options.topicId) : volume,
     clock,
     logger,
     crc32c,
@@ -35,9 +38,10 @@ export async function recoverContents(options: LogOptions): Promise<LogContents>
     decompress: compression.decompress.bind(compression),
     observer: options.observer,
   };
-  const contents = await recover(ports, folderOf(options.topic, options.partition), config, {
+  const contents = await recover(ports, folder, config, {
     topicId: options.topicId,
     files: options.files,
+    isFolderDeferred,
     recoveryPoint: options.recoveryPoint ?? offset(0),
     logStartOffset: options.logStartOffset ?? offset(0),
     cleanShutdown: options.cleanShutdown ?? false,

@@ -6,6 +6,8 @@ export interface RecoveryOptions {
   readonly topicId: Uuid;
   /** The files of the folder, if the owner has already listed them. */
   readonly files?: readonly FileEntry[] | undefined;
+  /** The volume of the log stores the topic id when it creates the folder (deferred-folder.ts). */
+  readonly isFolderDeferred: boolean;
   /** The last stored value of `recoveryPoint`. Everything below was flushed and complete. */
   readonly recoveryPoint: Offset;
   /** The last stored value of `logStartOffset`. */

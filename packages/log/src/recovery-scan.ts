@@ -50,7 +50,13 @@ export async function recoverSegments(log: LogContents, options: RecoveryOptions
       segment.sizeBytes = sizeBytes;
       await cutTornEnd(log, n, end, options);
     }
-    await segment.file.sync();
+    // A killed process may have left records in the page cache. A log that ends at its recovery point has none.
+    const isFlushed =
+      end.problem === undefined &&
+      n === firstIndex &&
+      segment === activeSegment(log) &&
+      end.nextOffset === options.recoveryPoint;
+    if (!isFlushed) await segment.file.sync();
     segment.isVerified = true;
     if (segment === activeSegment(log)) break;
     segment.completeTimeIndex();

@@ -28,7 +28,7 @@ export async function recover(
 ): Promise<LogContents> {
   const { volume } = ports;
   let files = sortedFiles(folder, options.files ?? (await volume.list(`${folder}/`)));
-  await checkTopicId(ports, folder, files, options.topicId);
+  if (!options.isFolderDeferred) await checkTopicId(ports, folder, files, options.topicId);
   if (await finishSwap(ports, folder, files))
     files = sortedFiles(folder, await volume.list(`${folder}/`));
   const log: LogContents = {

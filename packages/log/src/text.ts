@@ -5,8 +5,16 @@ export function asciiBytes(text: string): Uint8Array {
   return bytes;
 }
 
+/** A function call accepts only a limited number of arguments. */
+const ARGUMENTS_MAX = 4096;
+
 export function asciiText(bytes: Uint8Array): string {
   let text = '';
-  for (const byte of bytes) text += String.fromCharCode(byte);
+  for (let at = 0; at < bytes.length; at += ARGUMENTS_MAX)
+    text += Reflect.apply(
+      String.fromCharCode,
+      null,
+      bytes.subarray(at, at + ARGUMENTS_MAX),
+    ) as string;
   return text;
 }

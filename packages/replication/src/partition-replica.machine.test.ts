@@ -55,7 +55,7 @@ const divergence = (epoch: number, endOffset: number): ReplicaEvent => ({
 type Ending = { readonly done: () => void; readonly failed: (error: Error) => void };
 
 /** Records the effects of a replica. The test completes the disk operations. */
-const replica = (first: PartitionAssignment | null = assignment(1, 1)) => {
+const replica = (first: PartitionAssignment | null = assignment(1, 1), isLogOpen = false) => {
   const effects: string[] = [];
   const disk: Record<'open' | 'cut' | 'close' | 'delete' | 'setAside', Ending[]> = {
     setAside: [],
@@ -91,7 +91,9 @@ const replica = (first: PartitionAssignment | null = assignment(1, 1)) => {
       goOffline: (_, { reason }) => void effects.push(`offline: ${reason}`),
     },
   });
-  const actor = createActor(machine, { input: { key: KEY, nodeId: ONE, assignment: first } });
+  const actor = createActor(machine, {
+    input: { key: KEY, nodeId: ONE, assignment: first, isLogOpen },
+  });
   actor.start();
   return {
     effects,
@@ -119,6 +121,15 @@ describe('the state machine of a replica', () => {
     expect(one.state()).toBe('leader');
     expect(one.effects).toEqual(['lead 1']);
     expect(one.has('acceptsWrites') && one.has('servesReads') && one.has('settled')).toBe(true);
+  });
+
+  it.each([
+    [assignment(1, 1), 'leader', ['lead 1']],
+    [assignment(2, 1), 'follower.fetching', ['follow 2', 'fetch from 2']],
+    [null, 'assigning', []],
+  ])('takes its role at once if the log is open at its start (%#)', (first, state, effects) => {
+    const one = replica(first, true);
+    expect([one.state(), one.effects, one.disk.open]).toEqual([state, effects, []]);
   });
 
   it('takes the newest role that was assigned while the log was opened', async () => {
@@ -400,6 +411,8 @@ const ENDING: readonly ReplicaEvent['type'][] = [
  * failure.
  */
 const IGNORED: Readonly<Record<string, readonly ReplicaEvent['type'][]>> = {
+  // The state machine leaves this state before it receives an event.
+  starting: ENDING,
   loading: ['divergence.found', 'damage.found', 'space.freed'],
   loadingThenDeleting: ENDING,
   loadingThenClosing: ENDING,
@@ -471,7 +484,8 @@ describe('the definition of the state machine', () => {
         { type: `xstate.error.actor.${child!.id}`, error: new Error('disk'), actorId: child!.id },
         { type: `xstate.error.actor.${child!.id}`, error: damage(), actorId: child!.id },
       ]);
-    const reached = new Set<string>();
+    // The initial state is left at once, so no path ends in it.
+    const reached = new Set(['starting']);
     for (const first of [assignment(1, 1), null]) {
       const paths = getShortestPaths(quiet, {
         input: { key: KEY, nodeId: ONE, assignment: first },

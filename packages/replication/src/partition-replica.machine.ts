@@ -21,6 +21,8 @@ export interface ReplicaContext {
   readonly nodeId: NodeId;
   readonly assignment: PartitionAssignment | null;
   readonly isMirror?: boolean;
+  /** The log was open before the state machine started. */
+  readonly startsOpen?: boolean;
   /** For people: why the replica is offline, or why its log could not be closed or deleted. */
   readonly failure: string | null;
   /** The replica is offline because flushed bytes have changed on the disk. */
@@ -66,6 +68,8 @@ export interface ReplicaInput {
   readonly assignment: PartitionAssignment | null;
   /** The replica copies a partition of another cluster, which has all records. */
   readonly isMirror?: boolean;
+  /** The log is open already, so the replica takes its role at once. */
+  readonly isLogOpen?: boolean;
 }
 
 interface NewAssignment {
@@ -129,6 +133,7 @@ export const partitionReplicaMachine = setup({
   },
   guards: {
     isAssigned: ({ context }) => context.assignment !== null,
+    startsClosed: ({ context }) => context.startsOpen !== true,
     hasFailed: ({ context }) => context.failure !== null,
     /** Without another in-sync replica the damaged log stays in use: its readable records may exist nowhere else. */
     hasOthersInSync: ({ context: { assignment, nodeId, isMirror } }) =>
@@ -210,13 +215,14 @@ export const partitionReplicaMachine = setup({
     nodeId: input.nodeId,
     assignment: input.assignment,
     isMirror: input.isMirror ?? false,
+    startsOpen: input.isLogOpen ?? false,
     failure: null,
     isDamaged: false,
     shortSince: null,
     truncation: null,
     closeCleanly: false,
   }),
-  initial: 'loading',
+  initial: 'starting',
   on: {
     'leadership.assigned': {
       guard: { type: 'isNewer', params: ({ event }) => ({ next: event.assignment }) },
@@ -224,6 +230,14 @@ export const partitionReplicaMachine = setup({
     },
   },
   states: {
+    starting: {
+      always: [
+        { guard: 'startsClosed', target: 'loading' },
+        { guard: 'isLeader', target: 'leader' },
+        { guard: 'isAssigned', target: 'follower' },
+        { target: 'assigning' },
+      ],
+    },
     loading: {
       invoke: {
         src: 'openLog',

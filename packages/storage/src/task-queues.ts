@@ -17,6 +17,11 @@ export class TaskQueues {
     return done;
   }
 
+  /** Whether the queue has a running or waiting task. */
+  isBusy(name: string): boolean {
+    return this.#last.has(name);
+  }
+
   /** Adds a task that needs no queue, so that `idle` waits for it. */
   track<T>(done: Promise<T>): Promise<T> {
     this.#running.add(done);

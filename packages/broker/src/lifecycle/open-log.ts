@@ -17,6 +17,7 @@ export const openLog = (broker: BrokerState, log: LogToOpen): Promise<PartitionL
     ...log,
     config: isMetadata ? metadataLogConfig(config) : config,
     retriesWhenFull: isMetadata,
+    defersFolder: !isMetadata,
     volume,
     clock,
     random,

@@ -12,35 +12,54 @@ const IN_A_ROW_MAX = 256;
 
 export class ConcurrencyLimiter {
   readonly #clock: Clock;
-  readonly #queue: (() => void)[] = [];
+  /** Functions that start the waiting operations. Those before `#next` have started. */
+  #queue: (() => void)[] = [];
+  #next = 0;
   #count = 0;
   #inARow = 0;
-  #pause: Promise<void> | undefined;
+  #isPaused = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  async run<T>(work: () => Promise<T>): Promise<T> {
-    while (this.#count >= AT_ONCE_MAX) {
-      await new Promise<void>((resolve) => this.#queue.push(resolve));
-    }
-    this.#count += 1;
-    this.#inARow += 1;
+  run<T>(work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#queue.push(() => void this.#run(work).then(resolve, reject));
+      this.#startWaiting();
+    });
+  }
+
+  async #run<T>(work: () => Promise<T>): Promise<T> {
     try {
-      if (this.#inARow > IN_A_ROW_MAX) await (this.#pause ??= this.#yield());
       return await work();
     } finally {
       this.#count -= 1;
-      const next = this.#queue.shift();
-      if (next === undefined) this.#inARow = 0;
-      else next();
+      if (this.#next === this.#queue.length) this.#inARow = 0;
+      else this.#startWaiting();
     }
   }
 
-  async #yield(): Promise<void> {
-    await new Promise<void>((resolve) => this.#clock.setTimeout(resolve, 0));
-    this.#inARow = 0;
-    this.#pause = undefined;
+  #startWaiting(): void {
+    while (this.#next < this.#queue.length && this.#count < AT_ONCE_MAX && !this.#isPaused) {
+      if (this.#inARow >= IN_A_ROW_MAX) return this.#pause();
+      const start = this.#queue[this.#next++]!;
+      if (this.#next * 2 >= this.#queue.length) {
+        this.#queue = this.#queue.slice(this.#next);
+        this.#next = 0;
+      }
+      this.#count += 1;
+      this.#inARow += 1;
+      start();
+    }
+  }
+
+  #pause(): void {
+    this.#isPaused = true;
+    this.#clock.setTimeout(() => {
+      this.#isPaused = false;
+      this.#inARow = 0;
+      this.#startWaiting();
+    }, 0);
   }
 }

@@ -3,7 +3,7 @@
  * fast even while thousands of replicas of a deleted topic are being removed. A partition has several entries if it
  * left this broker, came back, and left again.
  */
-import type { HostedReplica } from './hosted-replicas.ts';
+import type { HostedReplica } from './hosted-replica.ts';
 
 export class DepartingReplicas {
   readonly #byTopicId = new Map<string, Map<number, HostedReplica[]>>();

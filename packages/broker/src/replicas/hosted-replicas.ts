@@ -1,25 +1,7 @@
 /** The replicas that this broker has now, by topic and partition. */
-import type { LogEnd } from '@odradek/log';
-import type { PartitionReplica, ReplicaKey, partitionReplicaMachine } from '@odradek/replication';
-import type { ActorRefFrom } from 'xstate';
+import type { PartitionReplica, ReplicaKey } from '@odradek/replication';
+import type { HostedReplica } from './hosted-replica.ts';
 import { idOf } from './replica-checkpoints.ts';
-
-/**
- * A replica of this broker: the state machine that decides its role, and the object that reads and appends records.
- */
-export interface HostedReplica {
-  readonly key: ReplicaKey;
-  readonly replica: PartitionReplica;
-  readonly actor: ActorRefFrom<typeof partitionReplicaMachine>;
-  opening: Promise<void> | undefined;
-  settingAside: Promise<void> | undefined;
-  /** Where a damaged log ends, if that is known. */
-  damagedEnd: LogEnd | undefined;
-  /** The replica started without records in this run of the broker. */
-  hasStartedEmpty: boolean;
-  /** The log was open, and perhaps written to, in this run of the broker. */
-  wasOpen: boolean;
-}
 
 export class HostedReplicas {
   readonly #byId = new Map<string, HostedReplica>();

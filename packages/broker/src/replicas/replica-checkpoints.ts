@@ -140,11 +140,11 @@ export class ReplicaCheckpoints {
   }
 
   /**
-   * Call this before a log is created. With an old entry of the same name, the new log would seem to have lost its
-   * records.
+   * If this is false, call `rewrite` before the log is created. With an old entry of the same name, the new log would
+   * seem to have lost its records.
    */
-  async cleared(topic: string, partition: number): Promise<void> {
-    if (this.#removed.has(idOf(topic, partition))) await this.rewrite();
+  isCleared(topic: string, partition: number): boolean {
+    return !this.#removed.has(idOf(topic, partition));
   }
 
   /**

@@ -12,7 +12,8 @@ import {
 } from '@odradek/replication';
 import { fromPromise } from 'xstate';
 import type { Replication } from '../cluster/replication.ts';
-import type { HostedReplica, HostedReplicas } from './hosted-replicas.ts';
+import type { HostedReplica } from './hosted-replica.ts';
+import type { HostedReplicas } from './hosted-replicas.ts';
 import { idOf, type ReplicaCheckpoints } from './replica-checkpoints.ts';
 import type { ReplicaFiles } from './replica-files.ts';
 import type { ReplicaRemovals } from './replica-removals.ts';

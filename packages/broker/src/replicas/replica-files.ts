@@ -10,7 +10,7 @@ import { failureOf, isDamage, type ReplicaKey } from '@odradek/replication';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { Settings } from '../settings.ts';
 import { ConcurrencyLimiter } from './concurrency-limiter.ts';
-import type { HostedReplica } from './hosted-replicas.ts';
+import type { HostedReplica } from './hosted-replica.ts';
 import { PartitionFolders } from './partition-folders.ts';
 import type { ReplicaCheckpoints } from './replica-checkpoints.ts';
 import {
@@ -44,6 +44,8 @@ export interface ReplicaFilesOptions {
   readonly logger: Logger;
   readonly openLog: (log: LogToOpen) => Promise<PartitionLog>;
   readonly checkpoints: ReplicaCheckpoints;
+  /** Whether an earlier replica of the same partition is still removing its files. */
+  readonly hasPredecessor: (hosted: HostedReplica) => boolean;
   /** Resolves when earlier replicas of the same partition have removed their files. */
   readonly untilGone: (hosted: HostedReplica) => Promise<void>;
 }
@@ -116,46 +118,62 @@ export class ReplicaFiles {
     await this.#options.checkpoints.rewrite();
   }
 
-  async #open(hosted: HostedReplica): Promise<void> {
-    const { key, replica, actor } = hosted;
-    const { settings, openLog, volume, checkpoints, untilGone } = this.#options;
+  /** Thousands of logs may wait in the limiter. So this function is not async: its frame would cost memory. */
+  #open(hosted: HostedReplica): Promise<void> {
+    const { topic, partition } = hosted.key;
+    const listed = hosted.hasStartedEmpty ? undefined : this.filesByFolder;
+    const files = listed && (listed.get(folderOf(topic, partition)) ?? []);
+    const open = (): Promise<void> => this.#limiter.run(() => this.#openNow(hosted, files));
+    const { hasPredecessor, checkpoints } = this.#options;
+    const isFree =
+      hosted.replica.log === undefined &&
+      !hasPredecessor(hosted) &&
+      checkpoints.isCleared(topic, partition);
+    return isFree ? open() : this.#makeRoom(hosted).then(open);
+  }
+
+  /** Waits until nothing of an earlier log of the partition is in use or in a checkpoint. */
+  async #makeRoom(hosted: HostedReplica): Promise<void> {
+    const { checkpoints, untilGone } = this.#options;
+    await untilGone(hosted);
+    if (!checkpoints.isCleared(hosted.key.topic, hosted.key.partition)) await checkpoints.rewrite();
+    await this.#closeFailed(hosted);
+  }
+
+  async #openNow(hosted: HostedReplica, listed: readonly FileEntry[] | undefined): Promise<void> {
+    const { key, replica } = hosted;
+    const { settings, openLog, volume, checkpoints } = this.#options;
     const { topic, partition } = key;
     const folder = folderOf(topic, partition);
-    const listed = hosted.hasStartedEmpty ? undefined : this.filesByFolder;
-    await untilGone(hosted);
-    await checkpoints.cleared(topic, partition);
-    await this.#closeFailed(hosted);
-    await this.#limiter.run(async () => {
-      let files = listed ? (listed.get(folder) ?? []) : await this.folders.list(folder);
-      if (isSetAside(folder, files)) {
-        await finishSettingAside(volume, folder, files, () => this.#forgetLog(key));
-        hosted.hasStartedEmpty = true;
-        files = [];
-      }
-      const assignment = this.#options.image.partition(topic, partition);
-      const log = await openLog({
-        topic,
-        partition,
-        topicId: key.topicId as Uuid,
-        files,
-        ...(assignment !== undefined && { leaderEpochMax: assignment.leaderEpoch }),
-        // This run of the broker may have written to the log, so it does not matter how the previous run ended.
-        ...(hosted.wasOpen && { cleanShutdown: false, powerLoss: false }),
-        ...checkpoints.of(topic, partition),
-      }).catch((error: unknown) => {
-        if (isDamage(error)) hosted.damagedEnd = (error as LogCorruptError).end;
-        throw error;
-      });
-      log.onFailed = (error) => actor.send({ type: 'log.failed', ...failureOf(error) });
-      log.onSealed = checkpoints.segmentSealed;
-      // Background work may have failed before `onFailed` was set.
-      if (log.failure !== undefined) log.onFailed(log.failure);
-      // The configuration may have changed while the log was being opened.
-      log.updateConfig(settings.logConfig(topic));
-      replica.attach(log);
-      hosted.wasOpen = true;
-      checkpoints.forget(topic, partition);
+    let files = listed ?? (await this.folders.list(folder));
+    if (isSetAside(folder, files)) {
+      await finishSettingAside(volume, folder, files, () => this.#forgetLog(key));
+      hosted.hasStartedEmpty = true;
+      files = [];
+    }
+    const assignment = this.#options.image.partition(topic, partition);
+    const log = await openLog({
+      topic,
+      partition,
+      topicId: key.topicId as Uuid,
+      files,
+      ...(assignment !== undefined && { leaderEpochMax: assignment.leaderEpoch }),
+      // This run of the broker may have written to the log, so it does not matter how the previous run ended.
+      ...(hosted.wasOpen && { cleanShutdown: false, powerLoss: false }),
+      ...checkpoints.of(topic, partition),
+    }).catch((error: unknown) => {
+      if (isDamage(error)) hosted.damagedEnd = (error as LogCorruptError).end;
+      throw error;
     });
+    log.onFailed = (error) => hosted.actor.send({ type: 'log.failed', ...failureOf(error) });
+    log.onSealed = checkpoints.segmentSealed;
+    // Background work may have failed before `onFailed` was set.
+    if (log.failure !== undefined) log.onFailed(log.failure);
+    // The configuration may have changed while the log was being opened.
+    log.updateConfig(settings.logConfig(topic));
+    replica.attach(log);
+    hosted.wasOpen = true;
+    checkpoints.forget(topic, partition);
   }
 
   /** Closes a failed log that is to be opened again. Its checkpoints are kept until then. */

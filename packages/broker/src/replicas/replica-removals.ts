@@ -8,7 +8,7 @@ import type { Logger } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
 import type { MetadataImage, PendingDeletion } from '../metadata/image.ts';
 import { DepartingReplicas } from './departing-replicas.ts';
-import type { HostedReplica } from './hosted-replicas.ts';
+import type { HostedReplica } from './hosted-replica.ts';
 import type { ReplicaCheckpoints } from './replica-checkpoints.ts';
 import { ended } from './replica-waits.ts';
 
@@ -49,11 +49,14 @@ export class ReplicaRemovals {
     return this.#departing.all();
   }
 
+  /** The earlier replicas with the same folder that are not removed yet. */
+  predecessorsOf(own: HostedReplica): readonly HostedReplica[] {
+    return this.#departing.named(own.key.topic, own.key.partition).filter((it) => it !== own);
+  }
+
   /** Waits until the earlier replicas with the same folder are removed. Later replicas wait for `own`. */
   async untilGone(own: HostedReplica): Promise<void> {
-    const { topic, partition } = own.key;
-    const before = this.#departing.named(topic, partition).filter((it) => it !== own);
-    for (const it of before) await ended(it.actor);
+    for (const it of this.predecessorsOf(own)) await ended(it.actor);
   }
 
   #ended(hosted: HostedReplica): void {

@@ -4,11 +4,13 @@
  */
 import type { Clock } from '@odradek/ports';
 import { waitFor } from 'xstate';
-import type { HostedReplica } from './hosted-replicas.ts';
+import type { HostedReplica } from './hosted-replica.ts';
 
 /** Resolves when the replica has a role. Rejects if its state machine ends without one. */
-export const settled = (actor: HostedReplica['actor']): Promise<unknown> =>
-  waitFor(actor, (it) => it.hasTag('settled'));
+export const settled = async (hosted: HostedReplica): Promise<void> => {
+  const actor = await hosted.started();
+  if (!hosted.isSettled) await waitFor(actor, (it) => it.hasTag('settled'));
+};
 
 /** Resolves when the state machine has reached a final state. */
 export const ended = (actor: HostedReplica['actor']): Promise<unknown> =>
@@ -20,14 +22,14 @@ export const settledWithin = async (
   timeoutMs: number,
   clock: Clock,
 ): Promise<void> => {
-  const waits = replicas
-    .filter(({ actor }) => !actor.getSnapshot().hasTag('settled'))
+  if (replicas.every((it) => it.isSettled)) return;
+  const waitForAll = async (): Promise<void> => {
     // A replica that is deleted meanwhile never settles. The wait for it ends with its state machine.
-    .map(({ actor }) => settled(actor).catch(() => {}));
-  if (waits.length === 0) return;
+    for (const it of replicas) if (!it.isSettled) await settled(it).catch(() => {});
+  };
   await new Promise<void>((resolve) => {
     const timer = clock.setTimeout(resolve, Math.max(0, timeoutMs));
-    void Promise.all(waits).then(() => {
+    void waitForAll().then(() => {
       clock.clearTimeout(timer);
       resolve();
     });

@@ -16,7 +16,9 @@ import { createActor } from 'xstate';
 import type { Replication } from '../cluster/replication.ts';
 import type { TopicImage } from '../metadata/image.ts';
 import type { Settings } from '../settings.ts';
+import { HostedReplica } from './hosted-replica.ts';
 import type { HostedReplicas } from './hosted-replicas.ts';
+import type { ReplicaFiles } from './replica-files.ts';
 
 export interface ReplicaStartOptions {
   readonly nodeId: NodeId;
@@ -24,6 +26,7 @@ export interface ReplicaStartOptions {
   readonly settings: Settings;
   readonly logger: Logger;
   readonly hosted: HostedReplicas;
+  readonly files: ReplicaFiles;
   readonly machine: typeof partitionReplicaMachine;
   readonly replication?: (() => Replication | undefined) | undefined;
 }
@@ -51,19 +54,14 @@ export const startReplica = (
     ...(replication === undefined ? {} : { cluster: replication.cluster }),
     ...mirror,
   });
-  const actor = createActor(machine, { input: { key, nodeId, assignment, ...mirror }, clock });
-  hosted.add({
-    key,
-    replica,
-    actor,
-    opening: undefined,
-    settingAside: undefined,
-    damagedEnd: undefined,
-    hasStartedEmpty: false,
-    wasOpen: false,
-  });
   // Each replica is a root actor. Spawning replicas one by one under a parent takes quadratic time (measured).
-  actor.start();
+  const added = new HostedReplica(key, replica, (isLogOpen) =>
+    createActor(machine, { input: { key, nodeId, assignment, isLogOpen, ...mirror }, clock }),
+  );
+  hosted.add(added);
+  // The state machine handles a failure: it waits for the same promise in the state `loading`.
+  const start = (): void => void added.actor;
+  options.files.open(added).then(start, start);
 };
 
 /** Reports unreadable records to the replica's state machine, because other replicas may have them. */

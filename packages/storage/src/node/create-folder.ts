@@ -35,7 +35,7 @@ async function assertNoBrokenLink(io: Io, path: string): Promise<void> {
 export async function syncFolder(io: Io, path: string): Promise<void> {
   let fd: number;
   try {
-    fd = await io.open(path, 'r');
+    fd = io.attempt((fs) => fs.openSync(path, 'r')) ?? (await io.open(path, 'r'));
   } catch (error) {
     // Windows cannot open folders. NTFS has a journal for their entries.
     if (process.platform === 'win32' && isErrorOf(error, 'EISDIR', 'EPERM', 'EACCES')) return;

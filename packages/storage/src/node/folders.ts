@@ -123,7 +123,7 @@ export class Folders {
 
   async #syncFolder(path: string): Promise<void> {
     try {
-      await this.#openFiles.run(() => syncFolder(this.#io, join(this.#root, path)));
+      await this.#openFiles.run(() => syncFolder(this.#io, `${this.#root}/${path}`));
     } catch (error) {
       // The empty folder was removed meanwhile. Its removal is a change of the folder above it.
       if (!isErrorOf(error, 'ENOENT')) throw error;

@@ -5,6 +5,7 @@
 import type * as nodeFs from 'node:fs';
 import type { BigIntStats, Dirent, StatsFs } from 'node:fs';
 import { setImmediate } from 'node:timers';
+import type { SyncFs } from './shortcuts.ts';
 
 export type NodeFs = Pick<
   typeof nodeFs,
@@ -27,9 +28,17 @@ export type NodeFs = Pick<
   | 'futimes'
 >;
 
+export interface QuickFs extends NodeFs {
+  /** Runs a shortcut (shortcuts.ts). Returns undefined if it fails, or if synchronous calls must be avoided now. */
+  attempt<T>(shortcut: (fs: SyncFs) => T): T | undefined;
+}
+
 /** The functions of NodeFs with promises. Appends and reads of open logs call `writeFully` and `readFully` directly. */
 export interface Io {
   readonly fs: NodeFs;
+  readonly attempt: QuickFs['attempt'];
+  /** Resolves in a later turn of the event loop. Await it after a shortcut, because thousands may follow each other. */
+  nextTurn(): Promise<void>;
   open(path: string, flags: string, mode?: number): Promise<number>;
   close(fd: number): Promise<void>;
   fstat(fd: number): Promise<BigIntStats>;
@@ -61,9 +70,18 @@ const TRANSIENT_RETRIES_MAX = 1_000;
 /** A write that writes no bytes and reports no error is repeated at most this many times. */
 const EMPTY_WRITES_MAX = 10;
 
-export function createIo(fs: NodeFs): Io {
+export function createIo(fs: NodeFs & Partial<QuickFs>): Io {
+  let turn: Promise<void> | undefined;
   return {
     fs,
+    attempt: fs.attempt ?? (() => undefined),
+    nextTurn: () =>
+      (turn ??= new Promise((resolve) =>
+        setImmediate(() => {
+          turn = undefined;
+          resolve();
+        }),
+      )),
     open: (path, flags, mode) => promisified((done) => fs.open(path, flags, mode, done)),
     close: (fd) => promisified((done) => fs.close(fd, done)),
     fstat: (fd) => promisified((done) => fs.fstat(fd, { bigint: true }, done)),

@@ -3,6 +3,7 @@ import type { Dirent } from 'node:fs';
 import { join } from 'node:path';
 import { isFileName, type FileEntry } from '@odradek/ports';
 import { isErrorOf, type Io } from './io.ts';
+import { isMissing, sizesOfFewFiles } from './shortcuts.ts';
 
 /** Limits how many folders are read at once, so that thousands of folders do not delay other file operations. */
 const FOLDERS_AT_ONCE = 16;
@@ -17,7 +18,21 @@ export async function listFiles(
   if (start !== '' && !isFileName(start)) return [];
   if (start === '' && prefix.startsWith('/')) return [];
   const found: FileEntry[] = [];
-  const folders = [start];
+  const isAbsent = start !== '' && io.attempt((fs) => isMissing(fs, `${root}/${start}`)) === true;
+  const folders = isAbsent ? [] : [start];
+  const isListed = (name: string): boolean =>
+    isFileName(name) && name.startsWith(prefix) && isIncluded(name);
+
+  /** Returns false if the folder must be walked. */
+  const listQuickly = (folder: string): boolean => {
+    if (folder === '') return false;
+    const sizes = io.attempt((fs) => sizesOfFewFiles(fs, `${root}/${folder}`));
+    for (const [file, sizeBytes] of sizes ?? []) {
+      const name = `${folder}/${file}`;
+      if (isListed(name)) found.push({ name, sizeBytes });
+    }
+    return sizes !== undefined;
+  };
 
   const walk = async (folder: string): Promise<void> => {
     const files: string[] = [];
@@ -26,7 +41,7 @@ export async function listFiles(
       if (!isFileName(name)) continue;
       if (entry.isDirectory() && (`${name}/`.startsWith(prefix) || prefix.startsWith(`${name}/`)))
         folders.push(name);
-      if (entry.isFile() && name.startsWith(prefix) && isIncluded(name)) files.push(name);
+      if (entry.isFile() && isListed(name)) files.push(name);
     }
     const sizes = await Promise.all(files.map((name) => sizeOf(io, join(root, name))));
     files.forEach((name, i) => {
@@ -35,7 +50,10 @@ export async function listFiles(
     });
   };
 
-  while (folders.length > 0) await Promise.all(folders.splice(0, FOLDERS_AT_ONCE).map(walk));
+  do {
+    const slow = folders.splice(0, FOLDERS_AT_ONCE).filter((it) => !listQuickly(it));
+    await Promise.all([io.nextTurn(), ...slow.map(walk)]);
+  } while (folders.length > 0);
   return found.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 

@@ -25,13 +25,21 @@ import {
 } from '../volume-errors.ts';
 import { createFolderDurably } from './create-folder.ts';
 import { volumeError } from './errors.ts';
-import { Folders, parentOf } from './folders.ts';
+import { Folders } from './folders.ts';
 import { isErrorOf, type Io } from './io.ts';
 import { listFiles } from './list-files.ts';
 import { acquireLock, type FolderLock } from './lock-file.ts';
 import { NodeFile, type FileHost } from './node-file.ts';
+import { openOrCreate } from './open-file.ts';
 import { Semaphore } from './semaphore.ts';
-import { CREATE_ATTEMPTS_MAX, FILE_MODE, SmallFiles, removeDrafts } from './small-files.ts';
+import { endOfTinyFile } from './shortcuts.ts';
+import { SmallFiles, removeDrafts } from './small-files.ts';
+
+/**
+ * How many small files and folders are open at once. Each is opened synchronously, so thousands at once would block the
+ * event loop.
+ */
+const BRIEF_FILES_MAX = 64;
 
 export interface OpenFolderOptions {
   readonly io: Io;
@@ -96,7 +104,7 @@ class NodeVolume implements Volume {
     this.traits = traits;
     this.#lockFile = lockFile;
     this.#lock = lock;
-    const briefFiles = new Semaphore(Math.floor(openFilesMax / 4));
+    const briefFiles = new Semaphore(Math.min(BRIEF_FILES_MAX, Math.floor(openFilesMax / 4)));
     this.#folders = new Folders(io, location, briefFiles);
     this.#smallFiles = new SmallFiles(io, location, this.#folders, briefFiles);
     this.#host = {
@@ -121,7 +129,9 @@ class NodeVolume implements Volume {
         await this.#lock.confirm();
         const failure = this.#syncFailures.get(name);
         if (failure !== undefined) throw syncFailedError(name, failure);
-        const file = await this.#openOrCreate(name);
+        const { location } = this.traits;
+        const { fd, sizeBytes } = await openOrCreate(this.#io, this.#folders, location, name);
+        const file = new NodeFile(this.#host, name, fd, sizeBytes);
         this.#files.set(name, file);
         return file;
       } catch (error) {
@@ -190,19 +200,26 @@ class NodeVolume implements Volume {
   async readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
     this.#assertOpen();
     this.#assertValidName(name);
-    return this.#tasks.run(name, async () => {
-      try {
-        return await this.#smallFiles.read(name, length);
-      } catch (error) {
-        if (isErrorOf(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return undefined;
-        throw volumeError(error, `read of ${this.#path(name)}`, name);
-      }
-    });
+    const tiny = this.#tasks.isBusy(name)
+      ? undefined
+      : this.#io.attempt((fs) => endOfTinyFile(fs, `${this.traits.location}/${name}`, length));
+    if (tiny === undefined) return this.#tasks.run(name, () => this.#readEnd(name, length));
+    await this.#io.nextTurn();
+    return tiny;
   }
 
   close(): Promise<void> {
     this.#closing ??= this.#closeAll();
     return this.#closing;
+  }
+
+  async #readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
+    try {
+      return await this.#smallFiles.read(name, length);
+    } catch (error) {
+      if (isErrorOf(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return undefined;
+      throw volumeError(error, `read of ${this.#path(name)}`, name);
+    }
   }
 
   async #closeAll(): Promise<void> {
@@ -212,37 +229,6 @@ class NodeVolume implements Volume {
     );
     await this.#lock.release();
     for (const outcome of closed) if (outcome.status === 'rejected') throw outcome.reason;
-  }
-
-  async #openOrCreate(name: string): Promise<NodeFile> {
-    const path = this.#path(name);
-    for (let attempt = 0; attempt < CREATE_ATTEMPTS_MAX; attempt++) {
-      try {
-        return await this.#openExisting(name, await this.#io.open(path, 'r+'));
-      } catch (error) {
-        if (!isErrorOf(error, 'ENOENT')) throw error;
-      }
-      try {
-        await this.#folders.create(parentOf(name), attempt === 0);
-        const fd = await this.#io.open(path, 'wx+', FILE_MODE);
-        this.#folders.entryAdded(name);
-        return new NodeFile(this.#host, name, fd, 0);
-      } catch (error) {
-        if (!isErrorOf(error, 'ENOENT', 'EEXIST')) throw error;
-      }
-    }
-    throw new VolumeError(
-      'failed',
-      `${path} cannot be created, because its folder was removed ${CREATE_ATTEMPTS_MAX} times: check for other programs that change ${this.traits.location}`,
-      { file: name },
-    );
-  }
-
-  async #openExisting(name: string, fd: number): Promise<NodeFile> {
-    const stats = await this.#io.fstat(fd);
-    if (stats.isFile()) return new NodeFile(this.#host, name, fd, Number(stats.size));
-    await this.#io.close(fd);
-    throw new VolumeError('invalid', `${this.#path(name)} is not a file`, { file: name });
   }
 
   #path(name: string): string {

@@ -60,6 +60,33 @@ describe('a write', () => {
   });
 });
 
+describe('a shortcut', () => {
+  const timed = () => {
+    let nowMs = 1_000;
+    const { attempt } = withQuickCalls(nodeFs, () => nowMs);
+    const run = (tookMs: number): boolean => attempt(() => (nowMs += tookMs)) !== undefined;
+    return { attempt, run, runMany: () => Array.from({ length: 1_000 }, () => run(0)) };
+  };
+
+  it('is still taken after one pause that may be a garbage collection, but not after two', () => {
+    const { run, runMany } = timed();
+    runMany();
+    expect([run(10), run(0), run(10), run(0)]).toEqual([true, true, true, false]);
+  });
+
+  it('is avoided after one long wait', () => {
+    const { run, runMany } = timed();
+    runMany();
+    expect([run(100), run(0)]).toEqual([true, false]);
+  });
+
+  it('leaves errors to the asynchronous calls', () => {
+    expect(
+      timed().attempt((fs) => fs.openSync(`${import.meta.filename}.missing`, 'r')),
+    ).toBeUndefined();
+  });
+});
+
 describe('a call about a name', () => {
   it('gives the same results and errors as the thread pool, in a later turn of the event loop', async () => {
     const io = createIo(withQuickCalls(nodeFs));
