@@ -1,6 +1,6 @@
-// Checks the performance budgets (test/bench/budgets.json). Most budgets limit the ratio of two results of the same
-// run. For example, one result is the speed of the broker, and the other is the speed of a minimal program without a
-// broker. A slow machine makes both results worse, so the ratio stays about the same.
+// Checks the performance budgets (test/bench/budgets.json). Most budgets limit the ratio between two results of the
+// same benchmark run, such as the speed of the broker relative to that of a minimal program. A slow machine makes both
+// results worse, so the ratio stays about the same.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

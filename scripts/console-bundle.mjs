@@ -1,6 +1,8 @@
-// Bundles the web console, which consists of an HTML page and the files in console/. File names contain a hash, so that
-// browsers can cache the files without a time limit. `npm start` runs this script, but does not install development
-// dependencies. So esbuild, the bundler, must be a normal dependency of the console's package.
+// Bundles the web console into an HTML page and a folder, console/, with the files that the page loads. Most of these
+// files have a hash in their name, so that browsers can cache them indefinitely.
+//
+// esbuild must be a regular dependency of the console's package, because `npm start` runs this script without
+// installing development dependencies.
 import { build } from 'esbuild';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// `npm run demo`: serves the demo (demo/) as a static page. In the demo, several users share a board with cards. The
-// script also starts a broker in Node. The page can use this broker. Ctrl-C ends the web server and the broker.
+// `npm run demo` serves the demo (demo/), a board of cards that several users share, as a static page. It also starts a
+// broker in Node that the page can use. Ctrl-C stops both the web server and the broker.
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';

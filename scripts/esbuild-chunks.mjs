@@ -1,5 +1,5 @@
-// Lists the files (chunks) that esbuild has written. Each chunk has a name, its code and its static imports. The field
-// `rendered` tells how many bytes of the chunk come from each source file.
+// Lists the output files (chunks) of an esbuild build. For each chunk, it returns the name, the code, the static
+// imports and, in `rendered`, the number of bytes that each source file contributes.
 import { basename } from 'node:path';
 
 export function esbuildChunks({ outputFiles, metafile }) {

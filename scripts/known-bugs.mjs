@@ -1,6 +1,6 @@
-// Loads the source code and adds known bugs to it, to test whether the simulator finds the bugs. The bugs are modelled
-// on bugs of real brokers (packages/simulator/src/known-bugs). The source files do not change, because the bugs are
-// added in memory when esbuild bundles the sources.
+// Loads Odradek's source code with deliberate bugs injected, to test whether the simulator finds them. They are
+// modelled on known bugs of real brokers (packages/simulator/src/known-bugs). The edits are applied in memory while
+// esbuild bundles the code, so the files on disk do not change.
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSources } from './generate/load.mjs';

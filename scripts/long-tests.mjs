@@ -1,8 +1,8 @@
-// Lists the long tests: the test files that need the most processor time. Running all of them for every commit would
-// take too long, so the list is divided into parts of about equal cost. `npm test` runs all tests that are not in the
-// list, plus one part of the list. The hash of the current git commit determines which part runs. To run every part,
-// use `npm test -- --part all`. `npm run campaign` repeats tests to search for bugs; there, part N has the name
-// `long-tests-N`.
+// Lists the long tests: the test files that need the most processor time. Running them all for every commit would take
+// too long, so the list is divided into parts of about equal cost. `npm test` runs all unlisted tests plus one part,
+// which is chosen by the hash of the current git commit. `npm test -- --part all` runs every part.
+//
+// `npm run campaign`, which repeats tests to search for bugs, offers part N under the name `long-tests-N`.
 export const LONG_TESTS = [
   [
     'packages/simulator/src/simulation.test.ts',

@@ -1,8 +1,9 @@
-// `npm test` starts this script. The script runs these stages: static checks, the build, the tests and a short
-// simulation. The first stage that fails ends the run. The failures (test/support/failure-report.ts) and the totals are
-// printed last, because some tools show only the end of the output. The long tests are divided into parts
-// (long-tests.mjs). By default only one part runs, and the hash of the current git commit determines which one.
-// `--part N` runs part N instead, and `--part all` runs all parts.
+// Runs `npm test` in stages: static checks, the build, the tests and a short simulation. The run stops at the first
+// stage that fails. The failures (test/support/failure-report.ts) and the totals are printed last, because some tools
+// show only the end of the output.
+//
+// The most expensive tests are divided into parts (long-tests.mjs). By default only one part runs, chosen by the hash
+// of the current git commit. `--part N` runs part N instead, and `--part all` runs all parts.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

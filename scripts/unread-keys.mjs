@@ -1,5 +1,5 @@
-// Fails if the broker accepts a configuration key that no source file reads. A key that cannot have an effect is
-// allowed if its declaration contains `noEffect`.
+// Fails if the broker accepts a configuration key that is never read in the source code. Keys that are deliberately
+// accepted without effect are exempt: their declarations are marked with `noEffect`.
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { loadSources } from './generate/load.mjs';

@@ -1,12 +1,11 @@
-// Creates V8's code cache for the bundle of the command `odradek`, so that the command starts faster. The script does
-// what a new user typically does: it starts a broker, sends a record and reads the record. All these steps run in the
-// script's process. Then the script stores the code that V8 has compiled.
+// Creates a V8 code cache for the bundled `odradek` command, so that the command starts faster. Within its own process,
+// the script does what a new user typically does: it starts a broker, sends a record and reads it back. Then it saves
+// the code that V8 has compiled.
 //
-// build.mjs runs this script with three arguments: warm-up.cjs BUNDLE FINAL_PATH CACHE
+// build.mjs runs it as: warm-up.cjs BUNDLE FINAL_PATH CACHE
 //
-// BUNDLE is the file with the bundle, and FINAL_PATH is the path to which the bundle will be moved. CACHE is the file
-// for the result. If CACHE already exists and V8 accepts it, the script leaves the file unchanged. The script reads the
-// value of the record from stdin, which must contain the line "warm".
+// BUNDLE is the bundle's current path, and FINAL_PATH is where it will be moved. CACHE is the output file, which is
+// left unchanged if it already exists and V8 accepts it. Stdin must contain the line "warm", the value of the record.
 'use strict';
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');

@@ -1,5 +1,5 @@
-// Tests that a bundled page loads zstd.wasm from the folder that contains the page's JavaScript. An application's
-// bundler puts zstd.wasm into this folder.
+// Tests that a bundled web page looks for zstd.wasm next to its JavaScript files, which is where an application's
+// bundler puts it.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

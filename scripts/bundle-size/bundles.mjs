@@ -1,6 +1,6 @@
-// The bundles whose sizes are measured (docs/bundle-size.md). `promisedKiB` is the maximum size that the project
-// promises. Bundles without `promisedKiB` are compared only with their recorded size (growth.mjs).
-// docs/bundle-size.jsonl stores the sizes by `name`.
+// Lists the bundles whose sizes are measured (docs/bundle-size.md). The size of each is recorded under its `name` in
+// docs/bundle-size.jsonl, and growth.mjs compares new measurements with that record. Some bundles also have
+// `promisedKiB`, the maximum gzipped size that the project promises.
 
 const PRODUCER_AND_CONSUMER_KIB = 35;
 const BUS_WITH_COLLECTION_KIB = 80;

@@ -1,5 +1,5 @@
-// Runs one turn of a campaign in its own process. A campaign is a test or simulation that searches for bugs for hours
-// (catalogue.mjs). Each turn has a new seed.
+// A campaign is a test or simulation that searches for bugs for hours (catalogue.mjs). It is divided into short runs,
+// called turns, each with a new seed. This module runs one turn in a child process.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,5 @@
-// The parts of the project that `npm run check` can check: the packages, the demo, the scripts and the system tests.
-// This command does not run the system tests. It only checks their TypeScript types.
+// Lists the parts of the project that `npm run check` covers: the packages, the demo, the scripts and the system tests.
+// The system tests are only type-checked, not run.
 import { spawnSync } from 'node:child_process';
 import { basename } from 'node:path';
 import { packageFolders, root } from '../tree.mjs';

@@ -1,6 +1,8 @@
-// Creates the entry points of the package `odradek`. Each entry point only re-exports a source file of this checkout.
-// So programs in the checkout that import `odradek` always get the current code. `npm install` runs this file. The file
-// uses only Node's built-in modules, because scripts/setup.mjs imports it before any package is installed.
+// Lets programs in this checkout import the package `odradek` and always get the current code. To do so, it writes
+// entry points to dist/ that only re-export the source files.
+//
+// `npm install` runs this script. It may use only Node's built-in modules, because scripts/setup.mjs imports it before
+// any dependency is installed.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../tree.mjs';

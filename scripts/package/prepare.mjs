@@ -1,6 +1,8 @@
-// Prepares the package `odradek`. npm runs this script after `npm install` and after `npm pack`. In a checkout, the
-// script makes the package's entry points re-export the source files. So a program that imports the package always runs
-// the current code. If npm installs the package from a git address, the script builds the package.
+// Sets up the files of the `odradek` package. npm runs this script after `npm install` and after `npm pack`.
+//
+// - In a checkout, it makes the package's entry points re-export the source files, so that a program that imports the
+//   package always runs the current code.
+// - When npm installs the package from a git URL, it builds the package.
 import { relative } from 'node:path';
 import { root } from '../tree.mjs';
 import { referToSources } from './checkout.mjs';

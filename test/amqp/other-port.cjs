@@ -1,5 +1,5 @@
-// Redirects a program's connections from AMQP's usual port, 5672, to the port in the variable AMQP_PORT.
-// So programs with a fixed address run unchanged, and several test runs can share a machine.
+// Redirects a program's connections from AMQP's default port, 5672, to the port in the environment variable AMQP_PORT.
+// This lets programs with a hard-coded address run unchanged, even when several test runs share a machine.
 const net = require('node:net');
 
 const { connect } = net;

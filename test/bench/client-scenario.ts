@@ -1,8 +1,6 @@
 /**
- * Compares the speed of client libraries: Odradek's client, KafkaJS, @platformatic/kafka, and kcat, which uses
- * librdkafka. All of them use the same broker. The broker stores its logs in memory, so that the disk does not limit
- * the clients. kcat is a separate program, so its measured time includes the start and exit of its process. Starting
- * and exiting take about 5% of that time.
+ * Compares the throughput of four clients: Odradek's own, KafkaJS, @platformatic/kafka, and kcat (librdkafka). They all
+ * use the same broker, which keeps its logs in memory so that the disk is not the bottleneck.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync, writeSync } from 'node:fs';
@@ -150,7 +148,10 @@ const kcatProduces = (target: Target, lines: string, shape: Shape): Promise<numb
 const kcatConsumes = (target: Target, shape: Shape): Promise<number> =>
   timedKcat(target, ['-C', '-t', FILLED, '-o', 'beginning', '-e', '-q', '-f', '.'], shape);
 
-/** MiB per second, from the start of the command to its exit. */
+/**
+ * Returns MiB per second. kcat is a separate program, so the measured time includes the startup and exit of its
+ * process, which take about 5% of that time.
+ */
 const timedKcat = (target: Target, args: readonly string[], shape: Shape): Promise<number> =>
   new Promise((resolve, reject) => {
     const broker = `${target.host}:${target.port}`;

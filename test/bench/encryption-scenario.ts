@@ -1,7 +1,7 @@
 /**
- * Measures how much TLS reduces the throughput of a producer. The scenario measures Odradek and optionally Apache
- * Kafka. As a baseline, it also measures a server that discards the data. These servers differ in speed even without
- * TLS. So compare them by the percentage of throughput that each loses with TLS, not by the throughput itself.
+ * Measures how much TLS reduces a producer's throughput with Odradek, optionally with Apache Kafka, and with a baseline
+ * server that discards the data. These servers differ in speed even without TLS, so compare the percentage that each
+ * one loses rather than the throughput itself.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,9 +1,9 @@
 /**
- * Measures how long a record takes to reach thousands of clients that wait for new records at the end of a topic. The
- * benchmark compares:
+ * Measures how long a record takes to reach thousands of clients that wait for new records at the end of a topic. There
+ * are two comparisons:
  *
- * - an Odradek broker and a NATS server, over WebSocket
- * - Apache Kafka with and without Odradek's gateway, a proxy for Kafka clients. In these two cases, the benchmark also
+ * - An Odradek broker against a NATS server, both over WebSocket.
+ * - Apache Kafka alone against Apache Kafka behind Odradek's gateway, a proxy for Kafka clients. This comparison also
  *   measures how many times Kafka sends each record.
  */
 import { readFileSync } from 'node:fs';

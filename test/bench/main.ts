@@ -5,9 +5,10 @@
  *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
  *   failover,scale,amqp,zookeeper,profiles]
  *
- * In each round, a scenario measures all its servers or clients, one after the other. Most scenarios also measure a
- * program that does only the minimum of work, to show the best result that this machine allows. For each server or
- * client, the output shows the median of all rounds. It also shows ratios that compare the servers or clients.
+ * Each name after --only is a scenario. A scenario runs for several rounds, and in each round measures the competing
+ * servers or clients one after the other. Most scenarios also measure a baseline program that does only the minimum of
+ * work, to show the best result that this machine allows. The output shows each competitor's median over all rounds,
+ * and ratios between the competitors.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir, totalmem } from 'node:os';

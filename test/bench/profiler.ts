@@ -1,7 +1,7 @@
 /**
- * Creates CPU profiles of a broker's main thread. The benchmark loads this module into the broker with Node's flag
- * --import. Each SIGUSR2 starts or ends a profile. The profile is written to the file PID.cpuprofile. The query
- * parameter `folder` in the URL of this module names the folder for that file.
+ * Records CPU profiles of a broker's main thread. The benchmark loads this module into the broker with Node's --import
+ * flag, and passes an output folder in the `folder` query parameter of the module's URL. Each SIGUSR2 starts or stops
+ * profiling. The profile is written to PID.cpuprofile in that folder.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';

@@ -1,6 +1,6 @@
 /**
- * Imitates how a broker creates partitions, and how it opens them after kill -9. This code only calls the file system,
- * and does none of a broker's other work. So its running time is a lower bound for a broker's time on this machine.
+ * Makes the file system calls with which a broker creates partitions and reopens them after kill -9, but does none of
+ * the broker's other work. The time this takes is a lower bound for a real broker on the same machine.
  */
 import fs from 'node:fs';
 import { join } from 'node:path';

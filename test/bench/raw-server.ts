@@ -1,7 +1,7 @@
 /**
- * Minimal servers that show the best performance that is possible on the machine. A broker is slower, because it also
- * has to validate and store requests. A frame is one request or response with its length prefix. The first argument
- * selects the mode:
+ * A minimal server that benchmarks use as a baseline: it shows the best performance that the machine allows. A broker
+ * is slower, because it also has to validate and store requests. Like a broker, the server exchanges length-prefixed
+ * frames. The first command-line argument selects its mode:
  *
  *     drop      Answers each frame with a small frame.
  *     append    Appends the received bytes to a file, without a flush, and then answers like `drop`.

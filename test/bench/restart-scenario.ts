@@ -1,8 +1,7 @@
 /**
- * Measures how long a partition goes unread during a rolling restart of a consumer group. The result is the average
- * over all partitions. The members restart one after another, as when a new version of a program is deployed. The
- * benchmark compares two group protocols: the consumer protocol (KIP-848), and the classic protocol with its best
- * assignor, `cooperative-sticky`.
+ * Measures how long a partition goes unread, on average, while the members of a consumer group restart one after
+ * another, as in a rolling deployment. The benchmark compares two group protocols: the consumer protocol (KIP-848), and
+ * the classic protocol with its best assignor, `cooperative-sticky`.
  */
 import { Cluster, Consumer, Producer } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

@@ -1,7 +1,7 @@
 /**
- * A minimal Kafka client for the load generator. To save processor time, the client sends frames that were encoded in
- * advance. For the same reason, the load generator reads very little of a Produce response: at most the error code. The
- * benchmark uses this client for Odradek, Apache Kafka and the minimal servers of raw-server.ts.
+ * A minimal Kafka client with which the benchmark generates load for Odradek, Apache Kafka and the servers in
+ * raw-server.ts. To save CPU time, the load generator sends pre-encoded frames and reads at most the error code of each
+ * Produce response.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';

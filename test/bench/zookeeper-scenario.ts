@@ -1,8 +1,7 @@
 /**
- * Measures read and write requests that are sent to three servers over ZooKeeper's protocol. The servers and the load
- * generator share all cores. The benchmark compares Odradek with Apache ZooKeeper. In each round, it measures one
- * system after the other. Only the servers of the measured system are running, so each measurement begins by starting
- * new servers and warming them up.
+ * Compares how fast Odradek and Apache ZooKeeper serve reads and writes over ZooKeeper's protocol. Each system runs as
+ * an ensemble of three servers, which share all cores with the load generator. Only one system runs at a time, so every
+ * measurement begins by starting new servers and warming them up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

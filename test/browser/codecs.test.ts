@@ -1,6 +1,6 @@
 /**
- * Tests how a client in a page loads the code for a compression codec. The client loads the code when it first reads or
- * writes data with this codec.
+ * Tests that a client in a web page loads each compression codec on demand, when it first reads or writes data with
+ * that codec.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Bus, Cluster } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Tests that a broker in the browser still has its records after the broker was stopped and started again. The test
- * calls `openBus` to start the broker and connect to it. The broker uses the default storage and the default worker.
- * `npm test` runs this test in every browser.
+ * Tests that a broker in the browser keeps its records across a restart. The test starts the broker with `openBus`,
+ * using the default storage and web worker, and gets back a connected client, the "bus". `npm test` runs this test in
+ * every browser.
  */
 import { openBus } from '@odradek/web/bus';
 import type { TabBus } from '@odradek/web/bus';

@@ -1,7 +1,7 @@
 /**
- * Tests `@odradek/state` in a web page that is connected to a server. The tests cover collections and views. A
- * collection stores rows in a topic. A view computes state from the records of a topic. The page shows its own changes
- * at once, even while it is offline. If the server refuses a change, the page undoes that change.
+ * Tests the collections and views of `@odradek/state` in a web page that is connected to a server. A collection stores
+ * rows in a topic, and a view computes state from a topic's records. The page must show its own changes at once, even
+ * while it is offline, and undo any change that the server refuses.
  */
 import { topic } from '@odradek/client';
 import { view } from '@odradek/state';

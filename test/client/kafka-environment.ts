@@ -1,6 +1,6 @@
 /**
- * Lets the client's test suite run with a real Apache Kafka, over TCP. Some tests read records that were written in
- * transactions. This file uses KafkaJS to write those records.
+ * Lets the client's test suite run against a real Apache Kafka, over TCP. For tests that read transactional records,
+ * this file writes the records with KafkaJS.
  */
 import { createClientHost } from '@odradek/node';
 import { Kafka as KafkaJs, logLevel } from 'kafkajs';

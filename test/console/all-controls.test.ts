@@ -1,6 +1,6 @@
 /**
- * Uses every control of the web console, such as buttons and input fields, and checks the effect of each control. The
- * last test fails if a control was not used. So each new control needs a test.
+ * Uses every button, drop-down list and checkbox of the web console, and checks its effect. The last test fails if the
+ * earlier tests left one of these controls unused, so each new control needs a test.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';

@@ -1,5 +1,6 @@
-// This script runs in the pages of the console, for controls.ts. It calls `noteControl` for each control that appears
-// in the page, and again when the control is used. The script starts before the scripts of the page.
+// Finds the controls (buttons, drop-down lists and checkboxes) in a page of the web console, so that controls.ts can
+// tell which of them the tests never use. controls.ts injects this script before the page's own scripts run. The script
+// calls `noteControl` when a control appears, and again when it is used.
 (() => {
   const CONTROLS = 'button:not([disabled]), select, input[type=checkbox]';
   const reported = new Set();

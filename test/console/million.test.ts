@@ -1,6 +1,6 @@
 /**
- * Tests the web console's list of messages with a large topic. Usually the topic has 100,000 records. It has a million
- * when the test checks time limits (`npm run campaign -- --only timings`).
+ * Tests the web console's message list with a large topic: 100,000 records in a normal run, and a million in a run that
+ * also checks time limits (`npm run campaign -- --only timings`).
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Page } from 'playwright-core';

@@ -1,10 +1,9 @@
-// Runs a broker to create a data folder that contains consumer groups and their committed offsets. earlier-data.test.ts
-// opens such a folder with a later version of the broker.
+// Creates a data folder with consumer groups and their committed offsets, by running a broker of a given Odradek
+// version. earlier-data.test.ts checks that a later version can open such a folder.
 //
-// node test/consumer-groups/make-data-folder.mjs CHECKOUT FOLDER
+//   node test/consumer-groups/make-data-folder.mjs CHECKOUT FOLDER
 //
-// CHECKOUT is the path of the Odradek version that writes the folder. This checkout must already be built. At the end,
-// the script kills the broker while one group still has a member.
+// CHECKOUT is the path of a checkout of the version to run. It must already be built.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,6 +26,7 @@ const broker = spawn(
   ],
   { stdio: ['ignore', 'pipe', 'inherit'] },
 );
+// The script ends by killing the broker, while one group still has a member.
 process.on('exit', () => broker.kill('SIGKILL'));
 const [addresses] = await once(broker.stdout, 'data');
 const client = new Kafka({

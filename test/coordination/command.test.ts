@@ -1,6 +1,6 @@
 /**
- * Tests the command `odradek tree`, which reads and changes the coordination tree. The tree consists of nodes, as in
- * ZooKeeper. Each command runs as a process of its own.
+ * Tests the command `odradek tree` by running it as a child process. The command reads and changes the coordination
+ * tree, a tree of nodes like ZooKeeper's znodes.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,19 +1,21 @@
 /**
- * A process that acquires a lock again and again. The lock is in the cluster's coordination tree, which is like
- * ZooKeeper's tree of znodes (docs/coordination.md). lock.test.ts starts several of these processes, so that they
- * compete for the lock. For each event, the process prints a line of JSON:
- *
- *   acquired   it has acquired the lock
- *   held       it has checked that it holds the lock
- *   wrote      it has written to an imaginary resource, possibly after it lost the lock
- *   lost       it has lost the lock
- *   failed     it could not acquire the lock
- *   gone       it exits
- *
- * In the JSON, the field `at` is the time of the event. The field `fence` is the fencing token: a number that grows
- * each time a process acquires the lock.
+ * A process that acquires and releases a distributed lock in a loop. lock.test.ts starts several of these processes,
+ * which compete for the lock. The lock is stored in the cluster's coordination tree, Odradek's equivalent of
+ * ZooKeeper's tree of znodes (docs/coordination.md).
  *
  *   node contender.mjs BROKERS PATH NAME SESSION_TIMEOUT_MS
+ *
+ * The process prints a line of JSON for each of these events:
+ *
+ *   acquired   it has acquired the lock
+ *   held       a periodic check has confirmed that it still holds the lock
+ *   wrote      it has simulated a write to a resource that the lock protects, possibly after losing the lock
+ *   lost       the lock was taken away before the process released it
+ *   failed     an attempt to acquire the lock has ended with an error
+ *   gone       the process is exiting
+ *
+ * The field `at` is the time of the event. `fence` is the fencing token, a number that grows each time any process
+ * acquires the lock.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

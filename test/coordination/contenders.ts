@@ -1,6 +1,6 @@
 /**
- * Starts processes that compete for a lock (contender.ts). A test can freeze and resume the processes. The test can
- * also read the events that the processes report. For example, a process reports that it has acquired the lock.
+ * Starts processes that compete for a lock (each runs contender.ts). A test can freeze and resume them, and read the
+ * events that they report, such as acquiring the lock.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,9 +1,8 @@
 /**
- * The coordination tree is a tree of nodes, like ZooKeeper's, and each broker has a copy. This test checks that the
- * tree is linearizable: clients must see the same results as if there were a single copy. Several clients read and
- * write through different brokers, while the quorum leader is killed. A checker then examines the history of the
- * clients' operations (packages/quorum/src/testing/linearizability.ts). To test the checker itself, the test extends
- * the history with a read operation that returns an outdated value. The checker must report this operation.
+ * Tests that the coordination tree, Odradek's equivalent of ZooKeeper's tree of znodes, is linearizable: although each
+ * broker has a copy, clients must see the same results as if there were only one. Several clients read and write
+ * through different brokers while the test kills the quorum leader. The history of their operations then goes to a
+ * linearizability checker (packages/quorum/src/testing/linearizability.ts).
  */
 import { Bus } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';
@@ -96,6 +95,7 @@ describe.each(seeds)('the coordination tree of a cluster (seed %d)', (seed) => {
       operations: history.length,
       unknownOutcomes: unknown.length,
     });
+    // Tests the checker itself: it must report a stale read that is added to the history.
     expect(anomalyIn([...history, staleReadIn(history)])).toMatch(/after|passed over/);
   });
 });

@@ -1,7 +1,7 @@
 /**
- * Tests a distributed lock that is stored in a cluster. Two processes must never hold the lock at the same time.
- * Several processes compete for the lock. Meanwhile the test kills the quorum leader. The test also freezes the process
- * that holds the lock, for longer than the session timeout of that process.
+ * Tests that a distributed lock, stored in a cluster, is never held by two processes at once. While several processes
+ * compete for the lock, the test kills the leader of the metadata quorum. It also freezes the lock holder for longer
+ * than the holder's session timeout.
  */
 import { describe, expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';

@@ -1,8 +1,7 @@
 /**
- * A client that puts a broker under load before the broker is killed. The client sends requests to create and delete
- * topics, to commit offsets, to delete records and to get producer ids. It sends one request at a time, and remembers
- * the acknowledged changes. After a crash, the broker must still have these changes. If the crash comes before the
- * response to a request, the broker may or may not have made the change.
+ * Generates administrative load for the crash tests: creates and deletes topics, commits offsets, deletes records and
+ * requests producer ids, one request at a time. It remembers which changes the broker has acknowledged, because these
+ * must survive a crash. A request that was in flight during the crash may or may not have taken effect.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Randomness } from '@odradek/protocol/testing';

@@ -1,7 +1,7 @@
 /**
- * Puts a broker under load, and then checks all its data. The load comes from several clients. Together, these clients
- * modify every kind of data that a broker stores. Several idempotent producers write over separate connections. Another
- * client creates and deletes topics, deletes records, and commits the offsets of groups.
+ * Puts a broker under a load that modifies every kind of data it stores, and then checks that data. Several idempotent
+ * producers write over separate connections, while another client creates and deletes topics, deletes records, and
+ * commits group offsets.
  */
 import type { CompressionName } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';

@@ -1,6 +1,6 @@
 /**
- * Tests that a broker under load stops cleanly when it receives SIGTERM. The broker answers the pending requests and
- * closes its logs. So the broker needs no recovery at the next start.
+ * Tests that a broker under load stops cleanly on SIGTERM: it answers the in-flight requests and closes its logs, so
+ * that the next start needs no recovery.
  */
 import { access, readdir } from 'node:fs/promises';
 import { join } from 'node:path';

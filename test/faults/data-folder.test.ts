@@ -1,7 +1,4 @@
-/**
- * Tests that a broker cannot use a data folder or a port that is already in use. The broker must exit with a clear
- * message.
- */
+/** Tests that a broker exits with a clear message if its data folder or its port is already in use. */
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';

@@ -1,6 +1,7 @@
 /**
- * Creates valid and damaged requests of every supported API and version. To pass the broker's first checks, the
- * requests contain names of existing topics and groups. `expectationOf` tells whether the broker must answer a request.
+ * Generates valid and damaged requests for fuzzing a broker, for every supported API and version. The requests name
+ * existing topics and groups, so that they get past the broker's first checks. For a given request, `expectationOf`
+ * tells whether the broker must answer it.
  */
 import { handlers } from '@odradek/broker';
 import {

@@ -1,6 +1,7 @@
 /**
- * Tests a gateway, which is a proxy between Kafka clients and the brokers of a cluster. These tests cover only what a
- * gateway does differently from a broker. test/client/gateway.test.ts runs the tests of the client through a gateway.
+ * Tests the gateway, a proxy between Kafka clients and the brokers of a cluster. These tests cover only the cases in
+ * which it behaves differently from a broker. In addition, test/client/gateway.test.ts runs the test suite of Odradek's
+ * client library through a gateway.
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';

@@ -1,8 +1,8 @@
 /**
- * Creates the reference files for golden.test.ts, which compares Odradek's logs with these files. Idempotent and
- * transactional producers write to an Apache Kafka broker. The producers use all compression codecs. The topics are
- * configured with small segments. The broker is restarted once between the writes. At the end the broker shuts down
- * cleanly, and the program stores a copy of the broker's files, together with the output of kafka-dump-log.
+ * Creates the reference files with which golden.test.ts compares Odradek's logs. The program starts an Apache Kafka
+ * broker and writes to topics with small segments, using idempotent and transactional producers and every compression
+ * codec. It restarts the broker once along the way. After a clean shutdown, it saves a copy of the log files, together
+ * with the output of kafka-dump-log.
  */
 import { cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Tests the container image of docs/container/Dockerfile. The test builds the image without Docker (image.ts). Then the
- * test starts the image's broker with the environment variables that a Kafka image uses.
+ * Tests the container image defined by docs/container/Dockerfile. The test simulates the build without Docker
+ * (image.ts), then starts the broker, configured with the same environment variables as a Kafka image.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,7 +1,6 @@
 /**
- * Builds a container image without Docker, so that the tests can run where there is no Docker. A shell runs the steps
- * of a Dockerfile in order, and a folder takes the place of the image's root. If the Dockerfile has two stages, both
- * use the same folder.
+ * Simulates the build of a container image, so that tests can run on machines without Docker. The steps of the
+ * Dockerfile run in order in a shell, and a temporary folder stands in for the image's root directory.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -19,6 +18,7 @@ const IMAGE_PATH = /(?<![\w.])\/(?=(?:tmp|source|etc\/odradek|var\/lib\/odradek)
 const OTHER_USERS = / && chown node .*/;
 
 export class Image implements Disposable {
+  /** Stands in for the image's root directory. If the Dockerfile has two stages, they share this folder. */
   readonly root = mkdtempSync(join(tmpdir(), 'odradek-image-'));
   readonly health: readonly string[] = [];
   readonly command: readonly string[] = [];

@@ -1,6 +1,6 @@
 /**
- * Checks that the package `odradek` works with test runners, such as Jest and Vitest. Each runner runs the same small
- * test many times. The test starts a broker. After the last run, no process from any of the runs may still be alive.
+ * Checks that the package `odradek` works with test runners, such as Jest and Vitest. Each runner repeatedly executes a
+ * small test that starts a broker. These runs must not leave any process behind.
  */
 import { randomUUID } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';

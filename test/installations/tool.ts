@@ -1,6 +1,6 @@
 /**
- * The types for the checks in this folder. Each check finds out whether the package `odradek` works with a tool. A tool
- * is a runtime, a bundler or a test runner.
+ * Types for the checks in this folder. Each check tests whether the `odradek` package works with one tool: a runtime, a
+ * bundler or a test runner.
  */
 import type { Installation } from './installation.ts';
 

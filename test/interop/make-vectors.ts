@@ -1,6 +1,7 @@
 /**
- * Computes the results of the cases in vector-cases.ts with Apache Kafka's classes, and writes them to golden/*.jsonl.
- * vectors.test.ts compares Odradek's client with these results.
+ * Generates the expected results for vectors.test.ts, which tests the key hashes and partition assignments of Odradek's
+ * client. This script runs the inputs from vector-cases.ts through Apache Kafka's Java classes and writes the output to
+ * golden/*.jsonl.
  */
 import { writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * Defines the test cases for records.test.ts. Each case is a list of records. All clients must write and read these
- * records in the same way. The client kcat can write a case only if all records in that case have the same headers.
+ * Defines the test cases for records.test.ts. Each case is a list of records that all Kafka clients under test must
+ * write and read in the same way.
  */
 
 export interface Sample {
@@ -28,6 +28,7 @@ const incompressible = Array.from({ length: 9_000 }, (_, n) =>
 
 const everyByte = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
+/** All records of a case must have the same headers. Otherwise kcat, one of the clients, cannot write the case. */
 export const cases = {
   'key and value': [plain({})],
   'no key': [plain({ key: null })],

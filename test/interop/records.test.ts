@@ -1,8 +1,7 @@
 /**
- * Tests that every Kafka client can read what every other client writes. The clients write all test cases in
- * record-cases.ts with each compression codec. The broker stores the batches unchanged, so the test shows whether the
- * clients agree on the format. Each client has a file in clients/. That file lists the codecs that the client supports
- * and the test cases that the client cannot write.
+ * Tests that every Kafka client can read what every other client writes. The broker stores batches unchanged, so this
+ * shows whether the clients agree on the record format. Each client writes the test cases in record-cases.ts with each
+ * compression codec. Its adapter in clients/ declares which codecs it supports and which cases it cannot write.
  */
 import { spawnSync } from 'node:child_process';
 import { batchesIn } from '@odradek/protocol';

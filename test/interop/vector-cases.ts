@@ -1,7 +1,7 @@
 /**
- * Creates the input for the comparison of Odradek's client with Apache Kafka's own classes (vectors.test.ts). There are
- * two kinds of test cases: record keys and consumer groups. For each key, the test compares Odradek's hash with Kafka's
- * hash. For each group, the test compares the assignments in up to four rebalances. Each rebalance is called a round.
+ * Generates the inputs with which vectors.test.ts compares Odradek's client with Apache Kafka's Java classes. A
+ * `KeyCase` is a record key, for comparing hashes. A `GroupCase` is a consumer group that goes through up to four
+ * rebalances ("rounds"), for comparing partition assignments.
  */
 
 export interface KeyCase {

@@ -1,9 +1,8 @@
 /**
- * Compares Odradek's client with Apache Kafka's own classes. The client and these Java classes get the same inputs. The
- * folder golden/ contains Kafka's results. The comparison covers the hashes of keys, the subscriptions of group
- * members, and the assignments. The `range` and `roundrobin` assignors must give the same assignments as in Kafka. The
- * exact result of Kafka's sticky assignors depends on the order of entries in Java's hash tables. So for these
- * assignors, the tests compare only properties of the result, such as how evenly the partitions are distributed.
+ * Tests that Odradek's client hashes keys, encodes the subscriptions of group members and assigns partitions as Apache
+ * Kafka's Java classes do. Kafka's results for the same inputs are stored in golden/. The `range` and `roundrobin`
+ * assignors must match Kafka's exactly. For the sticky assignors, the tests compare only properties such as how evenly
+ * the partitions are distributed (see `measured`).
  */
 import { readFileSync } from 'node:fs';
 import { murmur2, partitionOfKey } from '@odradek/client';

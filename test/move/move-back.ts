@@ -1,8 +1,8 @@
 /**
- * Moves a topic back to Odradek, for the tests of `odradek move`. Each test first moves the topic from an Odradek
- * broker to another cluster, and stops that broker. This file starts a new Odradek broker, which copies the topic back
- * through a cluster link (`odradek link`). Meanwhile, producers and consumers use the topic through a gateway, which is
- * a proxy for Kafka clients. docs/move.md describes these steps.
+ * A helper for tests that have moved a topic from Odradek to another cluster with `odradek move`, and have stopped the
+ * original broker. `moveBack` brings the topic back as docs/move.md describes: it starts a new Odradek broker, which
+ * copies the topic through a cluster link (`odradek link`). Meanwhile, producers and consumers keep using the topic
+ * through a gateway, which is a proxy for Kafka clients.
  */
 import type { Cluster } from '@odradek/client';
 import { createLink, describeLinks, promoteLink, type LinkInfo } from '@odradek/client/links';

@@ -1,8 +1,7 @@
 /**
- * The command `odradek move` moves topics to a new cluster. This file tests the last step, the switch to the new
- * cluster. For the switch, the command first pauses the topics in the old cluster. During the pause, a producer with an
- * open transaction can still write records, and can end its transaction. All other writes wait. If the switch is
- * cancelled, producers and consumers must continue in the old cluster.
+ * Tests the pause in `odradek move`, the command that moves topics to a new cluster. Before clients switch to the new
+ * cluster, the command pauses the topics in the old one. Writes then have to wait, except that an open transaction can
+ * still add records and end. If the switch is cancelled, producers and consumers must continue in the old cluster.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,8 +1,11 @@
 /**
- * Tests that a topic can move to another cluster and back while a producer and three consumer groups use it. These
- * clients connect to the same address during the whole test. First, the broker that originally has the topic listens at
- * this address. Then a gateway (a proxy) takes over the address and forwards requests to the other cluster. At the end,
- * a new broker takes over the address. Each group must get each record once and in order.
+ * Tests that a topic can move to another cluster and back while a producer and three consumer groups use it. Each group
+ * must get each record once and in order. The clients use the same address throughout the test, but the server behind
+ * that address changes:
+ *
+ * 1. the broker that originally has the topic
+ * 2. a gateway (a proxy), which forwards requests to the other cluster
+ * 3. a new broker, to which the topic moves back
  */
 import { Admin } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Starts two brokers for tests of the outbox: a local broker and a server. The outbox stores records on the local
- * broker until the server has accepted them. Clients reach the server through a proxy, so a test can cut the
+ * Sets up the tests of the outbox, which stores records on a local broker until a remote broker, the "server", has
+ * accepted them. This module starts both brokers. Clients reach the server through a proxy, so that a test can cut the
  * connection.
  */
 import { rm } from 'node:fs/promises';

@@ -1,7 +1,4 @@
-/**
- * Declares the functions that a web page for tests (application.ts) provides. The tests call these functions from
- * outside the page.
- */
+/** The interface of the test page in application.ts: the functions that tests call from outside the page. */
 import type { CompressionName, Endpoint } from '@odradek/ports';
 
 export interface App {

@@ -1,6 +1,6 @@
 /**
- * Declares the functions that bundled-application.ts implements in a test page. A test calls these functions from
- * outside the page.
+ * The interface through which tests control a web page that uses the built bundle of the client. bundled-application.ts
+ * implements the interface.
  */
 import type { Endpoint } from '@odradek/ports';
 

@@ -1,7 +1,4 @@
-/**
- * Provides two kinds of clocks whose time a test can change. One kind is for a web page and its workers. The other kind
- * is for a broker process.
- */
+/** Lets a test shift the clocks of a web page and its workers, or the clock of a broker process. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

@@ -1,7 +1,7 @@
 /**
- * Tests the demo with a broker that runs in Node. The demo is a board with cards, and several people share this board.
- * Two browsers use the board, and one of them is offline for a while. Another client writes invalid data to the topic
- * of the board.
+ * Tests the demo, a shared task board, against a broker that runs in Node. Two browsers edit the same board, and one of
+ * them is offline for a while. A Kafka client then writes invalid records to the board's topic, which must not break
+ * the board.
  */
 import { connect } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

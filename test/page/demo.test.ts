@@ -1,7 +1,6 @@
 /**
- * Tests the demo when all its brokers run in the browser. The demo is a board with cards, and several tabs share this
- * board. The demo's three brokers run in one of the tabs. The page suggests things for visitors to try, and the test
- * performs these actions.
+ * Tests the demo, a board of cards that several browser tabs share, with its three brokers running in one of those
+ * tabs. The tests perform the actions that the demo's page invites visitors to try.
  */
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';

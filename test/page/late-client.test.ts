@@ -1,8 +1,7 @@
 /**
- * Tests what happens when the network fails while a page loads its code. `openBus` starts a broker in a worker and
- * connects the page to the broker. The page first downloads most of the client library, and the worker's code. The code
- * for the admin functions (`bus.admin`) follows later. If the download of the client library fails, `openBus` must try
- * again. When everything is loaded, the page must work without a network.
+ * Tests that lazy loading of the client library survives network failures. A page calls `openBus` to start a broker in
+ * a worker and connect to it. Only then are the worker's code and most of the client library downloaded. If the
+ * download of the library fails, `openBus` must retry it. Once all code is loaded, the page must work offline.
  */
 import { expect, it } from 'vitest';
 import { findChromium } from '../support/chromium.ts';
@@ -45,6 +44,7 @@ it.skipIf(findChromium() === undefined)(
     expect(await page.evaluate(() => app.open())).toBe(0);
     expect(failures).toBeLessThan(0);
 
+    // The code for `bus.admin` is downloaded later than the rest of the client library.
     await until(() => hasRequested(opened, 'admin-functions'));
     await page.evaluate(() => app.administration());
     await page.context().setOffline(true);

@@ -1,6 +1,6 @@
 /**
- * Declares the functions that tests can call in a test page. member-application.ts implements these functions. The page
- * runs a broker, which joins a cluster of servers.
+ * The interface through which tests control a web page that runs a broker. This broker joins a cluster whose other
+ * brokers run on servers. member-application.ts implements the interface.
  */
 export interface JoinOptions {
   /** Whether to connect to the servers with TLS. By default this depends on the page. */

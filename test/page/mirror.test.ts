@@ -1,7 +1,7 @@
 /**
- * Tests that a record from one browser arrives in another browser. The first browser sends the record to a topic on a
- * server. The other browser has a mirror, which is a local copy of that topic. The mirror receives new records from the
- * server. The test also measures how long a record takes from one browser to the other.
+ * Tests that a record travels from one browser to another through a server, and measures how long this takes. The first
+ * browser publishes the record to a topic on the server. The second reads it from its mirror, a local copy of the topic
+ * that receives new records from the server.
  */
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';

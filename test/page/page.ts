@@ -1,7 +1,7 @@
 /**
- * Opens a test page in Chromium. The page is bundled with esbuild and served with a Content-Security-Policy. Use this
- * module to test HTTP response headers or offline pages. The tests in test/browser run inside a page, so they cannot
- * check headers or offline behaviour.
+ * Lets a test that runs in Node open a page in Chromium. The page's code is bundled with esbuild and served with a
+ * Content-Security-Policy. Use this module to test HTTP response headers or offline behaviour. The tests in
+ * test/browser cannot check these, because they run inside a page themselves.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,7 +1,7 @@
 /**
- * This worker tests the browser's storage for storage.test.ts. In one mode, the worker writes records, and it reports
- * which records were synced. In the other mode, the worker checks the stored records after the test has killed the
- * browser or an earlier worker.
+ * A worker with which storage.test.ts checks that data in the browser's storage survives a crash. The worker writes
+ * records and reports which of them are synced, until the test kills it or the whole browser. A new worker then
+ * verifies the stored records. The worker can also fill the storage up to its quota (see `fill`).
  */
 import type { AppendFile, Volume } from '@odradek/ports';
 import { openIndexedDbVolume } from '@odradek/storage/indexeddb';

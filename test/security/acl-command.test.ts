@@ -1,7 +1,4 @@
-/**
- * Tests the command `odradek acl`, which runs in a separate process. The command is allowed to change ACLs without a
- * login, because `User:ANONYMOUS` is a super user of the test's broker.
- */
+/** Tests the command `odradek acl` by running it as a child process. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
@@ -12,6 +9,7 @@ const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', impor
 
 let broker: InProcessBroker;
 beforeAll(async () => {
+  // `User:ANONYMOUS` is a super user, so that the command may change ACLs without logging in.
   broker = await startInProcess({ config: { 'super.users': 'User:ANONYMOUS' } });
 });
 afterAll(() => broker.dispose());

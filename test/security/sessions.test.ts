@@ -1,6 +1,6 @@
 /**
- * Tests clients that log in with tokens from an identity provider (OAUTHBEARER). The broker limits the length of a
- * session (KIP-368). So a client must authenticate again before its session ends.
+ * Tests logins with tokens from an identity provider (OAUTHBEARER), and re-authentication (KIP-368): the broker limits
+ * the lifetime of a session, so a client must authenticate again before its session expires.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

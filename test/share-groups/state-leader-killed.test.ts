@@ -1,8 +1,8 @@
 /**
- * Tests that share groups lose no state when a broker is killed. The broker uses the topic __share_group_state to keep
- * track of the records that a group has finished. Here, this topic has only one partition, and the test kills the
- * leader of this partition. Under the new leader, the group must have the same offsets as before. A record that a
- * consumer has accepted must not be delivered again.
+ * Tests that a share group (KIP-932) loses no state when a broker is killed. Brokers store the progress of share groups
+ * in the topic __share_group_state. The test gives this topic a single partition and kills its leader. After the
+ * failover, the group must have the same offsets as before, and records that a consumer has accepted must not be
+ * delivered again.
  */
 import { Bus, type Admin } from '@odradek/client';
 import { expect, it } from 'vitest';

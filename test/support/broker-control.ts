@@ -1,7 +1,7 @@
 /**
- * The interface with which a test starts and stops brokers. Tests in Node and tests in a web page use the same
- * interface. A page forwards each method call to Node (test/browser). So all arguments and results are plain data, and
- * this file imports nothing from Node.
+ * The interface with which a test starts and stops brokers, whether the test runs in Node or in a web page
+ * (test/browser). In a page, each method call is forwarded to Node. That is why all arguments and results are plain
+ * data, and why this file imports nothing from Node.
  */
 import type { Endpoint } from '@odradek/ports';
 

@@ -1,6 +1,6 @@
 /**
- * Collects the last log lines of the brokers for the report of a failed test (failure-report.ts). In tests of Odradek's
- * web console and of the demo, this module also collects each web page's errors and content.
+ * Collects the last log lines of each broker, so that failure-report.ts can print them when a test fails. Browser tests
+ * (of the web console and the demo) also use this module to add their pages' errors and content to the report.
  */
 import type { LogFields, Logger } from '@odradek/ports';
 

@@ -1,8 +1,7 @@
 /**
- * A Vite plugin that makes the tests in Node faster. It compiles all modules except test files, and writes the
- * JavaScript to the folder .cache/compiled. Node then imports the compiled files directly. Without the plugin, Vitest
- * transforms two thousand modules in each run. The transformed code is also slower, because it calls a getter each time
- * it uses an imported name.
+ * A Vite plugin that speeds up the tests in Node. It compiles all modules except test files into .cache/compiled, from
+ * where Node imports them directly. Without the plugin, Vitest would transform two thousand modules in each run.
+ * Vitest's output also runs more slowly, because every use of an imported name calls a getter.
  */
 import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';

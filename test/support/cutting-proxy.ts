@@ -1,6 +1,6 @@
 /**
- * A TCP proxy that simulates a network failure. After `cut`, the proxy forwards nothing, but connections stay open. It
- * still accepts new connections. After `heal`, it forwards everything that has waited.
+ * A TCP proxy that simulates a network failure. After `cut`, it forwards nothing, but keeps its connections open and
+ * still accepts new ones. After `heal`, it forwards everything that it held back.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Endpoint } from '@odradek/ports';

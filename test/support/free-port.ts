@@ -1,6 +1,7 @@
 /**
- * Finds a port for a broker that must keep its address after a restart. A file in the temporary folder reserves the
- * port. So tests that run at the same time get different ports, even in separate test runs by the same user.
+ * Finds a free port for a broker that must keep its address after a restart. Each port is reserved with a lock file in
+ * the system's temporary folder, so concurrent tests get different ports, even across separate test runs by the same
+ * user.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,8 +1,7 @@
 /**
- * Starts three Apache Kafka brokers and two gateways, which are proxies for Kafka clients. `GatewayCluster` has the
- * same methods as the class for a cluster of three Odradek brokers (cluster-processes.ts). So the same tests can run
- * with either class. A test selects a server by its number: 1 and 2 are the gateways, and 3 is one of the Kafka
- * brokers.
+ * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. `GatewayCluster` has the
+ * same methods as `ClusterProcesses` (cluster-processes.ts), which runs three Odradek brokers, so the same tests can
+ * use either class.
  */
 import { Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
@@ -41,6 +40,7 @@ export class GatewayCluster implements AsyncDisposable {
     this.#gateways = gateways;
   }
 
+  /** Here and in `start`, the numbers 1 and 2 select the gateways, and 3 selects one of the Kafka brokers. */
   async kill(number: number): Promise<void> {
     await (this.#gateways[number - 1]?.end('SIGKILL') ?? this.#kafka[0]!.kill());
   }

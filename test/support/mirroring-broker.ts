@@ -1,6 +1,6 @@
 /**
- * Starts a broker that mirrors topics of another cluster. The broker copies these topics and keeps the copies up to
- * date. The broker runs in the process of the test, and stores its data in memory.
+ * Starts a broker that mirrors topics of another cluster, that is, keeps up-to-date copies of them. It runs in the
+ * test's own process and stores its data in memory.
  */
 import { Mirror } from '@odradek/broker/mirror';
 import { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * These functions run in Node. Tests in a browser call them, for example to start brokers. If a test does not stop its
- * broker, the broker is killed at the end of the test run.
+ * Commands that let a test in a browser do work in Node, such as starting a broker. Any broker that a test leaves
+ * running is killed at the end of the test run.
  */
 import { build } from 'esbuild';
 import type { BrowserCommand } from 'vitest/node';

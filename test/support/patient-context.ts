@@ -1,6 +1,6 @@
 /**
- * Opens browser contexts in which Playwright has the same timeout as the test helper `until` (until.ts). Playwright's
- * default of 30 seconds is too short for a busy machine.
+ * Opens Playwright browser contexts with a longer timeout, because the default of 30 seconds is too short for a busy
+ * machine. The timeout is the same as that of the test helper `until` (until.ts).
  */
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { WAIT_MS_MAX } from './until.ts';

@@ -1,6 +1,6 @@
 /**
- * Functions for tests that use SASL/PLAIN. The password of each user is the user's name. One function returns the
- * configuration of the broker, and the other one logs in as a user.
+ * Helpers for tests that use SASL/PLAIN: `plainUsers` builds the broker's JAAS configuration for a list of users, and
+ * `connectAs` logs in as one of them. Each user's password is the same as the user name.
  */
 import {
   ErrorCode,

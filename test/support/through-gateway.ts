@@ -1,6 +1,6 @@
 /**
- * Starts the servers for tests of web pages. Usually the servers are Odradek brokers.
- * With `npm run campaign -- --only gateway`, the servers are gateways, which forward the requests to Apache Kafka.
+ * Starts the servers that tests of web pages connect to. Normally these are Odradek brokers.
+ * With `npm run campaign -- --only gateway` they are gateways instead: proxies that forward requests to Apache Kafka.
  */
 import type { BrokerControl } from './broker-control.ts';
 import { controlBrokers } from './broker-control-node.ts';

@@ -1,8 +1,8 @@
 /**
- * Checks that an operation was fast enough. In a usual test run, other programs can slow the operation down, so
- * `expectWithin` only prints the duration. With `npm run campaign -- --only timings`, nothing else runs, and the test
- * fails if the duration is above the limit. The limit is raised if this machine is slower than the machine for which
- * the limit was set.
+ * Provides `expectWithin`, which checks that an operation stayed within a time limit. In a normal test run it only
+ * prints the duration, because other programs can distort the timing. The limits are enforced only by
+ * `npm run campaign -- --only timings`, which runs nothing else at the same time. On slow machines, the limits are
+ * scaled up (see `slowness`).
  */
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';

@@ -1,7 +1,6 @@
 /**
- * Starts WebKit, the engine of Safari, on a virtual display. A test can open one page, but cannot control the browser.
- * The program WebKitWebDriver could control the browser, but a browser that runs under WebKitWebDriver stores nothing
- * on disk. So this module does not use that program.
+ * Opens one page in WebKit, the engine of Safari, on a virtual display. The test cannot control the page once it is
+ * open. Remote control would require WebKitWebDriver, and with that driver the browser stores nothing on disk.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';

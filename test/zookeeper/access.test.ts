@@ -1,7 +1,7 @@
 /**
- * Tests access control for the coordination tree, which is Odradek's equivalent of ZooKeeper's tree of znodes.
- * ZooKeeper's ACLs protect the znodes, even if a client accesses the tree over a Kafka connection. The cluster's Kafka
- * ACLs also apply to ZooKeeper clients.
+ * Tests access control for the coordination tree, Odradek's equivalent of ZooKeeper's tree of znodes. Clients can reach
+ * the tree with ZooKeeper's protocol or with Kafka's, and each system has its own kind of ACLs. The ZooKeeper ACLs of a
+ * znode must also apply to Kafka clients, and the cluster's Kafka ACLs must also apply to ZooKeeper clients.
  */
 import { readFileSync } from 'node:fs';
 import { Cluster, connect } from '@odradek/client';

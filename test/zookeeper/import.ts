@@ -1,6 +1,6 @@
 /**
- * Checks that `odradek tree import` copies the tree of nodes (znodes) from a given source server. The source is an
- * Odradek broker or Apache ZooKeeper.
+ * Checks that `odradek tree import` copies the znodes of another server, which can be an Odradek broker or Apache
+ * ZooKeeper.
  */
 import { fileURLToPath } from 'node:url';
 import { create, Mode, remove, setAcl, setData, type TestClient } from '@odradek/zookeeper/testing';

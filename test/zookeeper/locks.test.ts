@@ -1,9 +1,10 @@
 /**
- * Kills brokers with kill -9 while clients contend for a lock. The clients use kazoo, a ZooKeeper library for Python.
- * Each client writes down when it acquires and releases the lock. The test checks, among other things, that two clients
- * never hold the lock at the same time. The test needs Python with pip. Run it with
- * `npm run campaign -- --only zookeeper-locks`. With TEST_ENSEMBLE=zookeeper, the test runs against Apache ZooKeeper.
- * Such a run shows that the test expects only what ZooKeeper guarantees.
+ * Kills brokers with kill -9 while clients contend for a lock through kazoo, a ZooKeeper library for Python. Each
+ * client records when it acquires and releases the lock. The test checks, among other things, that two clients never
+ * hold it at the same time.
+ *
+ * The test needs Python with pip. Run it with `npm run campaign -- --only zookeeper-locks`. Set TEST_ENSEMBLE=zookeeper
+ * to run it against Apache ZooKeeper instead, which confirms that it expects no more than ZooKeeper guarantees.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '@odradek/ports/testing';

@@ -1,8 +1,7 @@
 /**
- * When a user edits the demo's board, this module keeps each change in `localStorage` until the brokers in the browser
- * have stored the change. If a tab is closed before that, another tab of the demo sends the closed tab's changes. So a
- * change may be sent twice. The topic then has two records for this change. The duplicate does no harm, because both
- * records have the same key and the same value.
+ * The outbox of one browser tab. It keeps the user's changes to the demo's board in `localStorage` until the brokers,
+ * which also run in the browser, have stored them. If the tab is closed before that, another tab sends the remaining
+ * changes.
  */
 import { toRecord } from '@odradek/client';
 import type { Bus, OutgoingMessage } from '@odradek/client';
@@ -91,7 +90,10 @@ export class TabOutbox {
     }
   }
 
-  /** Takes over the changes of closed pages. */
+  /**
+   * Takes over the changes of closed pages. A page may have sent a change just before it closed, so the topic can get
+   * the change twice. The duplicate does no harm, because both records have the same key and the same value.
+   */
   async #inherit(): Promise<void> {
     const keys = Object.keys(localStorage).filter(
       (key) => key.startsWith(PREFIX) && key !== this.#key,

@@ -1,8 +1,6 @@
 /**
- * The demo is a board with cards, and a topic stores this board. This module connects the board with the topic. The
- * topic is on the brokers in this browser, or on a server. If the topic is on a server, the page connects to the server
- * and reads the topic there. In that case, the brokers in this browser have no copy of the topic, because a cluster in
- * a browser cannot mirror a server's topics.
+ * The demo shows a board of cards, which is stored in a topic. This file connects the board to that topic, either on
+ * brokers that run in this browser (`boardInTabs`) or on a server (`boardOnServer`).
  */
 import type { Bus } from '@odradek/client';
 import type { StateBus } from '@odradek/state';
@@ -29,7 +27,10 @@ export function boardInTabs(bus: TabBus, page: string, created: () => void): Boa
   };
 }
 
-/** The brokers in this browser keep the changes until the server has stored them. */
+/**
+ * The page reads the topic directly from the server, because a cluster in a browser cannot mirror a server's topics.
+ * The brokers in this browser only keep the user's changes until the server has stored them.
+ */
 export function boardOnServer(bus: TabBus, server: Bus, created: () => void): BoardBus {
   return {
     ...reading(server, created),

@@ -1,8 +1,8 @@
 /**
- * Simulates the loss of the network in the demo. The demo shows a board with cards. The board is stored either on a
- * server or only in this browser. If the board is on a server, all tabs of this browser lose their connection to the
- * server together. If the board is only in this browser, only this tab goes offline: it loses its connection to the
- * other tabs.
+ * Simulates a network outage in the demo, a shared board of cards. The effect depends on where the board is stored:
+ *
+ * - On a server: all tabs of this browser lose their connection to the server together.
+ * - Only in this browser: this tab alone goes offline, and loses its connection to the other tabs.
  */
 export interface OfflineSwitchOptions {
   /**

@@ -1,7 +1,6 @@
 /**
- * Holds the demo's state in one browser tab. In the demo, several people share a board of cards. The state contains the
- * board, the people, the states of the brokers, and the tab's Kafka client. If the user changes the board before the
- * client is connected, the change waits for the connection.
+ * In the demo, several people share a board of cards. `Session` holds what one browser tab needs for this: the board,
+ * the list of people, the status of the brokers, and the tab's Kafka client.
  */
 import { Bus } from '@odradek/client';
 import { BusNetwork, openBus } from '@odradek/web/bus';
@@ -104,6 +103,7 @@ export class Session {
         this.#changed();
       },
     );
+    // If the user changes the board before the client is connected, the change waits for the connection.
     this.board = new Board({
       bus,
       headers: () => ({

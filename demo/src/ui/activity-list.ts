@@ -1,6 +1,6 @@
 /**
- * The demo is a board with cards. This list shows the latest changes to the cards, and the progress of each change:
- * pending, sent or replicated.
+ * Shows the latest changes to the cards on the demo's board, and how far each change has progressed towards being
+ * replicated by the brokers.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
@@ -10,6 +10,7 @@ import type { Activity } from '../board/activities.ts';
 import type { Session } from '../session/session.ts';
 
 const SHOWN = 8;
+/** A change that is not replicated yet counts as 'pending' while the page is disconnected, and as 'sent' otherwise. */
 const STEPS = ['pending', 'sent', 'replicated'] as const;
 
 export const activityList = (session: Session): TemplateResult => html`

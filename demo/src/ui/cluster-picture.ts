@@ -1,6 +1,6 @@
 /**
- * Draws the brokers of the demo, the open browser tabs, and the records that are being replicated. The demo shows a
- * board with cards, and stores this board in one partition. The picture shows which broker leads this partition, and
+ * The demo is a board with cards, stored in one partition. This element draws the cluster behind it: the brokers, the
+ * open browser tabs, and the records that are being replicated. The picture shows which broker leads the partition and
  * which followers are in sync.
  */
 import { html, nothing, svg } from 'lit';

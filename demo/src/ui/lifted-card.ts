@@ -1,6 +1,6 @@
 /**
- * Calculates where a card would be placed on the demo's task board if the user dropped the card now. These functions do
- * not change the page.
+ * Computes the position of a "lifted" card: one that the user has picked up on the demo's task board and has not
+ * dropped yet. These functions do not touch the DOM.
  */
 import { cardsIn } from '../board/board.ts';
 import type { Card } from '../board/board.ts';

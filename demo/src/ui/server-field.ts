@@ -1,7 +1,7 @@
 /**
- * Shows a form that connects the demo's task board to a server. If the board is already connected to a server, two
- * hyperlinks replace the form. One link opens the server's console. The other link leaves the server and opens the
- * local board, which exists only in this browser. The address of the server is part of the page's URL.
+ * Shows a form that connects the demo's task board to a server by putting the server's address into the page's URL.
+ * Once a server is chosen, two links replace the form: one opens the server's web console, and the other switches back
+ * to the local board, which exists only in this browser.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

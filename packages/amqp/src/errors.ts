@@ -1,4 +1,7 @@
-/** The errors that clients receive. Each version of AMQP has its own code for each kind of error. */
+/**
+ * Defines the errors that AMQP clients receive. AMQP 1.0 and AMQP 0-9-1 use different error codes, so an error has a
+ * `kind` that each protocol maps to its own code.
+ */
 import { BrokerError, RecordTooLarge } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,7 +1,6 @@
 /**
- * Matches wildcard patterns, for JMS selectors and for topic exchanges. The LIKE operator of a JMS selector compares a
- * text with a pattern, one character at a time. A topic exchange compares a routing key with a pattern, one word at a
- * time.
+ * Matches a sequence of items against a pattern with wildcards. For the LIKE operator of JMS selectors, the items are
+ * the characters of a string. For AMQP topic exchanges, they are the words of a routing key.
  */
 
 /** 'one' stands for one item, and 'any' for any number of items. */

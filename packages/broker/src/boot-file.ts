@@ -1,11 +1,11 @@
 /**
- * Detects whether the machine has restarted since the data folder was last used. Log recovery needs this information
- * when valid batches follow a damaged part near the end of a log. There are two cases:
+ * Detects whether the machine has restarted since the data folder was last used. Log recovery needs to know this when
+ * it finds damage near the end of a log, followed by valid batches:
  *
- * - The machine has restarted, for example after a power loss. Then unflushed data may be missing in the middle of the
- *   log. Recovery is allowed to truncate the log at the damaged part.
- * - Only the process was killed. Then the operating system has kept everything that the process had written. So the
- *   damage is corruption, and recovery truncates nothing.
+ * - If the machine has restarted, for example after a power loss, the damage may be unflushed data that never reached
+ *   the disk. Recovery may truncate the log there.
+ * - If only the process was killed, the operating system has kept all of its writes. The damage must then be
+ *   corruption, and recovery truncates nothing.
  */
 import type { Volume } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Defines the options of a broker, and the error that a broker reports when it cannot continue. The options come from
- * the host, which is the program that runs the broker.
+ * Defines the options that a broker receives from its host, the program that runs it. Also defines the error that a
+ * broker reports when it cannot continue.
  */
 import type {
   Clock,

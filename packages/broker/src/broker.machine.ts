@@ -4,15 +4,15 @@
  *   starting            reads meta.properties, opens the metadata log, joins the quorum
  *   recovering          opens the log of every partition on this broker, and repairs the logs after an unclean stop
  *   awaitingListeners   waits until the listeners are open and their addresses are known
- *   registering         registers a standalone broker and its addresses in the metadata log. A broker of a cluster
- *                       has already registered in `recovering`, and becomes unfenced in `registering`.
+ *   registering         standalone: records the broker and its addresses in the metadata log
+ *                       in a cluster: waits to be unfenced (the broker has already registered during `recovering`)
  *   running
  *   controlledShutdown  sends outstanding responses, flushes and closes the logs, writes .kafka_cleanshutdown
  *   stopped
  *   givingUp            after a failure: acknowledges nothing more, closes the connections, releases files and timers
  *   failed
  *
- * If a stop is requested during the start, the broker first finishes the current step.
+ * If a stop is requested during startup, the broker first finishes the current step.
  */
 import { assign, fromPromise, setup } from 'xstate';
 import type { ListenerAddress } from './metadata/nodes.ts';

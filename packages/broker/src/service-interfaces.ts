@@ -1,7 +1,7 @@
 /**
- * Defines interfaces for some of the services that request handlers use through `BrokerServices`. These services import
- * the handlers, and the handlers import `BrokerServices`. If `BrokerServices` imported the services, the imports would
- * be circular. So `BrokerServices` imports these interfaces instead.
+ * Interfaces for some of the services that request handlers reach through `BrokerServices`. They exist to break an
+ * import cycle: the implementations of these services import the handlers, which import `BrokerServices`. So
+ * `BrokerServices` refers to these interfaces and not to the implementations.
  */
 import type {
   CloseTreeSessionRequest,

@@ -1,8 +1,7 @@
 /**
- * Contains the current configuration of the broker. A value in the metadata log overrides the value with which the
- * broker was started. If a setting has neither value, the default applies. Settings can change, so other code reads a
- * setting from this module each time the setting is needed. There are two exceptions: each replica and each open log
- * has its own copy of the settings that it uses. The replica manager updates these copies.
+ * Holds the current configuration of the broker. Each setting comes from the first of these sources that has a value:
+ * the metadata log, the configuration with which the broker was started, the default. Settings can change at runtime,
+ * so other code reads them from here on each use.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';
@@ -84,10 +83,12 @@ export class Settings {
     return this.#topicSettings(topic).config;
   }
 
+  /** An open log does not read this on each use. It keeps a copy, which the replica manager updates. */
   logConfig(topic: string): LogConfig {
     return this.#topicSettings(topic).log;
   }
 
+  /** A replica does not read this on each use. It keeps a copy, which the replica manager updates. */
   replicaSettings(topic: string): ReplicaSettings {
     return this.#topicSettings(topic).replica;
   }

@@ -1,8 +1,7 @@
 #!/usr/bin/env node
-// Starts the `odradek` command. The build packs the command into one file, the bundle, and stores V8's compiled code of
-// the bundle beside it (code cache). So Node need not compile the code at each start, which would take half of the time
-// to the first output. If there is no cache for this version of Node, or if V8 rejects the cache, Node compiles the
-// bundle. This file is CommonJS because Node 20 has no code cache for ES modules.
+// Launches the `odradek` command, which the build bundles into a single file. Compiling that bundle at each start would
+// account for half of the time until the first output, so the launcher loads it with a V8 code cache that the build
+// creates. This file is CommonJS because Node 20 has no code cache for ES modules.
 'use strict';
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
@@ -31,6 +30,7 @@ const script = new vm.Script(
   `(function (exports, require, module, __filename, __dirname) {${source}\n})`,
   {
     filename: file,
+    // If there is no cache for this version of Node, or if V8 rejects it, the bundle is compiled as usual.
     cachedData: read(join(dist, `odradek-${process.version}-${process.arch}.cache`)),
     importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   },

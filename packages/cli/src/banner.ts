@@ -1,4 +1,4 @@
-/** The start message of a broker: its addresses, and commands to try. */
+/** The banner that is printed when a broker starts: the broker's addresses, and some commands to try. */
 import type { Endpoint } from '@odradek/ports';
 import type { RunningBroker } from '@odradek/node';
 import type { World } from './world.ts';

@@ -1,6 +1,6 @@
 /**
- * Contains the code that all benchmarks share. If the user names no topic, this code creates a temporary one. The code
- * also divides the records among the clients and prints the report.
+ * Code shared by the benchmark commands. It creates a temporary topic unless the user names one, divides the records
+ * among the benchmark's clients, and prints the results.
  */
 import { Admin } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,7 +1,6 @@
 /**
- * Exports functions that read security settings and Kafka's properties files. Importing this module also loads the code
- * for the broker's configuration. Most commands do not need that code. So a command imports this module only when the
- * command needs one of the functions.
+ * Re-exports the functions that read security settings and Kafka's properties files. Commands import this module on
+ * demand, because it also loads the broker's configuration code, which most commands do not need.
  */
 export {
   inlineFiles,

@@ -1,8 +1,7 @@
 /**
- * Detects when the program that reads stdout, such as `head`, has closed the pipe. Node detects a closed pipe only at
- * the next write, which may never happen. So this process starts GNU tail with the same stdout. GNU tail exits with
- * SIGPIPE when the pipe is closed, even if nothing is written. This process watches for that exit.
- * Without GNU tail, the closed pipe is detected when the next record is printed.
+ * Detects when the program that reads our stdout, such as `head`, closes the pipe. Node notices this only at the next
+ * write, which may never come. GNU tail notices it without writing, and exits with SIGPIPE. So this module starts GNU
+ * tail as a child process that shares our stdout, and watches for that exit.
  */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
@@ -20,6 +19,7 @@ export function watchOutput(isGone: () => void): () => void {
   const watcher = spawn('tail', ['-f', '-s', EVERY_S, `--pid=${process.pid}`, '/dev/null'], {
     stdio: ['ignore', STDOUT, 'ignore'],
   });
+  // Without GNU tail, the closed pipe is detected only when the next record is printed.
   watcher.on('error', () => {});
   watcher.on('exit', (_, signal) => {
     if (signal === 'SIGPIPE') isGone();

@@ -1,6 +1,6 @@
 /**
- * Finds the options with which `odradek up` restarts a single broker of a development cluster. The broker keeps its old
- * addresses.
+ * Lets `odradek up` restart a single broker of a development cluster. This file looks up that broker's options in the
+ * cluster's data folder, so that the broker keeps its addresses.
  */
 import { basename, dirname } from 'node:path';
 import { readLayout } from './cluster-layout-file.ts';

@@ -1,7 +1,7 @@
 /**
- * `odradek complete -- WORDS` prints the possible completions for the last word of a command line. A shell's script for
- * tab completion calls `odradek complete`. The package @bomb.sh/tab suggests commands and options. The names of topics
- * and groups come from the broker.
+ * Implements `odradek complete -- WORDS`, which shells call for tab completion. It prints the possible completions of
+ * the last word. Commands and options are completed by the package @bomb.sh/tab. Topic and group names are fetched from
+ * the broker.
  */
 import createTab from '@bomb.sh/tab/commander';
 import { Admin } from '@odradek/client';

@@ -1,5 +1,6 @@
 /**
- * Connects the `odradek` command to a cluster. settings.ts finds the addresses of the brokers and the other settings.
+ * Connects the `odradek` command to a cluster. The broker addresses and other connection settings come from
+ * settings.ts.
  */
 import { Cluster } from '@odradek/client';
 import type { ClientHost } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Describes a group and checks whether the group has members. The group must have no members before `odradek` deletes
- * the group or changes its offsets.
+ * Fetches the description of a group and checks that the group has no members. The `odradek` command only deletes a
+ * group or changes its offsets if the group is empty.
  */
 import { BrokerError } from '@odradek/client';
 import type { Admin, GroupDescription } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Reduces the number of full garbage collections in a broker that has a small heap. V8 counts network and disk buffers
- * as part of the heap. Therefore a small heap often reaches the size at which V8 starts a full collection. This module
- * lets a small heap grow to four times the size of its live objects before V8 starts such a collection.
+ * Tunes V8 so that a broker with a small heap runs fewer full garbage collections. V8 counts network and disk buffers
+ * toward the threshold for a full collection, so a small heap reaches it often. This module raises the threshold for
+ * small heaps to four times the size of the live objects.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 

@@ -1,7 +1,6 @@
-/**
- * Collects latencies and computes percentiles. To save memory, at most SAMPLES_MAX latencies are stored. At this limit,
- * half of them are dropped, and the sampling rate is halved.
- */
+/** Collects latency samples and computes their percentiles. */
+
+/** Limits memory use. At this many samples, half of them are dropped and the sampling rate is halved. */
 const SAMPLES_MAX = 1_000_000;
 
 export interface Percentiles {

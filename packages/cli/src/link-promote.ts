@@ -1,6 +1,6 @@
 /**
- * The command `odradek link promote` makes the topics of a cluster link writable. These topics are copies of topics in
- * another cluster. The command waits until the broker has copied all records and the topics are writable.
+ * Implements `odradek link promote`. A cluster link copies topics from another cluster, and promoting the link makes
+ * these copies writable. The command waits until all records have been copied and the promotion is complete.
  */
 import { describeLinks, promoteLink } from '@odradek/client/links';
 import type { ClientOptions } from './connect-options.ts';

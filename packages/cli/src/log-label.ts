@@ -1,11 +1,12 @@
 /**
- * Labels the log lines of several brokers with their node ids. On a terminal, a JSON line is shown as text after the
- * node id. If the output is not a terminal, a JSON line remains JSON and gets the node id in the additional field
- * `broker`. A line that is not JSON, such as a fatal error of Node.js, always gets the node id as a prefix.
+ * Labels each log line with the node id of the broker that wrote it, for output that mixes the logs of several brokers.
+ * Brokers log in JSON. On a terminal, each line is shown as readable text with the node id as a prefix. Otherwise it
+ * stays JSON, with the node id in an extra field, `broker`.
  */
 import { styleFor } from './style.ts';
 import type { World } from './world.ts';
 
+/** A line that is not JSON, such as a fatal error of Node.js, always gets the node id as a prefix. */
 export async function labelFor(world: World, nodeId: number): Promise<(line: string) => string> {
   const { bold } = styleFor(world, world.stderr);
   const number = `${bold(String(nodeId))} | `;

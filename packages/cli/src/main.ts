@@ -1,6 +1,6 @@
 /**
- * The entry point of the `odradek` command. Code is loaded only when a command needs it. So client commands do not
- * load the broker.
+ * The entry point of the `odradek` command. Each subcommand loads only the code that it needs, so subcommands that act
+ * as clients do not load the broker's code.
  */
 import { createNodeWorld } from './node-world.ts';
 import { run } from './run.ts';

@@ -1,7 +1,7 @@
 /**
- * `odradek move`: copies topics and consumer groups to another cluster. The command keeps the copies up to date until
- * the user agrees to switch to the new cluster. Then the command pauses the topics in the old cluster: producers and
- * consumer groups must wait. Finally, the command copies the remaining data.
+ * `odradek move`: copies topics and consumer groups to another cluster, and keeps the copies up to date until the user
+ * agrees to switch over. For the switch, the command pauses the topics in the old cluster, so that their producers and
+ * consumer groups wait. It then copies the remaining data.
  */
 import { Move } from '@odradek/client/move';
 import type { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Detects that the parent process has exited. For this, stdin must be a pipe from the parent. The operating system
- * closes the pipe when the parent exits, even after a crash.
+ * Detects that the parent process has exited, by watching for the end of stdin. This works only if stdin is a pipe from
+ * the parent: the operating system closes that pipe when the parent exits or crashes.
  */
 import { fstatSync } from 'node:fs';
 

@@ -1,4 +1,4 @@
-/** Parses a choice of partitions: "orders" for a whole topic, "orders:0,2" for some of its partitions. */
+/** Parses arguments that select partitions: "orders" for a whole topic, "orders:0,2" for its partitions 0 and 2. */
 import type { TopicPartition } from '@odradek/client';
 import { UsageError } from './world.ts';
 

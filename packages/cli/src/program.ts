@@ -1,6 +1,6 @@
 /**
- * Defines the command line of `odradek` with the npm package `commander`. The commands are defined in the folder
- * commands/. The code that executes a command is loaded only when the command runs.
+ * Builds the command-line parser of `odradek` with the npm package `commander`. The subcommands are declared in
+ * commands/, and each one's implementation is loaded only when it runs.
  */
 import { Command } from 'commander';
 import type { OutputConfiguration } from 'commander';

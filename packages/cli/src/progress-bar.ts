@@ -1,6 +1,6 @@
 /**
- * A progress bar on stderr for a known number of records. If stderr is not a terminal, a line is printed every five
- * seconds instead.
+ * Shows a progress bar on stderr while a command processes a known number of records. If stderr is not a terminal, the
+ * progress is printed as a line every five seconds instead.
  */
 import { SingleBar } from 'cli-progress';
 import { Progress } from './progress.ts';

@@ -1,6 +1,6 @@
 /**
- * Functions for the commands `odradek up` and `odradek gateway`. Both commands run a server. The functions create the
- * logger, and wait until a signal stops the server.
+ * Helpers for the commands that run a server: `odradek up`, `odradek gateway` and `odradek amqp`. One helper creates
+ * the logger, and the other keeps the server running until the process receives a signal.
  */
 import { createNodeLogger } from '@odradek/node';
 import type { RunningBroker } from '@odradek/node';

@@ -1,8 +1,6 @@
 /**
- * `odradek group describe --deliveries` lists the stored delivery states of a share group's records. In each partition,
- * the list begins at the start offset of the group, because all earlier records are finished. The state of a record is
- * "available", "acknowledged" or "archived". An available record will be delivered again. The list does not show which
- * records are locked by members, because locks are not stored.
+ * `odradek group describe --deliveries` lists the stored delivery state of a share group's records: "available" (will
+ * be delivered again), "acknowledged" or "archived".
  */
 import type { Cluster, GroupDescription } from '@odradek/client';
 import { listStoredDeliveries } from '@odradek/client/share-state';
@@ -10,6 +8,10 @@ import { writeRows } from './table.ts';
 import { UsageError } from './world.ts';
 import type { World } from './world.ts';
 
+/**
+ * In each partition, the list begins at the group's start offset, because the group has finished with all earlier
+ * records. It does not show which records are locked by members, because locks are not stored.
+ */
 export async function printDeliveries(
   world: World,
   cluster: Cluster,

@@ -1,8 +1,6 @@
 /**
- * `odradek tail --group` reads a topic as a member of a consumer group. The command commits the offsets of the records
- * that it has processed. A record counts as processed when the command has printed it, or has skipped it because it
- * does not match the user's filter. When the command ends, it may have fetched more records than it has processed. The
- * next member that reads the partitions gets the unprocessed records.
+ * `odradek tail --group` reads a topic as a member of a consumer group. It commits offsets only for records that it has
+ * printed, or has skipped because they do not match the user's filter.
  */
 import { Consumer } from '@odradek/client';
 import { startingPointOf } from './positions.ts';
@@ -35,6 +33,8 @@ export async function tailAsMember(
       if (batch === undefined) continue;
       const { records } = batch;
       const looked = await writer.write(records);
+      // The command may end partway through the fetched records. The rest are not committed, so the next member that
+      // reads these partitions gets them.
       for (const record of records.slice(0, looked)) consumer.finished(record);
       reportProgress(world, progress, writer);
     }

@@ -1,7 +1,7 @@
 /**
- * `odradek tail --group --queue`: joins a share group, and reads the topic as a queue. The command acknowledges each
- * record after it has printed the record. It also acknowledges records that do not match the filter. The other members
- * of the group never get an acknowledged record.
+ * `odradek tail --group --queue`: joins a share group and reads the topic as a queue. Each record is acknowledged after
+ * it has been printed, so the other members of the group never get it. Records that the command's filter hides are
+ * acknowledged, too.
  */
 import { Admin, Bus, topic as describeTopic } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,7 +1,6 @@
 /**
- * Calculates the rates per second that `odradek top` shows for topics, groups and brokers. Each rate comes from two
- * samples of a counter. A rate is 0 if the topic or group is new, or if the counter is lower than before because a
- * broker has restarted. A rate is null if a broker does not report the counter.
+ * Calculates the per-second rates that `odradek top` shows for topics, groups and brokers. Each rate comes from two
+ * successive samples of a counter.
  */
 import type { BrokerMetrics, Sample } from './top-sample.ts';
 
@@ -31,6 +30,10 @@ export interface Rates {
   }[];
 }
 
+/**
+ * A rate is 0 if the topic or group is new, or if the counter has decreased, as it does when a broker restarts. A rate
+ * is null if a broker does not report the counter.
+ */
 export function ratesBetween(before: Sample, now: Sample): Rates {
   const seconds = Math.max(0.001, (now.atMs - before.atMs) / 1000);
   const perSecond = (was: number | undefined, is: number): number =>

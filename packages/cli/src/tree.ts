@@ -1,6 +1,6 @@
 /**
- * `odradek tree`: reads, changes and watches nodes of the coordination tree. This tree works like the tree of znodes in
- * ZooKeeper.
+ * `odradek tree`: reads, changes and watches nodes of the cluster's coordination tree, which works like ZooKeeper's
+ * tree of znodes.
  */
 import { Coordination, TreeRefused, parentOf, ROOT } from '@odradek/client/coordination';
 import type { TreeNode } from '@odradek/client/coordination';

@@ -1,6 +1,6 @@
 /**
- * `odradek up --brokers 3` starts a cluster for development. Each broker runs in its own process. So you can kill one
- * broker to simulate the failure of a machine.
+ * `odradek up --brokers 3` starts a cluster for development. Each broker runs in its own process, so you can kill one
+ * to simulate the failure of a machine.
  */
 import { readLayout, refuseSingleBroker, writeLayout } from './cluster-layout-file.ts';
 import { checkBrokerCount, dataFolder, planLayout } from './cluster-layout.ts';

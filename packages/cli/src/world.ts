@@ -1,6 +1,6 @@
 /**
- * Defines the interface between the `odradek` command and its environment. For example, the command uses this interface
- * to access streams, signals and files. Tests use a fake implementation of this interface (testing/fake-world.ts).
+ * Defines `World`, the interface through which the `odradek` command accesses its environment, such as streams, signals
+ * and files. Tests use a fake implementation (testing/fake-world.ts).
  */
 import type { ClientHost } from '@odradek/client';
 import type { ClientSecurity } from '@odradek/node';

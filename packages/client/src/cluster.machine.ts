@@ -1,6 +1,6 @@
 /**
- * Contains the state machine that shows whether this client can reach the cluster. The connection pool sends events to
- * this state machine. A lost connection changes the state only if no other connection is open.
+ * The state machine that tracks whether this client can reach the cluster. It is driven by events from the connection
+ * pool. A lost connection changes the state only if no other connection is open.
  */
 import type { Machine } from './lifecycle.ts';
 

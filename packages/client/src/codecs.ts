@@ -1,6 +1,7 @@
 /**
- * Loads a compression codec before the client needs the codec to compress or decompress a batch. In a browser, a codec
- * may have to be downloaded first. Compression and decompression are synchronous, so they cannot wait for the download.
+ * Loads compression codecs on demand. In a browser, a codec may have to be downloaded. Compression and decompression
+ * are synchronous and cannot wait for a download, so the client loads the codec before it compresses or decompresses a
+ * batch.
  */
 import { batchesIn } from '@odradek/protocol/core';
 import type { CompressionName, FetchResponse } from '@odradek/protocol';

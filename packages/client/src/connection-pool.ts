@@ -1,6 +1,6 @@
 /**
- * Opens connections to brokers when the client needs them. If an attempt to connect fails, the pool waits before it
- * tries the same address again. Each further failure makes this pause longer (KIP-580).
+ * The client's pool of broker connections, which are opened on demand. After a failed attempt to connect, the pool
+ * backs off before it tries the same address again. The backoff grows with each further failure (KIP-580).
  */
 import type { Endpoint } from '@odradek/ports';
 import { BrokerConnection } from './broker-connection.ts';

@@ -1,6 +1,7 @@
 /**
- * Creates missing topics with the settings that the application has declared with `topic()`. If a missing topic has no
- * declared settings, the broker creates the topic with default settings.
+ * An application can describe a topic with `topic()`, giving settings such as the number of partitions. If such a topic
+ * does not exist yet, this module creates it with those settings. Topics without settings are left to the broker, which
+ * creates them with its defaults.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { loadFunctions } from './admin/load-functions.ts';

@@ -1,6 +1,6 @@
 /**
- * Explains Kafka errors whose names are unclear. This module covers only errors of producers and consumers, so that
- * browsers download less code. `errorInfo` in the protocol package explains all errors.
+ * Short explanations for Kafka error codes whose names are unclear. To keep the browser bundle small, only errors that
+ * producers and consumers receive are covered. `errorInfo` in the protocol package explains all error codes.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 

@@ -1,4 +1,4 @@
-/** Contains the error classes of the client. Programs can check the class of an error, or its property `retriable`. */
+/** The client's error classes. To handle an error, an application can check its class or its `retriable` property. */
 import { errorName as errorNameOf, isRetriableCode } from '@odradek/protocol/core';
 import type { Endpoint } from '@odradek/ports';
 import { adviceOn } from './error-advice.ts';

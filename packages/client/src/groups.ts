@@ -1,10 +1,9 @@
 /**
- * Exports the assignors and the client's `GroupCoordinator`. This module is for programs that compare assignors, or
- * that use these exports in their own code. Other programs do not need the module, because a `Consumer` selects its
- * assignors by name.
+ * Exports the partition assignors and `GroupCoordinator`, for programs that use them directly, for example to compare
+ * assignors. Other programs do not need this module, because a `Consumer` selects its assignors by name.
  *
- * The file index.ts does not export these classes and functions, because some bundlers add all exports of index.ts to
- * every program.
+ * These exports are kept out of index.ts, because some bundlers include everything that index.ts exports in every
+ * program.
  */
 export { rangeAssignor } from './consumer/assignors/range.ts';
 export { roundRobinAssignor } from './consumer/assignors/round-robin.ts';

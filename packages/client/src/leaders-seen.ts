@@ -1,7 +1,7 @@
 /**
- * Stores the leaders of partitions. The client learns the leaders from Metadata responses. A former leader can also
- * name the new leader in a response (KIP-951). The client ignores a reported leader whose epoch is older than the
- * latest known epoch of the partition (KIP-320).
+ * The client's cache of partition leaders. It is updated from Metadata responses, and from responses in which a former
+ * leader names its successor (KIP-951). An update is ignored if its leader epoch is older than the latest one known for
+ * the partition (KIP-320).
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol/core';
 import type { MetadataResponse } from '@odradek/protocol';

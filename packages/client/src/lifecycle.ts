@@ -1,6 +1,6 @@
 /**
- * Runs small state machines without the XState library. Every web page that uses the client downloads this code when
- * the page loads. XState would make this download much larger (docs/architecture.md, "The client").
+ * A small runtime for the client's state machines. The client does not use the XState library, because that would add
+ * considerably to the code that web pages download at startup (see "The client" in docs/architecture.md).
  */
 
 /**

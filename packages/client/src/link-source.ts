@@ -1,6 +1,6 @@
 /**
- * Reads data from the source cluster of a link. A link copies topics and committed offsets from another cluster to an
- * Odradek broker (docs/links.md).
+ * A link copies topics and committed offsets from a source cluster to an Odradek broker (docs/links.md). This file is
+ * the client through which a link reads from the source cluster.
  */
 import { listGroups } from './admin/groups.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * A smaller replacement for XState's function `setup`. The replacement supports only `createMachine`. XState's own
- * `setup` would add more than a kilobyte to every web page that uses the client library.
+ * A minimal replacement for XState's `setup` function, supporting only `createMachine`. The original would add more
+ * than a kilobyte to every web page that uses the client library.
  */
 import { StateMachine } from 'xstate';
 import type { createMachine, setup as xstateSetup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * A broker can mirror topics: it keeps copies of topics from another cluster, the source cluster
- * (`@odradek/broker/mirror`). The broker uses this module to read the topics from the source cluster.
+ * The client that a broker uses to read topics from another cluster, called the source. The broker keeps local copies
+ * of these topics, called mirrors (`@odradek/broker/mirror`).
  */
 import { ErrorCode, ZERO_UUID, fetchRequest, fetchResponse } from '@odradek/protocol';
 import type {

@@ -1,8 +1,7 @@
 /**
- * Contains the code that LZ4 and snappy share. Both formats split data into literals and matches, but each format
- * encodes them in its own way. A literal contains uncompressed bytes. A match repeats earlier bytes, which begin at
- * most 64 KiB before the match. This module searches the data for matches. It also has the functions that copy the
- * bytes of a literal or of a match.
+ * The code that LZ4 and snappy share. Both formats split data into literals (bytes that are stored as they are) and
+ * matches (repetitions of bytes at most 64 KiB back), and each encodes them in its own way. This module finds matches
+ * during compression, and has the functions that copy literals and matches.
  */
 
 /** In both formats a shorter match would save nothing. */

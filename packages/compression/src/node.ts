@@ -1,6 +1,6 @@
 /**
- * Provides Kafka's four codecs in Node. Node itself implements gzip and zstd. If the Node version lacks zstd, a
- * WebAssembly implementation is used. This package implements snappy and LZ4.
+ * Provides Kafka's four compression codecs in Node. gzip and zstd come from `node:zlib`, while snappy and LZ4 are
+ * implemented in this package. On Node versions without zstd, a WebAssembly implementation is used instead.
  */
 import type { Compression } from '@odradek/ports';
 import { gzipCompress, gzipDecompress } from './gzip.ts';

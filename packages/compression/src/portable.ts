@@ -1,7 +1,7 @@
 /**
- * Provides Kafka's four codecs in browsers. All codecs must be synchronous. The browser's own compression streams are
- * asynchronous, so gzip comes from the library fflate. This package itself implements snappy and LZ4. zstd is a
- * WebAssembly module, which must be loaded first: `await prepare('zstd')`.
+ * Provides Kafka's four compression codecs in browsers. The codecs must be synchronous, which rules out the browser's
+ * own compression streams. Instead, gzip comes from the library fflate, snappy and LZ4 are implemented in this package,
+ * and zstd is a WebAssembly module that must be loaded first with `await prepare('zstd')`.
  */
 import { zstdWasm } from '#zstd-source';
 import { CompressionError } from '@odradek/ports';

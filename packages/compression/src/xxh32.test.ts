@@ -1,4 +1,4 @@
-/** Tests the 32-bit xxHash with published hashes. */
+/** Tests the 32-bit xxHash function against published test vectors. */
 import { expect, it } from 'vitest';
 import { xxh32 } from './xxh32.ts';
 

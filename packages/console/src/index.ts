@@ -1,6 +1,6 @@
 /**
- * The console as a custom element, which any web page can contain. `defineConsole()` registers `<odradek-console>`. The
- * property `bus` of the element is a client that is connected to the cluster:
+ * Exports Odradek's web console as a custom element that any page can embed. Call `defineConsole()` to register
+ * `<odradek-console>`, and set the element's `bus` property to a client that is connected to the cluster:
  *
  *     defineConsole();
  *     const element = document.createElement('odradek-console');

@@ -1,4 +1,4 @@
-/** Starts the console in the page that a broker serves. The console shows the cluster of this broker. */
+/** Starts the web console in a page that was served by a broker. The console shows that broker's cluster. */
 import { openConsole } from './open-console.ts';
 import { navigateByHash } from './routing/navigation.ts';
 

@@ -1,7 +1,7 @@
 /**
- * A queue of the records that a coordinator is appending to one partition, in log order. The records stay in the queue
- * until they are committed or the append operation has failed. If the records are committed, the queue first applies
- * them to the coordinator's state in memory. Then the queue notifies the caller.
+ * Tracks a coordinator's in-flight appends to one partition, in log order. An append stays in the queue until it is
+ * committed or has failed. Committed records are applied to the coordinator's in-memory state before the caller is
+ * notified.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Clock } from '@odradek/ports';

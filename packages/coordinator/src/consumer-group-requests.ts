@@ -1,7 +1,6 @@
 /**
- * Handles the requests for consumer groups. Here, a "consumer group" is a group that uses the new group protocol
- * (KIP-848). A consumer that uses this protocol can also join a classic group if `group.consumer.migration.policy`
- * allows it. The classic group then becomes a consumer group.
+ * Handles the requests for consumer groups. Here, "consumer group" means a group that uses the new group protocol
+ * (KIP-848), as opposed to a classic group.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { ClassicMembers } from './consumer-groups/classic-members.ts';
@@ -79,7 +78,10 @@ export class ConsumerGroupRequests {
     return describeConsumerGroup(state, assignors[0]!, (id) => this.#host.topicName(id));
   }
 
-  /** Decides what happens to the classic group with this id, if there is one. */
+  /**
+   * Decides what happens to the classic group with this id, if there is one. A consumer that uses the new protocol can
+   * join a classic group if `group.consumer.migration.policy` allows it. The group then becomes a consumer group.
+   */
   #upgradeOf(shard: Shard, groupId: string): Upgrade | Refusal | undefined {
     const family = shard.familyOf(groupId);
     if (family?.type === 'consumer') return undefined;

@@ -1,7 +1,7 @@
 /**
- * Uses a single timer to watch the deadlines of many group members. The timer is set for the earliest deadline. When a
- * member sends a heartbeat, only the deadline of this member changes, and the timer stays as it is. So heartbeats are
- * cheap.
+ * Tracks the timeouts of many group members, such as their session timeouts, with a single timer that is set for the
+ * earliest deadline. This makes heartbeats cheap: a heartbeat postpones its member's deadline without resetting the
+ * timer.
  */
 import type { Clock } from '@odradek/ports';
 import { STANDSTILL_MS, TIMER_DELAY_MS_MAX } from './config.ts';

@@ -1,7 +1,6 @@
 /**
- * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine. The
- * functions for the machine's actions are shared, too. So each of these functions first looks up the group of the actor
- * that calls it.
+ * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine
+ * definition (group.machine.ts), including its actions.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
@@ -37,6 +36,7 @@ export class GroupActors {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    // The actions are shared, so each one first looks up the group that belongs to the calling actor.
     const owner = (self: object): GroupEffects => this.#owners.get(self)!;
     this.#logic = sharingStates(groupMachine).provide({
       actions: {

@@ -1,8 +1,7 @@
 /**
- * Converts a non-empty group from the classic protocol to the consumer protocol (KIP-848), or the other way round. So
- * one member after another can switch to the other protocol while the group keeps running. The functions in this file
- * only return the contents of the records that describe the converted group. The coordinator writes these records to
- * the log and applies them.
+ * Converts a non-empty group from the classic protocol to the consumer protocol (KIP-848), or back. This lets the
+ * members switch protocols one at a time while the group keeps running. The functions here only build the records that
+ * describe the converted group. The coordinator writes them to the log and applies them.
  */
 import type { Uuid } from '@odradek/protocol';
 import {

@@ -1,6 +1,6 @@
 /**
- * The actions of the state machine for a group that uses the classic protocol. The actions send responses to members
- * and write the group's metadata to __consumer_offsets.
+ * Each group that uses the classic protocol is run by a state machine. This file implements the machine's actions,
+ * which send responses to members and write the group's metadata to __consumer_offsets.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupEffects } from './group-actors.ts';

@@ -1,7 +1,7 @@
 /**
- * Creates the objects that manage consumer groups (KIP-848) and share groups (KIP-932). Each partition of
- * __consumer_offsets has one object for its consumer groups, and one for its share groups. `FamilyFactory` holds the
- * parts that are common to all partitions.
+ * Creates the group families for a partition of __consumer_offsets. A family is an object that manages all groups of
+ * one type in that partition: either the consumer groups (KIP-848) or the share groups (KIP-932). `FamilyFactory` holds
+ * what the families of all partitions have in common.
  */
 import type { Settled } from './append-queue.ts';
 import { ConsumerGroupActors } from './consumer-groups/consumer-group-actors.ts';

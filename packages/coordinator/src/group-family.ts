@@ -1,7 +1,7 @@
 /**
  * The common interface of `ConsumerGroups` (KIP-848) and `ShareGroups` (KIP-932). Each of these classes manages all
- * groups of its type in one partition of __consumer_offsets. Classic groups do not have this interface. The class
- * `Shard` (shard.ts) manages classic groups directly.
+ * groups of its type in one partition of __consumer_offsets. Groups that use the classic rebalance protocol have no
+ * such class: `Shard` (shard.ts) manages them directly.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import type { AnyActor } from 'xstate';

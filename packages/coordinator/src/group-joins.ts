@@ -1,6 +1,6 @@
 /**
- * Handles JoinGroup requests. join-decision.ts decides the result of each request, and this file carries out that
- * decision. When a static member returns to the group, a new member id replaces its old one.
+ * Handles JoinGroup requests. join-decision.ts decides what to do with each request, and this file carries out that
+ * decision.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from './config.ts';
@@ -83,6 +83,7 @@ export class GroupJoins {
       case 'update':
         return this.#update(decision.member, decision.protocols, request, context, answer);
       case 'replace': {
+        // A static member has returned to the group. A new member id replaces its old one.
         const replacement = {
           old: decision.old,
           joining: decision.joining,

@@ -1,6 +1,6 @@
 /**
- * The state of one classic group: its members and their sessions, its state machine, and the number of write operations
- * that are in progress on __consumer_offsets. The classes `Group`, `GroupJoins` and `GroupMachineEffects` share this
+ * The in-memory state of one classic group: its members and their sessions, its state machine, and the number of its
+ * in-flight appends to __consumer_offsets. The classes `Group`, `GroupJoins` and `GroupMachineEffects` all work on this
  * state.
  */
 import type { Clock, Logger, Random } from '@odradek/ports';

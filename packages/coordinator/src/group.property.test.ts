@@ -1,11 +1,12 @@
 /**
- * Tests one group with random operations. Clients join, sync, commit, leave and disappear in any order. The log is slow
- * or refuses appends, and the coordinator restarts. These invariants must always hold:
+ * Runs random operations on one classic consumer group. Clients join, sync, commit, leave and disappear in any order.
+ * At times the coordinator restarts, or its log is slow or refuses appends. These invariants must always hold:
  *
  * - Each generation has one leader. A successful SyncGroup returns the assignment that this leader has chosen for the
  *   member.
  * - No two members have the same instance id.
- * - An acknowledged offset is never replaced by a smaller one. Clients see only offsets that are in the log.
+ * - Once an offset commit is acknowledged, that offset is never replaced by a smaller one. Clients see only commits
+ *   that are in the coordinator's log.
  * - After a restart a stable group is unchanged.
  * - In the end every request was answered, and the state in memory matches the log.
  */

@@ -1,6 +1,6 @@
 /**
- * Reads one partition of a coordinator's topic, such as __consumer_offsets, from its beginning. Records of unknown
- * types are skipped and counted. Such records can come from a newer version of Kafka.
+ * Loads a coordinator's state by replaying one partition of its internal topic, such as __consumer_offsets, from the
+ * beginning.
  */
 import { batchesIn, MalformedFrame, parseEndTxnMarker, recordsIn } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker } from '@odradek/protocol';
@@ -23,7 +23,10 @@ export interface LoadOptions<Written extends { readonly type: string }> {
   isWanted(): boolean;
 }
 
-/** Returns true if the log was read to its end. */
+/**
+ * Returns true if the log was read to its end. Records of unknown types, which a newer version of Kafka may have
+ * written, are skipped and counted.
+ */
 export async function replayLog<Written extends { readonly type: string }>(
   batches: AsyncIterable<Uint8Array>,
   options: LoadOptions<Written>,

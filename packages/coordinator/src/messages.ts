@@ -1,7 +1,6 @@
 /**
- * Types for the requests and responses of the group coordinator. These types are derived from the message definitions
- * in the protocol package. The types of responses allow the coordinator to leave out fields that have their default
- * value.
+ * Types for the requests and responses of the group coordinator, derived from the message definitions in the protocol
+ * package. In a response, the coordinator may omit any field that has its default value.
  */
 import type {
   consumerGroupDescribeResponse,

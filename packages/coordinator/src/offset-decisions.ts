@@ -1,7 +1,8 @@
 /**
- * Decides how OffsetCommit, OffsetDelete and expiration change the committed offsets. The functions have no side
- * effects, and return the records to append. The functions that handle a request also return the function `replyAfter`.
- * When the append has succeeded or failed, `replyAfter` creates the response.
+ * Decides how OffsetCommit requests, OffsetDelete requests and offset expiration change a group's committed offsets.
+ * The functions have no side effects: they return the records that the caller must append to __consumer_offsets. For a
+ * request, the result also has a `replyAfter` function, which builds the response once the append has succeeded or
+ * failed.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { GroupConfig } from './config.ts';

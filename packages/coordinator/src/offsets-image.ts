@@ -1,8 +1,7 @@
 /**
- * Holds the state that results from the records in one partition of __consumer_offsets. For each group, the state
- * contains the committed offsets and the last stored generation. A record changes the state only after the record has
- * been replicated. So clients never see an offset that could still be lost. A new leader of the partition reads the
- * records again and gets the same state.
+ * The in-memory state of one partition of __consumer_offsets: each group's committed offsets and its last stored
+ * generation. A record is applied to this state only after it has been replicated, so clients never see an offset that
+ * could still be lost. A new leader of the partition rebuilds the same state by replaying the records.
  */
 import { PendingOffsets } from './pending-offsets.ts';
 import type {

@@ -1,6 +1,6 @@
 /**
- * Tests that groups give up the partitions of a paused topic, and get them again later. A topic is paused while it
- * moves to another cluster.
+ * A topic is paused while it is being moved to another cluster. These tests check that the members of a group give up
+ * the partitions of a paused topic, and get them back when the pause ends.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';

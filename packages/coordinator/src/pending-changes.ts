@@ -1,7 +1,7 @@
 /**
- * Manages each change to one consumer group or share group until the change is committed (fully replicated) in the log
- * of __consumer_offsets. A change takes effect in memory at once, so that the next request sees it. Then the records of
- * the change are appended to that log. The response is sent when the records are committed.
+ * Tracks the pending changes of one consumer group or share group. A change takes effect in memory at once, so that the
+ * next request sees it, and is then appended to __consumer_offsets. It is pending until its records are committed
+ * (fully replicated). Only then is the request that caused it answered.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from './append-queue.ts';

@@ -1,7 +1,6 @@
 /**
- * The roster is the list of the members of a classic group. The roster also chooses the group's leader and protocol. At
- * the end of the join phase of a rebalance, the roster removes the dynamic members that have not rejoined with a
- * JoinGroup request.
+ * A roster holds the members of a classic group. During a rebalance, the roster removes the dynamic members that did
+ * not rejoin, and chooses the group's leader and protocol.
  */
 import type { GroupMetadata, MemberMetadata } from './records/records.ts';
 import type { RosterFacts } from './group.machine.ts';

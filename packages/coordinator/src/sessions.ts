@@ -1,7 +1,6 @@
 /**
- * Detects when the session of a member times out in a classic group. The group has one timer, which is set for the
- * earliest deadline. If the broker's process was suspended, all sessions are extended, because the broker may not have
- * read the latest heartbeats yet.
+ * Detects session timeouts of the members of a classic group. Each member has a deadline for its next heartbeat, and
+ * the group has a single timer, which is set for the earliest deadline.
  */
 import type { Clock } from '@odradek/ports';
 import { STANDSTILL_MS, TIMER_DELAY_MS_MAX } from './config.ts';

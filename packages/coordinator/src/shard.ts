@@ -1,7 +1,7 @@
 /**
- * A `Shard` manages one partition of __consumer_offsets that this broker leads. The `Shard` holds the groups in memory,
- * and queues the records that must be appended to the partition. The field `image` holds the committed offsets of all
- * groups, and the metadata of classic groups. A record changes `image` only after the record has been replicated.
+ * A `Shard` is the part of the group coordinator that manages one partition of __consumer_offsets, while this broker
+ * leads that partition. It keeps the partition's groups and their committed offsets in memory, and queues the records
+ * to be appended to the partition.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from './append-queue.ts';
@@ -37,7 +37,10 @@ export class Shard implements GroupServices {
   readonly random: CoordinatorHost['random'];
   readonly logger: CoordinatorHost['logger'];
   readonly actors: GroupActors;
-  /** The committed offsets, and the committed metadata of classic groups. */
+  /**
+   * The committed offsets of all groups, and the metadata of classic groups. A record changes the image only after it
+   * has been replicated.
+   */
   readonly image = new OffsetsImage();
   /** The consumer groups with the new protocol (KIP-848), and the share groups. */
   readonly families: GroupFamilies;

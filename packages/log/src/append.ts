@@ -1,7 +1,6 @@
 /**
- * Checks batches and appends them to the log. This step is synchronous, and stores the batches only in memory. Then
- * writer.ts writes the batches to disk, and reports when they are flushed. If the batches are rejected, the log does
- * not change.
+ * Validates batches and appends them to the log, or rejects them and leaves the log unchanged. An append is synchronous
+ * and stores the batches only in memory. Afterwards, writer.ts writes them to disk and reports when they are flushed.
  */
 import {
   BatchView,

@@ -1,4 +1,7 @@
-/** Selects the requested batches from bytes that were read from a segment file, and checks these batches. */
+/**
+ * Takes bytes read from a segment file, selects the record batches that the reader asked for, and checks them for
+ * corruption.
+ */
 import { BATCH_HEADER_BYTES, BatchView, isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';

@@ -1,6 +1,4 @@
-/**
- * Keeps the entries of an index (offset index or time index) in memory. The bytes are the same as in the index file.
- */
+/** Keeps the entries of an offset index or a time index in memory, in the same binary layout as in the index file. */
 export class Entries {
   readonly entryBytes: number;
   count = 0;

@@ -1,6 +1,6 @@
 /**
- * The state of one log. Most files of this package contain functions that read or change this state. The log end offset
- * includes batches that are not on disk yet. The writer (writer.ts) knows which batches are on disk.
+ * Defines `LogState`, the in-memory state of one partition's log. Most other files of this package consist of functions
+ * that read or change this state.
  */
 import { offset } from '@odradek/protocol';
 import type { Decompress, Offset } from '@odradek/protocol';
@@ -57,6 +57,7 @@ export interface LogContents {
   /** Offsets of the producer snapshots on disk. */
   readonly snapshots: Set<Offset>;
   logStartOffset: Offset;
+  /** Includes batches that are not on disk yet. The writer (writer.ts) tracks which ones are. */
   logEndOffset: Offset;
   /**
    * The log may lack acknowledged records: its end was cut when it was opened, now or earlier, and it has not caught up

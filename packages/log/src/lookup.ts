@@ -1,6 +1,6 @@
 /**
- * Finds offsets for ListOffsets requests: the offset of the first record whose timestamp is a given time or later, and
- * the offset of the record with the largest timestamp.
+ * Finds offsets for ListOffsets requests: the start or end of the log, the first record at or after a given timestamp,
+ * or the record with the largest timestamp.
  */
 import { NO_LEADER_EPOCH, offset, recordsIn } from '@odradek/protocol';
 import type { BatchView, LeaderEpoch, Offset } from '@odradek/protocol';

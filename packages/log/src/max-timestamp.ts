@@ -1,6 +1,7 @@
 /**
- * Finds the largest timestamp of a sealed segment (one that no longer grows). Avoids loading the segment's indexes,
- * which can be megabytes in size. A lookup by time uses this timestamp to decide whether it can skip a segment.
+ * Finds the largest timestamp of a sealed segment (one that no longer grows). A lookup by time needs this timestamp to
+ * decide whether it can skip the segment. Because a segment's indexes can be megabytes in size, this module first tries
+ * their last entries, and loads the whole indexes only if that is not enough.
  */
 import { readEnd } from './file-end.ts';
 import { areConsistent, indexesOf } from './indexes.ts';

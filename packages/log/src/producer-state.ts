@@ -1,7 +1,7 @@
 /**
- * The state of the producers of a partition (KIP-98). For each producer, the state contains the producer epoch, the
- * last five batches, the open transaction and the coordinator epoch. These five batches show whether a new batch is a
- * duplicate, or whether batches are missing.
+ * Tracks the idempotent and transactional producers of a partition (KIP-98). For each producer it keeps the producer
+ * epoch, the coordinator epoch, the open transaction, and the last five batches. A new batch is checked against these
+ * five to detect duplicates and gaps in the sequence numbers.
  */
 import { offset, ErrorCode } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Reads ahead for a consumer that reads a log sequentially. While the consumer still processes one part of a segment
- * file, `ReadAhead` loads the next part. So the disk and the network are busy at the same time. The memory for parts
- * that were read ahead is limited. When the limit is reached, the oldest parts are dropped.
+ * Reads ahead for consumers that read a log sequentially. While a consumer is still processing one piece of a segment
+ * file, `ReadAhead` loads the next piece, so that disk reads and network transfers overlap. The loaded pieces are
+ * cached up to a memory limit, beyond which the oldest are dropped.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { READ_AHEAD_BYTES_MAX } from './limits.ts';

@@ -1,7 +1,12 @@
 /**
- * Holds the limits that all logs on one volume (a broker's storage) share. One limit applies to the number of open
- * files. Two others apply to memory: one for recently written batches, and one for the indexes of old segments. The
- * broker creates one LogResources for each volume, and passes it to every log on the volume.
+ * Holds the limited resources that are shared by all logs on one volume (a broker's file storage):
+ *
+ * - open files
+ * - memory for recently written batches
+ * - memory for read-ahead
+ * - memory for the indexes of old segments
+ *
+ * The broker creates one `LogResources` per volume and passes it to every log on that volume.
  */
 import type { Clock, VolumeTraits } from '@odradek/ports';
 import { INDEX_BYTES_MAX, OPEN_FILES_RESERVE_RATIO, TAIL_BYTES_MAX } from './limits.ts';

@@ -1,8 +1,12 @@
 /**
- * Deletes whole segments at the start of the log, oldest first. A segment is deleted when it is older than
- * retention.ms, or when it is below the log start offset (which a DeleteRecords request can raise). A segment is also
- * deleted if the size of the log without this segment is still at least retention.bytes. Segments with records above
- * the high watermark are not deleted.
+ * Enforces retention by deleting whole segments from the start of the log, oldest first. A segment is deleted in any of
+ * these cases, unless it has records above the high watermark:
+ *
+ * - It is below the log start offset, which a DeleteRecords request can raise.
+ * - It is older than retention.ms.
+ * - The log would still have a size of at least retention.bytes without it.
+ *
+ * The last two cases apply only if cleanup.policy includes `delete`.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Walks over the batches of a file or of a byte array. The walk checks the header of each batch: the length must be
- * within the limits for a batch, the magic byte must be 2, and offsets must increase. Then the walk passes the batch to
- * a callback (Visit), which checks the content, for example the CRC.
+ * Iterates over the record batches in a file or a byte array. Each batch header is validated: the length must be within
+ * the limits for a batch, the magic byte must be 2, and offsets must increase. The batch is then passed to a callback
+ * (`Visit`), which checks its content, for example the CRC.
  */
 import {
   BATCH_HEADER_BYTES,

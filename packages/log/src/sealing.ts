@@ -1,7 +1,8 @@
 /**
- * Ends a segment and starts the next one, which accepts batches immediately. In the background, the old segment is
- * synced, and its indexes and a producer snapshot are written. When these files are on disk, the recovery point moves
- * past the old segment. So every segment below the recovery point has all its files.
+ * Rolls the log to a new segment and seals the old one. The new segment accepts batches immediately, while sealing runs
+ * in the background: it syncs the old segment, and writes its indexes and a snapshot of the producer state. The
+ * recovery point moves past a segment only after it is sealed, so every segment below the recovery point has all its
+ * files on disk.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * After the log has accepted a batch, this module adds the batch to the tail (tail.ts) and queues it for writing to
- * disk. The tail is the newest part of the log, and is kept in memory.
+ * Appends a validated batch to the log in two steps. First, `stage` copies the batch into the log's in-memory tail
+ * (tail.ts), where the caller can still set fields such as the base offset. Then `commit` updates the log's state and
+ * queues the batch to be written to disk.
  */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Reads batches from the part of the log that is in memory (tail.ts). */
+/** Reads batches from the tail of a log: the newest batches, which tail.ts keeps in memory. */
 import { BATCH_HEADER_BYTES, BatchView, offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';

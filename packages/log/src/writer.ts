@@ -1,7 +1,7 @@
 /**
- * Writes the log's new batches to disk, several at a time. Databases call this "group commit". Appends that arrive
- * during a write are combined into the next write. The setting flush.messages decides whether an append is acknowledged
- * as soon as it is written, or only after the file is synced to disk. The writer stops after the first failure.
+ * Writes the new batches of a log to disk. Appends that arrive while a write is in progress are combined into the next
+ * write (group commit). Depending on flush.messages, an append is acknowledged either as soon as it is written or only
+ * after the file is synced. The writer stops after the first failure.
  */
 import type { Offset } from '@odradek/protocol';
 import type { Clock, FullVolumeRetry, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Opens the listeners of a broker or a gateway. A gateway forwards requests to a Kafka cluster. A listener accepts
- * connections over TCP, or over HTTP with WebSocket.
+ * Opens the listeners on which a broker accepts TCP or WebSocket connections. A gateway, which forwards client requests
+ * to a Kafka cluster, opens its listeners in the same way.
  */
 import { hostname, networkInterfaces } from 'node:os';
 import {

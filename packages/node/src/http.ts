@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a broker, for health checks, metrics and the web console. If a request opens a WebSocket
- * connection, the server passes the request to the function `onUpgrade`. The caller supplies this function.
+ * The HTTP server of a broker, for health checks, metrics and the web console. WebSocket upgrade requests are passed to
+ * a callback, the option `onUpgrade`.
  */
 import {
   createServer,

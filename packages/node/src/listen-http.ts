@@ -1,6 +1,6 @@
 /**
- * A WebSocket listener is an HTTP server that accepts Kafka's protocol over WebSocket at /kafka. The same server also
- * serves health checks, metrics and the console.
+ * Starts the HTTP server behind a broker's WebSocket listener. It accepts Kafka's protocol over WebSocket at /kafka,
+ * and also serves health checks, metrics and the web console.
  */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';

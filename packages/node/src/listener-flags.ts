@@ -1,8 +1,11 @@
 /**
- * Applies the flags --host, --port, --http-port and --no-http to the configured listeners. The flags --host and --port
- * apply to the PLAINTEXT listeners or, if there are none, to the TCP listeners that use TLS or SASL. The flags --host,
- * --http-port and --no-http apply to the WS listeners (HTTP and WebSocket) or, if there are none, to the WebSocket
- * listeners that use TLS or SASL. The names and advertised addresses of the listeners do not change.
+ * Applies command-line flags to the configured listeners:
+ *
+ * - --host and --port apply to the PLAINTEXT listeners (Kafka's protocol over TCP).
+ * - --host, --http-port and --no-http apply to the WS listeners (HTTP and WebSocket).
+ *
+ * If there is no PLAINTEXT listener, its flags apply to the TCP listeners with TLS or SASL instead, and likewise for
+ * WS. Listener names and advertised addresses do not change.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

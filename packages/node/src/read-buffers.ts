@@ -1,7 +1,7 @@
 /**
- * A pool of buffers for reading from the disk. The pool raises the measured throughput from 1.3 GB/s to 2.2 GB/s.
- * Without the pool, each read has to allocate new memory. The allocation costs more than the read itself: the operating
- * system has to map the memory, and the garbage collector has to free it.
+ * A pool of buffers for disk reads. Allocating a new buffer costs more than the read itself, because the operating
+ * system has to map the memory and the garbage collector has to free it. Reusing buffers raises the measured throughput
+ * from 1.3 GB/s to 2.2 GB/s.
  */
 import type { BufferPool } from '@odradek/ports';
 

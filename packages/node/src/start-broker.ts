@@ -1,6 +1,6 @@
 /**
- * Starts a broker in Node, with its data folder and its listeners. A listener accepts connections over TCP, or over
- * HTTP with WebSocket. After the broker has stopped, its listeners are closed. The data folder is closed last.
+ * Starts a broker in Node, and opens its data folder and its listeners. A listener accepts either TCP connections or
+ * WebSocket connections over HTTP.
  */
 import { getHeapStatistics } from 'node:v8';
 import { Broker, type BrokerConfig } from '@odradek/broker';
@@ -150,6 +150,7 @@ const running = (
   certificates: ListenerCertificates | undefined,
   { amqp, zookeeper }: { amqp: BrokerAmqp | undefined; zookeeper: BrokerZooKeeper | undefined },
 ): RunningBroker => {
+  // Runs after the broker has stopped. The data folder is closed last.
   const closeAll = async (): Promise<void> => {
     certificates?.close();
     await amqp?.close();

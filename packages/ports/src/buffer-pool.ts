@@ -1,7 +1,7 @@
 /**
- * Reusable memory for large reads. The owner of a buffer gives the buffer back when its bytes have been sent. A buffer
- * that is given back too early causes corrupt data, because a later read overwrites the bytes. A buffer that is never
- * given back costs only speed, because the garbage collector frees it.
+ * A pool of reusable buffers for large reads. The caller takes a buffer, reads into it, and returns it to the pool once
+ * the bytes have been sent. Returning a buffer too early corrupts data, because a later read overwrites it. Never
+ * returning it is safe, only slower: the garbage collector frees it.
  */
 export interface BufferPool {
   /** Returns `length` bytes with undefined content. The bytes belong to the caller until `giveBack`. */

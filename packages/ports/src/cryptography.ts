@@ -1,7 +1,7 @@
 /**
- * Defines the interface through which authentication code computes hashes and derives keys. This file also implements
- * the interface with `crypto.subtle`. In a browser, `crypto.subtle` exists only in pages that were loaded over https or
- * from localhost.
+ * Defines `Cryptography`, the interface through which authentication code computes hashes and derives keys, and
+ * implements it with WebCrypto (`crypto.subtle`). Browsers provide `crypto.subtle` only to pages that were loaded over
+ * https or from localhost.
  */
 export type HashName = 'SHA-256' | 'SHA-512';
 

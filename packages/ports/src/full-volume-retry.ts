@@ -1,6 +1,6 @@
 /**
- * If a write fails because the disk is full or too many files are open, this class retries the write until it succeeds.
- * The class is for writes that must not be lost, such as votes in the metadata quorum.
+ * When a write fails because the disk is full or too many files are open, this class retries it until it succeeds. It
+ * is meant for writes that must not be lost, such as votes in the metadata quorum.
  */
 import type { Clock, TimerHandle } from './clock.ts';
 import { VolumeError } from './volume.ts';

@@ -1,7 +1,7 @@
 /**
- * Random numbers from a pool that is filled with one system call. This is faster than one system call for each number,
- * because the overhead of a call exceeds the time to generate one number (four bytes). Each number is erased from the
- * pool when the caller receives it.
+ * Hands out random 32-bit numbers from a pool that is refilled with a single system call. One call per number would be
+ * slower, because the call's overhead exceeds the time to generate four bytes. Each number is erased from the pool as
+ * it is handed out.
  */
 import type { Random } from './random.ts';
 

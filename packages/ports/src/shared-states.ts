@@ -1,8 +1,7 @@
 /**
- * `sharingStates` is a faster replacement for XState's method `provide`. XState's method gives a state machine its
- * implementations, such as actions. But `provide` also creates the objects for all states (the state nodes) again. In a
- * simulation, creating these nodes took 10 % of the running time. `sharingStates` copies only the machine object and
- * reuses the state nodes.
+ * A faster replacement for XState's `machine.provide`, which gives a state machine its implementations, such as
+ * actions. XState rebuilds every state node on each call, which took 10 % of the running time of a simulation.
+ * `sharingStates` copies only the machine object and reuses its state nodes.
  */
 interface Machine {
   provide(effects: never): unknown;

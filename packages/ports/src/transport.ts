@@ -1,7 +1,7 @@
 /**
- * A connection carries a stream of bytes. It uses TCP, a WebSocket with binary frames, or a MessagePort. The bytes
- * arrive complete and in order, but the sizes of the chunks can change on the way. testing/connection-contract.ts tests
- * the implementations of this interface.
+ * The interface of a connection: a byte stream over TCP, a WebSocket with binary frames, or a MessagePort. All bytes
+ * arrive in order, but not necessarily in the same chunks in which they were sent. Every implementation is tested by
+ * testing/connection-contract.ts.
  */
 export interface Connection {
   /** Names the other end in logs, for example "127.0.0.1:51234". Never empty. */

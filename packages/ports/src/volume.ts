@@ -1,7 +1,8 @@
 /**
- * A volume stores files on disk, in memory, or in a browser (OPFS or IndexedDB). A volume has append-only files, and
- * small files that are replaced atomically. Calls for the same file take effect in order, even if the caller does not
- * wait. `VolumeTraits` describes which failures a user of a volume must expect.
+ * The interface for file storage, called a volume. A volume can be on disk, in memory, or in a browser (OPFS or
+ * IndexedDB). It holds two kinds of files: append-only files, and small files that are replaced atomically. Calls for
+ * the same file take effect in order, even if they are not awaited. `VolumeTraits` describes the failures that callers
+ * must expect.
  */
 export interface Volume {
   /** Describes the adapter, which is the implementation of Volume. An adapter contains nothing specific to Kafka. */

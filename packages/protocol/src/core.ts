@@ -1,7 +1,7 @@
 /**
- * Exports what every client needs: helpers for bytes and records, the error codes, and the requests that producers and
- * consumers send. A web page downloads this module first, and the rest of the package (index.ts) only when necessary.
- * So code that every web page needs must not import index.ts.
+ * Exports the part of this package that every client needs: helpers for bytes and records, the error codes, and the
+ * requests that producers and consumers send. A web page downloads this module first, and the rest of the package
+ * (index.ts) only on demand. Code that is part of the first download must therefore not import index.ts.
  */
 export * from './api-key.ts';
 export * from './apis/00-produce.ts';

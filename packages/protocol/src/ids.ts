@@ -1,7 +1,7 @@
 /**
- * Defines a type for each kind of number, such as offsets, file positions, epochs and ids. So the compiler reports an
- * error if code passes a file position instead of an offset. Functions such as `offset()` convert a plain number to one
- * of these types. They do not check the number.
+ * Defines branded number types for offsets, file positions, epochs and ids, so that the compiler rejects, for example,
+ * a file position where an offset is expected. Functions such as `offset()` cast a plain number to one of these types
+ * without checking it.
  */
 type Brand<Name extends string> = number & { readonly __brand: Name };
 

@@ -1,6 +1,6 @@
 /**
- * Reads the headers of requests. The broker can read the first fields of a header even if the API or its version is
- * unknown. So the broker can answer such a request with an error. headers.ts describes the fields.
+ * Decodes request headers (headers.ts describes their fields). The first fields are readable even if the API or its
+ * version is unknown, which lets the broker answer such a request with an error.
  */
 import { ApiKey } from './api-key.ts';
 import { MalformedFrame } from './bytes/malformed-frame.ts';

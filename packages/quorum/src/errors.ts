@@ -1,7 +1,7 @@
 /**
- * Defines errors that the metadata quorum throws. Kafka's protocol has no error codes for them. Each error message says
- * what to do. If the quorum refuses a change to the metadata (a ZooKeeper-like tree), none of these errors is thrown.
- * Instead, the quorum returns a `TreeError` to the caller.
+ * Defines the errors that the metadata quorum throws. Kafka's protocol has no error codes for them, and each error
+ * message says what to do. A refused metadata change is not one of these errors: the quorum returns it as a `TreeError`
+ * value instead of throwing.
  */
 export type QuorumErrorKind =
   /**

@@ -1,7 +1,11 @@
 /**
- * Defines the limits of the metadata quorum and of its tree. The tree stores the cluster's metadata. Only the quorum's
- * leader checks the limits of the tree. The leader does this before it accepts a change. When the quorum's members
- * replay the log, they do not check the limits again. So members with different limits still build the same tree.
+ * Defines the limits and timeouts of the metadata quorum, and the limits of the ZooKeeper-like tree in which the quorum
+ * stores the cluster's metadata.
+ */
+
+/**
+ * Only the leader checks these limits, before it accepts a change. They are not checked again when the log is replayed,
+ * so members with different limits still build the same tree.
  */
 export interface TreeLimits {
   /** Size of a node's value. ZooKeeper's `jute.maxbuffer` has the same default, 1 MiB. */

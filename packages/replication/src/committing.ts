@@ -1,7 +1,6 @@
 /**
- * Advances the high watermark of a leader, and acknowledges the produce requests whose records are now committed. When
- * the broker runs in Odradek's test simulator, each new high watermark is also reported to the simulator, which checks
- * the value.
+ * Advances the high watermark on the leader of a partition, and acknowledges the produce requests whose records are now
+ * committed.
  */
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, type LeaderEpoch, type NodeId } from '@odradek/protocol';
@@ -29,6 +28,7 @@ export const isrChanged = (replica: ReplicaState): void => {
     replica.committed.failAll(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
 };
 
+/** When the broker runs in the test simulator, reports the new high watermark so that the simulator can check it. */
 export const reportHighWatermark = (
   replica: ReplicaState,
   { highWatermark }: PartitionLog,

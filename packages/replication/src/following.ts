@@ -1,6 +1,6 @@
 /**
- * Contains the functions of a follower replica. These functions return the next fetch offset, append the leader's
- * records, and find the offset at which the replica's log diverges from the leader's log.
+ * The follower's side of replication: determines the offset to fetch next, appends the records fetched from the leader,
+ * and finds the offset at which the follower's log diverges from the leader's.
  */
 import type { PartitionLog } from '@odradek/log';
 import {

@@ -1,12 +1,14 @@
 /**
- * Computes the high watermark: the smallest log end offset of the in-sync replicas. The high watermark never moves back
- * (docs/simulator.md, replication rule 2). For the leader's own log, the computation includes only records that have
- * been flushed. Otherwise consumers could read a record that is not on any disk yet.
+ * Computes the high watermark: the smallest log end offset among the in-sync replicas. The high watermark never moves
+ * back (docs/simulator.md, replication rule 2).
  */
 import { offset, type NodeId, type Offset } from '@odradek/protocol';
 
 /**
  * The next high watermark of a leader. It is `current` as long as a member of the ISR has not fetched in this epoch.
+ *
+ * For the leader itself, `endOf` must return the flushed offset. Otherwise consumers could read a record that is not on
+ * any disk yet.
  */
 export const nextHighWatermark = (
   current: Offset,

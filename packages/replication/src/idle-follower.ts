@@ -1,7 +1,7 @@
 /**
- * Decides whether a leader may skip a partition when it answers a follower's fetch request. The leader may do so if the
- * partition has nothing new for the follower, and the only effect of reading the partition would be to update the time
- * of the follower's last fetch.
+ * Decides whether a follower is idle on a partition, which means that the leader has nothing new to send it. The leader
+ * may then skip the partition when it answers the follower's fetch request, because reading it would only update the
+ * time of the follower's last fetch.
  */
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';

@@ -1,8 +1,7 @@
 /**
- * Contains a leader's view of the ISR: the committed ISR, and at most one proposed change. The leader sends the
- * proposed change to the controller. Until the controller answers, the leader does not know whether the change is
- * committed. So the field `maximal` lists every replica that might be in the ISR. The leader advances the high
- * watermark past a record only when all of these replicas have the record.
+ * A leader's view of the ISR: the ISR that the controller has committed, and at most one change that the leader has
+ * proposed. Until the controller answers, the leader cannot know whether that change has taken effect. The high
+ * watermark therefore waits for every replica that might be in the ISR (the `maximal` ISR).
  */
 import type { NodeId } from '@odradek/protocol';
 

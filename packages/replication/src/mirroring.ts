@@ -1,7 +1,7 @@
 /**
- * Contains the rules for mirrors. A mirror is a read-only copy of a topic. The original topic is in another cluster,
- * which is called the source. The broker that stores a partition of a mirror acts as a follower when it fetches records
- * from the source, and as a leader when it serves clients.
+ * Contains the replication rules for mirrors. A mirror is a read-only copy of a topic from another cluster, called the
+ * source. A broker that stores a mirrored partition has two roles: it fetches from the source like a follower, and it
+ * serves clients like a leader.
  */
 import type { PartitionLog } from '@odradek/log';
 import type { MirrorState, ReplicaState } from './replica-state.ts';

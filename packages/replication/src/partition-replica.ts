@@ -1,7 +1,6 @@
 /**
- * The class for one partition replica on this broker. The replica appends records to its log and reads them. Its state
- * machine (partition-replica.machine.ts) decides whether the replica leads or follows. The state machine is not
- * involved when the replica appends or reads records.
+ * One partition replica on this broker. A state machine (partition-replica.machine.ts) decides whether the replica
+ * leads or follows, but appends and reads go to the log without passing through that machine.
  *
  * Invariants:
  * - A record is acknowledged only when it is committed (acks=all) or flushed (acks=1).

@@ -1,6 +1,7 @@
 /**
- * Reads the log of a partition for clients and followers. The code first checks whether the client or follower may read
- * from this replica, and up to which offset. A fetch request from a follower can also advance the high watermark.
+ * Serves reads of a partition's log to clients and followers, after checking whether they may read from this replica
+ * and up to which offset. A follower's fetch also shows how far it has replicated, so it can advance the high
+ * watermark.
  */
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, leaderEpoch, type Offset } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
- * A mirror is a read-only copy of a topic. The original topic is in another cluster, the source. This class stores the
- * source's high watermark for one partition of a mirror. With the source's high watermark, the broker recognises
- * offsets that exist in the source but not yet in the mirror. The broker does not treat such an offset as out of range,
- * so a consumer can wait until the record is copied.
+ * A mirror is a read-only copy of a topic from another cluster, called the source. This class remembers the source's
+ * high watermark for one mirrored partition. It lets the broker recognise an offset that exists in the source but has
+ * not been copied yet. A consumer that fetches such an offset can wait for the record instead of getting an
+ * out-of-range error.
  */
 import type { Offset } from '@odradek/protocol';
 

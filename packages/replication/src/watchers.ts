@@ -1,7 +1,6 @@
 /**
- * Contains the callbacks of fetches that wait for records. All callbacks are called when the high watermark or the log
- * start offset advances, or the role of the replica changes. The callback of a follower's fetch is also called after
- * each append, because followers also read records above the high watermark.
+ * Wakes up the fetch requests that are waiting for new records in a partition replica. Each waiting request registers a
+ * callback, called a watcher.
  */
 export type ReadWatcher = () => void;
 
@@ -19,10 +18,15 @@ export class Watchers {
     this.#ofAppends.delete(watcher);
   }
 
+  /** Called when the high watermark or the log start offset advances, or when the role of the replica changes. */
   notify(): void {
     if (this.#all.size > 0) callAll(this.#all);
   }
 
+  /**
+   * Called after each append, for the watchers that were added with `ofAppends`. Followers need this, because they also
+   * read records above the high watermark.
+   */
   notifyOfAppend(): void {
     if (this.#ofAppends.size > 0) callAll(this.#ofAppends);
   }

@@ -1,7 +1,6 @@
 /**
- * Formats the result of a simulation run that has broken a rule. A rule is a condition that must hold in every run. The
- * report contains the broken rule and the timeline of faults. For each part of the simulation, such as a broker, the
- * report also shows the last lines that this part wrote to the trace.
+ * Formats the report of a simulation run that has violated an invariant (a "rule"). The report shows the rule, the
+ * timeline of faults, and the last trace lines of each part of the simulation, such as a broker.
  */
 import type { SimulationResult } from './simulation-options.ts';
 import type { TraceLine } from './trace.ts';

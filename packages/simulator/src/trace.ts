@@ -1,7 +1,7 @@
 /**
- * Keeps the trace of a simulation run. The trace has two parts: readable lines of text, and a hash of all events. The
- * hash shows whether two runs with the same seed produced the same events. To save memory, only recent lines and lines
- * about important events (milestones) are kept.
+ * Records the trace of a simulation run: readable lines of text, and a hash of all events. To save memory, it keeps
+ * only the recent lines and those about important events (milestones). The hash shows whether two runs with the same
+ * seed produced the same events.
  */
 import type { Process } from './time/process.ts';
 

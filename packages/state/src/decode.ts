@@ -1,6 +1,6 @@
 /**
- * Decodes the keys and values of records. The result is a promise only if the topic's decoder for keys or for values is
- * asynchronous. For example, a decoder that checks a schema can be asynchronous.
+ * Decodes a record with the key decoder and the value decoder of its topic. A decoder may be asynchronous, for example
+ * if it validates against a schema. Only in that case is the result a promise.
  */
 import type { Message, Topic } from '@odradek/client';
 

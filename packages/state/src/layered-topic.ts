@@ -1,7 +1,8 @@
 /**
- * Combines the records of a topic with the application's latest changes, which the topic does not contain yet. These
- * changes wait in the outbox until the server has them. The outbox is a log in the browser, and all tabs share this
- * log. A web page reads the topic from a copy in the browser, so reading also works offline.
+ * Gives an application a topic in two layers: the records that the topic contains, and on top of them the application's
+ * own changes that have not reached the topic yet. In a web page, both layers are stored in the browser, so reading
+ * also works offline. The records come from a local copy of the topic. The changes wait in the outbox, a log that all
+ * tabs share, until the server has them.
  */
 import type {
   ConsumerRecord,

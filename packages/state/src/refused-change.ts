@@ -1,6 +1,6 @@
 /**
- * An application changes its state by sending records to the server. This module notifies the application when the
- * server refuses such a change. The application can then discard the change or send it again.
+ * An application that keeps its state in a topic changes that state by sending records to the server. If the server
+ * refuses such a record, this module notifies the application, which can then discard the change or send it again.
  */
 import type { Message } from '@odradek/client';
 import { BrokerError, asError } from '@odradek/client/errors';

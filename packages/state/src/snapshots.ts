@@ -1,8 +1,7 @@
 /**
- * Stores snapshots in the browser's IndexedDB. A snapshot contains state that a web page has computed from the records
- * of a topic: the rows of a table, or the value of a view (for example a sum). With a snapshot, the page need not read
- * the whole topic again on each visit. The page computes the state from the topic again if the snapshot is missing, is
- * damaged, has a different storage format, or belongs to a different version of the view.
+ * Stores snapshots of the state that a web page has computed from a topic: the rows of a table, or the value of a view
+ * (for example a sum). The snapshots are kept in the browser's IndexedDB, so that the page need not read the whole
+ * topic again on each visit.
  */
 import { openDB } from 'idb';
 import type { DBSchema, IDBPDatabase } from 'idb';
@@ -50,7 +49,11 @@ export class Snapshots {
     this.#db.catch(() => {});
   }
 
-  /** Returns undefined if there is no snapshot, or if the browser refuses to read it. */
+  /**
+   * Returns undefined if there is no snapshot, if it has a different storage format, or if the browser refuses to read
+   * it. The page then computes its state from the topic again. It does the same if the snapshot is damaged or belongs
+   * to a different version of the view.
+   */
   async load(id: string): Promise<Snapshot | undefined> {
     try {
       const transaction = (await this.#db).transaction(['info', 'parts']);

@@ -1,6 +1,6 @@
 /**
- * Declares the methods that tables and views need from a bus. A table or a view holds state that is computed from the
- * records of a topic. A bus is an application's connection to its topics. Both `openBus` and `connect` return a bus.
+ * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. This file declares the
+ * part of a bus that is needed by tables and views, which compute their state from the records of a topic.
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';

@@ -1,7 +1,7 @@
 /**
- * Receives the records of a topic for one table or one view, and remembers how far this table or view has read. A table
- * holds the latest record of each key. A view holds state that is computed from all records. All tables and views of a
- * topic share one consumer (topic-reader.ts).
+ * Tables and views derive their state from a topic: a table holds the latest record of each key, and a view computes
+ * its state from all records. All tables and views of a topic share one consumer (topic-reader.ts). Each of them has
+ * its own `TopicFollower`, which passes it the records from that consumer and tracks how far it has read.
  */
 import type { ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import type { StateBus } from './state-bus.ts';

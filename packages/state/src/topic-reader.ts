@@ -1,7 +1,6 @@
 /**
  * Reads a topic with one consumer, and passes the records to all tables and views that are computed from this topic. A
- * table holds the latest record of each key. A view holds state that is computed from all records. If the log no longer
- * contains the record that the consumer needs next, all tables and views start again from the beginning of the topic.
+ * table holds the latest record of each key. A view holds state that is computed from all records.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import { LogTruncated, NoOffset } from '@odradek/client/errors';

@@ -1,7 +1,7 @@
 /**
- * An application in a web page computes its state from a topic, and writes its changes to that topic. This class holds
- * each change until the change appears in the topic. The changes that the class still holds are applied on top of the
- * computed state, oldest first.
+ * Holds the changes that an application in a web page has written to a topic but has not yet read back from it. The
+ * application computes its state from the topic, and these pending changes are applied on top of that state, oldest
+ * first.
  */
 import type { Message } from '@odradek/client';
 

@@ -1,6 +1,6 @@
 /**
- * Gives network errors a text that says what happened and what to do. There is one function for each of three cases: a
- * listener cannot start, an attempt to connect fails, or an open connection fails.
+ * Gives network errors a message that says what happened and what to do. There is one function for each of three cases:
+ * a listener cannot start, an attempt to connect fails, or an open connection fails.
  */
 import { TransportError } from '@odradek/ports';
 import { formatAddress } from './address.ts';

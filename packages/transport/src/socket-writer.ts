@@ -1,18 +1,7 @@
 /**
- * Writes data to a socket. This module is used for TCP connections, and for the server side of WebSocket connections.
- * All data that is written during one turn of the event loop is sent with one system call (writev). For this purpose
- * the socket is corked at the first write, and uncorked when the turn ends. With a hundred small requests in flight,
- * corking gives four to six times the throughput. With a single request in flight, corking costs nothing. The data is
- * not copied.
- *
- * A turn of the event loop ends only after all promise callbacks have run. A consumer often writes a request for more
- * records, and then processes the previous records in the same turn. If the request waited for the end of the turn, it
- * would be sent only after the consumer has processed those records. So client connections use
- * `flushTime: 'microtask'`, which sends the request earlier and gives 1.3 times the throughput.
- *
- * Backpressure has two thresholds. `write` returns false when the amount of unsent data is at least
- * `sendHighWaterBytes`. `onDrain` is called when the amount has fallen to half of `sendHighWaterBytes` or less. So the
- * socket still has data to send when the caller continues.
+ * Writes data to a socket without copying it, for TCP connections and for the server side of WebSocket connections.
+ * Writes are batched: the socket is corked at the first write and uncorked at the end of that turn of the event loop
+ * (or earlier, see `FlushTime`), so the whole batch is sent with one system call (writev).
  */
 import type { Duplex } from 'node:stream';
 import { sendHighWaterBytes, reportedBytesMin } from './buffer-limits.ts';
@@ -23,7 +12,14 @@ export interface SocketWriterHandler {
   readonly onSent?: ((chunk: Uint8Array) => void) | undefined;
 }
 
-/** 'microtask' sends a write before later promise callbacks run. 'nextTick' sends it after all of them. */
+/**
+ * When the socket is uncorked. 'nextTick' waits until all promise callbacks of this turn of the event loop have run.
+ * 'microtask' sends a write before later promise callbacks run.
+ *
+ * Client connections use 'microtask', which gives 1.3 times the throughput. A consumer often requests more records and
+ * then, in the same turn, processes the records that it already has. With 'nextTick', the request would be sent only
+ * after that processing.
+ */
 export type FlushTime = 'microtask' | 'nextTick';
 
 export class SocketWriter {
@@ -54,7 +50,13 @@ export class SocketWriter {
     return this.#socket.writableLength;
   }
 
-  /** The caller must first check that the socket is writable. */
+  /**
+   * The caller must first check that the socket is writable.
+   *
+   * Returns false when the unsent data reaches the high-water mark (by default `sendHighWaterBytes`). `onDrain` is then
+   * called once the unsent data has fallen to half of that mark or less, so the socket still has data to send when the
+   * caller resumes writing.
+   */
   write(chunks: readonly Uint8Array[]): boolean {
     this.#cork();
     let last: Uint8Array | undefined;
@@ -87,6 +89,10 @@ export class SocketWriter {
     };
   }
 
+  /**
+   * Corking gives four to six times the throughput with a hundred small requests in flight, and costs nothing with a
+   * single request in flight.
+   */
   #cork(): void {
     if (this.#corked) return;
     this.#corked = true;

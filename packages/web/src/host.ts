@@ -1,4 +1,4 @@
-/** A browser's clock and random numbers, for pages and workers. */
+/** Implements the `Clock` and `Random` interfaces with the browser's APIs, for pages and workers. */
 import { longTimers, pooledNumbers } from '@odradek/ports';
 import type { Clock, Random } from '@odradek/ports';
 

@@ -1,8 +1,6 @@
 /**
- * Finds out how much storage the page's origin uses, how much the origin is allowed to use, and whether the stored data
- * is persistent. The browser's Storage API provides this information, but some browsers lack parts of this API:
- * WebKitGTK has no `navigator.storage`, and Safari 16 has no `estimate`. Pages without https cannot use the Storage
- * API.
+ * Uses the browser's Storage API to find out how much storage the page's origin uses, what its quota is, and whether
+ * its data is persistent.
  */
 export interface OriginStorage {
   /** Bytes in use. Undefined if the browser does not tell. */
@@ -12,7 +10,10 @@ export interface OriginStorage {
   readonly isPersisted: boolean;
 }
 
-/** The part of `navigator` that is used here. */
+/**
+ * The part of `navigator` that is used here. Any of it may be missing: WebKitGTK and pages without https have no
+ * `navigator.storage`, and Safari 16 has no `estimate`.
+ */
 export interface StorageNavigator {
   readonly storage?: {
     estimate?(): Promise<{ readonly usage?: number; readonly quota?: number }>;

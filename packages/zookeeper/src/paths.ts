@@ -1,7 +1,7 @@
 /**
- * Odradek stores the cluster's metadata in a tree of nodes. This module converts between the paths in this tree and the
- * paths that ZooKeeper clients use. For these clients, and for all other applications that use the tree, the root is
- * the node /app. The cluster's own state is outside /app, so no path of an application can reach this state.
+ * Converts between the paths that ZooKeeper clients use and the paths in Odradek's metadata tree. That tree holds both
+ * the cluster's own state and the nodes of applications. ZooKeeper clients, like all other applications, see the node
+ * /app as their root, so they cannot reach the cluster's state, which is outside /app.
  */
 const APP_ROOT = '/app';
 const APP_PREFIX = `${APP_ROOT}/`;

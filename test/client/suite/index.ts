@@ -1,7 +1,4 @@
-/**
- * Runs the tests of the client in a given environment. The environment is, for example, Node with TCP, or a web page
- * with WebSocket.
- */
+/** Runs the client's test suite in a given environment, such as Node with TCP or a web page with WebSocket. */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { adminTests } from './admin.ts';
 import { errorTests } from './errors.ts';

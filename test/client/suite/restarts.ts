@@ -1,6 +1,6 @@
 /**
- * Tests that producers, consumers and groups continue when the broker restarts. The broker either stops in the normal
- * way or is killed.
+ * Tests that producers, consumers and groups keep working when the broker restarts, either after a clean shutdown or
+ * after it was killed.
  */
 import { describe, expect, it } from 'vitest';
 import { Consumer, Producer } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Reads all data of a broker with the same requests that clients use. The data include the topics, their records and
- * the committed offsets. The broker is also asked to look up offsets by timestamp and by leader epoch.
- * corruption.test.ts compares the results before and after a file is damaged.
+ * Uses ordinary client requests to read all of a broker's data, including the topics, their records and the committed
+ * offsets. It also looks up offsets by timestamp and by leader epoch. corruption.test.ts compares the results before
+ * and after a file is damaged.
  */
 import { ErrorCode, recordsIn } from '@odradek/protocol';
 import { Unreadable, readPartition } from '../../support/partition-reader.ts';

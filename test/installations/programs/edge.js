@@ -1,5 +1,5 @@
-// This Cloudflare Worker runs in workerd and tests the package there. It connects to a broker outside of workerd, and
-// to a broker that runs in a Durable Object.
+// A Cloudflare Worker that tests the `odradek` package in workerd, Cloudflare's runtime. It connects to two brokers:
+// one outside workerd, and one that runs in a Durable Object.
 import { connect, createClientHost } from 'odradek';
 import { startBroker } from 'odradek/broker';
 

@@ -1,4 +1,7 @@
-/** The interface that each Kafka client implements for records.test.ts. */
+/**
+ * The interface through which records.test.ts writes and reads records with different Kafka clients. Each client has an
+ * adapter in this folder that implements the interface.
+ */
 import type { CompressionName } from '@odradek/ports';
 import type { CaseName, Sample } from '../record-cases.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Uses KafkaJS 2.2.4 to write and read the records of a test. KafkaJS represents the headers of a record as an object.
- * If a header occurs several times, its value is a list.
- */
+/** Writes and reads the records of the interoperability tests with KafkaJS 2.2.4. */
 import library, { CompressionTypes, Kafka, logLevel, type IHeaders } from 'kafkajs';
 // @ts-expect-error the package has no types
 import { compress, uncompress } from 'snappyjs';
@@ -75,6 +72,7 @@ export const kafkajs = (bootstrap: string): RecordClient => {
   };
 };
 
+/** KafkaJS represents a record's headers as an object. A header that occurs several times has a list of values. */
 function asObject(headers: Sample['headers']): IHeaders {
   const object: Record<string, (Buffer | null)[]> = {};
   for (const [name, header] of headers) (object[name] ??= []).push(header);

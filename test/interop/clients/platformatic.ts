@@ -1,7 +1,5 @@
 /**
- * Uses @platformatic/kafka 1.35 to produce and consume the records of a test. This client represents the headers of a
- * record as a Map, whose keys are buffers. Two buffers with the same bytes are different keys. So a record can have
- * several headers with the same name.
+ * Produces and consumes the test records of records.test.ts with the Kafka client @platformatic/kafka 1.35.
  */
 import { Consumer, MessagesStreamModes, Producer } from '@platformatic/kafka';
 import type { Sample } from '../record-cases.ts';
@@ -21,6 +19,8 @@ export const platformatic = (bootstrap: string): RecordClient => ({
       topic,
       ...(key !== null && { key }),
       ...(value !== null && { value }),
+      // This client represents headers as a Map from name to value. The names are buffers, which a Map compares by
+      // identity, so a record can still have several headers with the same name.
       headers: new Map(headers.map(([name, header]) => [Buffer.from(name), header as Buffer])),
       ...(timestampMs !== undefined && { timestamp: BigInt(timestampMs) }),
     }));

@@ -1,6 +1,6 @@
 /**
- * Compares the responses of Odradek and Apache Kafka to requests about configuration and log directories. Many of these
- * requests are invalid. Also compares the responses to ApiVersions requests with an invalid client name.
+ * Tests that Odradek and Apache Kafka give the same responses to requests about configuration and log directories,
+ * including many invalid requests. Also covers ApiVersions requests with an invalid client name.
  */
 import { expect, it } from 'vitest';
 import { until } from '../../support/until.ts';

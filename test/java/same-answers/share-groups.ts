@@ -1,7 +1,6 @@
 /**
- * Compares the responses of Odradek and Apache Kafka to requests from members of share groups (KIP-932). In these
- * groups, each client chooses its own member id. So the member ids do not depend on the broker, and the test can send
- * the same requests to both brokers.
+ * Sends the same share group requests (KIP-932) to Odradek and to Apache Kafka, and compares the responses. The
+ * requests can be identical because member ids are chosen by the client, not by the broker.
  */
 import { AcknowledgeType, type Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';

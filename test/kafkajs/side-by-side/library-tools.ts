@@ -1,6 +1,6 @@
 /**
- * Functions for the tests that run with both KafkaJS and its replacement `odradek/kafkajs`. The functions create
- * clients and topics, send records, and read committed offsets.
+ * Helpers that create clients and topics, send records, and read committed offsets. They are for the tests that run
+ * with both KafkaJS and its replacement, `odradek/kafkajs`.
  */
 import theirs from 'kafkajs';
 import * as ours from 'odradek/kafkajs';

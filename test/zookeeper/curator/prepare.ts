@@ -1,10 +1,8 @@
 /**
- * Downloads Curator's jars, compiles the Java classes of this folder, and lists Curator's tests. Apache Curator is a
- * Java library for ZooKeeper.
- *
- * The tests run unchanged. Our classes come first on the class path, so they replace Curator's classes of the same
- * name. The classes in `java/both` are used whether the tests run against ZooKeeper or against Odradek. The classes in
- * `java/odradek` are used only when the tests run against Odradek.
+ * Prepares the test suite of Apache Curator, a Java client library for ZooKeeper, to run against ZooKeeper and against
+ * Odradek. This module downloads Curator's jars, compiles our own classes in `java/`, and lists the tests. The tests
+ * themselves are unchanged, but our classes come first on the class path and so replace Curator's classes of the same
+ * name.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -37,6 +35,7 @@ export const prepareSuite = async (): Promise<Suite> => {
   const problem = existsSync(jars) ? undefined : await fetchJars(POM, jars);
   if (problem !== undefined) throw new Error(`Curator's jars are missing: ${problem}.`);
 
+  // The classes in `java/both` are used with both servers. Those in `java/odradek` are used only with Odradek.
   const zookeeper = compileInFront('both', join(jars, '*'));
   const odradek = compileInFront('odradek', zookeeper);
   const testsJar = join(jars, `curator-recipes-${versions.curator}-tests.jar`);

@@ -1,6 +1,7 @@
-// Apache Curator is a ZooKeeper library that provides "recipes", such as locks and leader elections. This script runs
-// Curator's tests of these recipes against ZooKeeper and against Odradek. `--help` lists the options. The actual
-// program is main.ts. Node 20 cannot run TypeScript, so this script bundles main.ts and starts the bundle.
+// Runs tests of Apache Curator, a Java client library for ZooKeeper, against ZooKeeper and against Odradek. The tests
+// cover Curator's "recipes", such as locks and leader elections. `--help` lists the options.
+//
+// This script only bundles and starts main.ts, because Node 20 cannot run TypeScript.
 import { mkdirSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

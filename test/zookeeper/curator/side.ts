@@ -1,8 +1,7 @@
 /**
- * Runs the tests of Curator, a ZooKeeper client, against either ZooKeeper or Odradek. These two servers are called the
- * sides. As in Curator's own build, each test class gets a new JVM, and a test that fails is repeated up to two times.
- * The results of each side are kept in .cache/. So you can run one side again, and compare the new results with the
- * stored results of the other side.
+ * Runs the tests of Curator, a ZooKeeper client, against one "side" of the comparison: ZooKeeper or Odradek. The
+ * results are kept in .cache/, so you can rerun one side and compare it with the stored results of the other. As in
+ * Curator's own build, each test class gets a new JVM, and a failed test is retried up to two times.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

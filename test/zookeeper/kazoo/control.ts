@@ -1,6 +1,6 @@
 /**
- * An HTTP server through which the tests of kazoo start and stop ZooKeeper servers. kazoo is a Python client for
- * ZooKeeper. In the tests, remote_cluster.py sends each command to the HTTP server as JSON.
+ * An HTTP server that lets the test suite of kazoo, a Python client for ZooKeeper, start and stop the servers under
+ * test. On the Python side, remote_cluster.py sends the commands as JSON.
  */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Starts Apache ZooKeeper or Odradek when kazoo's test harness asks for servers. Kazoo is a Python client for
- * ZooKeeper.
+ * Starts the servers for the test suite of kazoo, a Python client for ZooKeeper. A "side" is the implementation that
+ * the suite runs against: Apache ZooKeeper or Odradek.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Runs the unmodified tests of kazoo, a ZooKeeper client for Python. pytest runs them against either ZooKeeper or
- * Odradek. The pytest plugin suite_plugin.py makes the tests use the servers of the chosen system.
+ * Runs the unmodified test suite of kazoo, a ZooKeeper client for Python, against either ZooKeeper or Odradek. The
+ * suite runs in pytest, where a plugin (suite_plugin.py) points the tests at the servers under test.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * The interface through which the AMQP server checks logins. The server runs in a broker, or as a gateway in front of a
- * separate Kafka cluster. The broker or the gateway provides an implementation for each connection.
+ * The interface through which the AMQP server checks logins. The server's host provides an implementation for each
+ * connection. That host is either a broker, or a gateway in front of a separate Kafka cluster.
  */
 import type { User } from '../store/clients.ts';
 

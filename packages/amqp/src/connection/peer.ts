@@ -1,6 +1,6 @@
 /**
- * Holds the state that a connection has in both AMQP versions: the user, the timers, and whether the connection is
- * closing.
+ * The per-connection state that AMQP 0-9-1 and AMQP 1.0 have in common: the logged-in user, the timers, and whether the
+ * connection is closing.
  */
 import type { Logger, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Wraps the socket of one connection, for both AMQP versions. The class collects outgoing frames, applies backpressure
- * in both directions, and watches the heartbeats.
+ * Wraps the socket of an AMQP connection (0-9-1 or 1.0). The wrapper batches outgoing frames, applies backpressure in
+ * both directions, and monitors heartbeats.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

@@ -1,8 +1,7 @@
 /**
- * Converts a Kafka record to an AMQP message. Every record can be converted. If to-record.ts created the record from an
- * AMQP message, the record's value and each header value have a known AMQP type. If a Kafka client has written or
- * changed the record, these types may be unknown. A value of unknown type becomes a string if it is valid UTF-8, and
- * otherwise stays bytes.
+ * Converts any Kafka record to an AMQP message. A record that was created from an AMQP message (to-record.ts) carries
+ * the original AMQP types of its body and headers. If a Kafka client has written or changed the record, this type
+ * information may be missing. Data of unknown type becomes a string if it is valid UTF-8, and stays binary otherwise.
  */
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';

@@ -1,8 +1,6 @@
 /**
- * A dispatcher distributes the messages of one queue or subscription round-robin among the consumers on this AMQP
- * server. A requeued message stays in the dispatcher and keeps its position in the queue. The dispatcher reads the
- * messages from a Kafka topic. The dispatcher tells the broker only the final outcome of each message, such as accepted
- * or rejected.
+ * A dispatcher reads the messages of one queue or subscription from a Kafka topic, and distributes them round-robin
+ * among the consumers on this AMQP server.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';
@@ -76,6 +74,10 @@ export class Dispatcher {
     });
   }
 
+  /**
+   * The broker is told only the final outcome of a message, such as accepted or rejected. A requeued message stays in
+   * the dispatcher and keeps its position in the queue.
+   */
   settle(delivery: Delivery, outcome: Outcome): void {
     if (outcome === 'accepted') return this.#finish(delivery, outcome);
     if (outcome === 'rejected') return this.#discard(delivery, 'rejected');

@@ -1,9 +1,7 @@
 /**
- * Removes expired messages from queues that have no consumers, and moves these messages to the dead-letter exchange.
- * Programs use a queue without consumers to delay messages: each message waits in the queue until the message expires.
- * A queue consists of a topic and a share group. The server first reads the oldest messages directly from the topic,
- * without locking them. The server then acquires (locks) only the expired messages through the share group. As in
- * RabbitMQ, a message expires only when it has reached the head of the queue.
+ * Removes expired messages from queues that have no consumers, and moves them to the dead-letter exchange. Applications
+ * use such queues to delay messages: each message waits there until it expires. As in RabbitMQ, a message expires only
+ * when it has reached the head of the queue.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
@@ -92,7 +90,11 @@ export class Expiry {
     this.#plan(name, nextMs);
   }
 
-  /** Returns the time until the next look. */
+  /**
+   * Removes the expired messages of a queue, and returns the time until the next look. A queue is a topic that is
+   * consumed through a share group, and the group locks every message that it delivers. So this method first reads the
+   * oldest messages directly from the topic, and then acquires only the expired ones through the group.
+   */
   async #look(lease: Lease, queue: Queue): Promise<number> {
     const { dispatchers } = this.#parts;
     const { topic } = queue;

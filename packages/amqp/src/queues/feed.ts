@@ -1,6 +1,6 @@
 /**
- * Declares `Feed`, the interface for a source of records. The records come either from a share group or directly from
- * the partitions of a topic. A dispatcher (dispatcher.ts) takes the records and distributes them to AMQP consumers.
+ * Declares `Feed`, the source from which a dispatcher (dispatcher.ts) takes the records that it distributes to AMQP
+ * consumers. A feed reads a topic either through a share group or directly from the topic's partitions.
  */
 import type { ConsumerRecord } from '@odradek/client';
 

@@ -1,6 +1,6 @@
 /**
- * Turns Kafka records into deliveries: messages that dispatcher.ts distributes to AMQP consumers. Limits the number and
- * total size of unacknowledged deliveries.
+ * Converts Kafka records to the messages that dispatcher.ts delivers to AMQP consumers. It also tracks the number and
+ * total size of the unacknowledged messages, so that the dispatcher can keep both within limits.
  */
 import { HELD_BYTES_MAX } from '../limits.ts';
 import { fromRecord } from '../message/from-record.ts';

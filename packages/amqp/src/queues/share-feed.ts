@@ -1,7 +1,7 @@
 /**
- * Implements one member of the share group of an AMQP queue. The member fetches records for its AMQP consumers. It
- * fetches only as many records as these consumers can take now or will probably ask for soon. So members on other
- * servers get the rest.
+ * Fetches the records of an AMQP queue for the consumers on this server. A queue is a Kafka topic that is read through
+ * a share group, and each `ShareFeed` is one member of that group. It fetches only as many records as its consumers can
+ * take now or will probably ask for soon, which leaves the rest for the members on other servers.
  */
 import { openQueueConsumer, type QueueConsumer, type QueueRecord } from '@odradek/client/queue';
 import type { Clock } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Creates and deletes the durable subscriptions of JMS. A subscription is a Kafka consumer group, which keeps its
- * offsets while no consumer is connected. The subscription's stored definition contains the topic and the selector
- * (JMS's filter for messages).
+ * Creates and deletes JMS durable subscriptions. Each subscription is a Kafka consumer group, so it keeps its offsets
+ * while no consumer is connected. The AMQP server also stores a definition of the subscription, with its topic and its
+ * selector (a JMS message filter).
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

@@ -1,9 +1,9 @@
 /**
- * Cleans up AMQP queues and their data. The cleanup uses the access rights of the AMQP server itself. The cleanup
- * deletes:
+ * Cleans up AMQP queues and their data. Each queue is a Kafka topic that is read through a share group. Using the AMQP
+ * server's own access rights, this module deletes:
  *
- * - exclusive queues, when the connection that owns them has closed, or when that connection's AMQP server has stopped
- * - auto-delete queues, when their last consumer has left
+ * - an exclusive queue, when the connection that owns it has closed or the server of that connection has stopped
+ * - an auto-delete queue, when its last consumer has left
  * - the share group of a deleted queue
  * - acknowledged records in the topics that the server has created for queues
  */

@@ -1,6 +1,7 @@
 /**
- * Keeps one Kafka client for each user. Everything that an AMQP client does goes through the Kafka client of its user.
- * So the brokers apply ACLs and quotas to AMQP clients in the same way as to all other clients.
+ * The AMQP server reaches the brokers through Kafka clients, and this module keeps one such client for each user.
+ * Because every operation runs as the user who requested it, the brokers apply ACLs and quotas to AMQP traffic just as
+ * they do to Kafka traffic.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Describes the queues, exchanges, bindings and subscriptions that clients have declared. Each definition is stored as
- * JSON in one record (definition-log.ts).
+ * Types for the definitions of the queues, exchanges, bindings and subscriptions that AMQP clients have declared.
+ * definition-log.ts stores each definition as a JSON record in a compacted topic.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { ByteReader } from '../values/bytes.ts';

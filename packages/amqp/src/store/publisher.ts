@@ -1,4 +1,4 @@
-/** Writes messages to topics, with the rights of the user who publishes them. */
+/** Writes the messages that AMQP clients publish to Kafka topics, using the permissions of the publishing user. */
 import { ErrorCode, utf8Decode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';
 import { EXCHANGE, ROUTING_KEY, changed, type Message } from '../message/message.ts';

@@ -1,6 +1,6 @@
 /**
- * Declares, finds and deletes queues. A queue consists of a topic and a share group. Both have the queue's name. Every
- * existing topic can be used as a queue without a declaration.
+ * Declares, finds and deletes AMQP queues. Each queue is implemented as a topic and a share group, both named after the
+ * queue. Any existing topic can also be used as a queue without being declared.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

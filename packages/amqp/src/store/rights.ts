@@ -1,8 +1,10 @@
 /**
- * Asks the brokers what a user may do. The brokers authorize each request themselves. But the AMQP server also checks
- * the user's rights in advance, for two reasons. First, a client gets a clear error as soon as it opens an AMQP link or
- * starts a consumer. Second, the server uses its own principal to store the definitions of queues and exchanges. So the
- * brokers cannot check whether the user may write these definitions.
+ * Lets the AMQP server check a user's rights in advance, by asking the brokers. Although the brokers authorize every
+ * request anyway, this check is needed for two reasons:
+ *
+ * - A client gets a clear error as soon as it opens an AMQP link or starts a consumer.
+ * - The server stores the definitions of queues and exchanges under its own principal, so the brokers cannot check
+ *   these writes against the user's ACLs.
  */
 import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * One channel of AMQP 0-9-1. It reassembles published messages from their frames, and runs the client's commands in
- * order. AMQP calls these commands "methods".
+ * One AMQP 0-9-1 channel. It reassembles published messages from their frames, and runs the client's commands
+ * ("methods" in AMQP terms) in order.
  */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';

@@ -1,4 +1,7 @@
-/** Handles basic.consume, basic.get and the related methods. Enforces the channel's prefetch limits. */
+/**
+ * Handles the consumer methods of an AMQP 0-9-1 channel, such as basic.consume and basic.get, and enforces the
+ * channel's prefetch limits.
+ */
 import { AmqpError } from '../errors.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import { drain } from '../queues/drain.ts';

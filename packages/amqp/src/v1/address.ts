@@ -1,7 +1,4 @@
-/**
- * Parses the addresses of AMQP 1.0. docs/amqp.md lists the supported forms. If an address begins with `/`, as in
- * `/queues/NAME`, each segment of this path is percent-encoded.
- */
+/** Parses AMQP 1.0 addresses, such as `/queues/NAME`. docs/amqp.md lists the supported forms. */
 import { AmqpError } from '../errors.ts';
 import { itemsIn, textIn, type Value } from '../values/value.ts';
 
@@ -34,6 +31,7 @@ export function parseAddress(address: string, isTopic: boolean): Address {
   );
 }
 
+/** An address that begins with `/` is a path, and each of its segments is percent-encoded. */
 export const pathSegments = (path: string): readonly string[] =>
   path.split('/').slice(1).map(percentDecoded);
 

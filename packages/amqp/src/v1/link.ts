@@ -1,4 +1,4 @@
-/** The interfaces between a session of AMQP 1.0 and its links. */
+/** Declares the interfaces through which an AMQP 1.0 session and its links call each other. */
 import type { Peer } from '../connection/peer.ts';
 import type { AmqpError } from '../errors.ts';
 import type { Value } from '../values/value.ts';

@@ -1,7 +1,7 @@
 /**
- * Serves the address /management, at which RabbitMQ's clients for AMQP 1.0 declare queues, exchanges and bindings. In
- * AMQP 1.0, a link carries messages in one direction. So a client sends its requests on one link, and gets the answers
- * on a second link. Both links have the same name.
+ * Serves the address /management, at which RabbitMQ's AMQP 1.0 clients declare queues, exchanges and bindings. An AMQP
+ * 1.0 link carries messages in only one direction, so a client attaches two links with the same name: one for its
+ * requests and one for the responses.
  */
 import { utf8Encode } from '@odradek/protocol';
 import type { Peer } from '../connection/peer.ts';

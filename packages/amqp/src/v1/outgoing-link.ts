@@ -1,6 +1,6 @@
 /**
- * In AMQP 1.0, a link carries messages in one direction. On an outgoing link, the server sends messages to a client.
- * The messages come from a queue, a topic or a subscription to a topic.
+ * Implements an outgoing AMQP 1.0 link: a one-way channel on which the server sends messages to a client. The messages
+ * come from a queue, a topic or a subscription to a topic.
  */
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { changed } from '../message/message.ts';

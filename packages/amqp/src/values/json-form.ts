@@ -1,8 +1,7 @@
 /**
- * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. JSON has fewer types than AMQP. To
- * preserve the AMQP types, the conversion to JSON creates a second JSON value that names these types. This second value
- * is called the shape. For example, an AMQP map in which `count` is the int 3 becomes the JSON `{"count":3}` and the
- * shape `{"count":"int"}`.
+ * Converts AMQP values to and from JSON, so that every Kafka consumer can read them. Because JSON has fewer types than
+ * AMQP, the conversion also produces a shape: a second JSON value that records the original AMQP types. For example, an
+ * AMQP map in which `count` is the int 3 becomes the JSON `{"count":3}` and the shape `{"count":"int"}`.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { malformed } from '../errors.ts';

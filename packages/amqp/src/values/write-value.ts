@@ -1,4 +1,4 @@
-/** Encodes values in the encoding of AMQP 1.0 (part 1 of the standard, section 1.6). */
+/** Encodes values in the AMQP 1.0 wire format (part 1 of the standard, section 1.6). */
 import { utf8Encode } from '@odradek/protocol';
 import { ByteWriter } from './bytes.ts';
 import { symbol, type BigintType, type NumberType, type Typed, type Value } from './value.ts';

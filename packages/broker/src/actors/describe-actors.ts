@@ -1,7 +1,7 @@
 /**
- * Answers DescribeActors, a request that Odradek adds to Kafka's protocol. With this request, a client can inspect a
- * running broker. The main parts of a broker are XState state machines (actors). The response contains the current
- * states of these actors. A client can also request the structure of one state machine.
+ * Answers DescribeActors, a request that Odradek adds to Kafka's protocol so that clients can inspect a running broker.
+ * The main parts of a broker are actors (running XState state machines), and the response reports the current state of
+ * each. A client can also ask for the structure of one state machine.
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
- * Tests that the controller fences a broker that sends no heartbeats, and does not fence the other brokers. In one
- * test, the controller's own process is suspended for a while. In another test, the controller's timers always fire
- * late. The metadata quorum is simulated and commits every change that the controller proposes.
+ * Tests that the controller fences only those brokers that have stopped sending heartbeats, even if its own process is
+ * suspended for a while or its timers always fire late. The tests use a simulated metadata quorum, which commits every
+ * change that the controller proposes.
  */
 import { silentLogger } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

@@ -1,8 +1,7 @@
 /**
- * Runs the controller on this broker while the broker leads the metadata quorum, as in KRaft. In a new cluster, the
- * controller first creates the cluster id and the initial metadata. The controller fences each broker that sends no
- * heartbeat within the session timeout. When another broker becomes the controller, the session timeouts of all brokers
- * start again.
+ * Runs the controller on this broker while the broker leads the metadata quorum, as in KRaft. While it is active, the
+ * controller fences brokers that send no heartbeat within the session timeout. In a new cluster, it first creates the
+ * cluster id and the initial metadata.
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
@@ -104,6 +103,7 @@ export class ActiveController {
       return;
     }
     if (this.#epoch !== epoch) return;
+    // A new controller restarts the session timeouts of all brokers.
     controller.begin();
     for (const nodeId of unreachable()) controller.heartbeats.linkLost(nodeId);
     this.#arm();

@@ -1,6 +1,6 @@
 /**
- * Tests that the controller fences no broker when only a connection breaks. The cluster has three brokers. Each
- * connection between two brokers breaks once, but all brokers keep running.
+ * Tests that a broken connection alone does not make the controller fence a broker. In a cluster of three brokers, the
+ * test cuts each connection between them once, while all three keep running.
  */
 import { nodeId } from '@odradek/protocol';
 import { expect, it } from 'vitest';

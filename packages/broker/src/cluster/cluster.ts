@@ -1,7 +1,7 @@
 /**
- * Connects a broker with the other members of its cluster. This class manages the connections to these members,
- * registers the broker, and sends the broker's heartbeats. The class also manages replication. While this broker leads
- * the metadata quorum, the class runs the cluster's controller. A standalone broker does not use this class.
+ * Connects a broker to the other members of its cluster. This class manages the connections to them, the broker's
+ * registration and heartbeats, and replication. It also runs the controller while this broker leads the metadata
+ * quorum. A standalone broker does not use this class.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Probe, Random } from '@odradek/ports';
 import {

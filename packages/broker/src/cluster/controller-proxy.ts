@@ -1,9 +1,7 @@
 /**
- * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, the
- * request is answered locally. `ask` makes one attempt. An attempt can fail, for example during an election, when the
- * cluster has no controller. So `askUntilAnswered` and `forward` repeat the request until a controller answers or the
- * timeout ends. `forward` is for requests that must not be handled twice: it repeats a request only if no controller
- * has received the request.
+ * Sends requests to the controller, which is the leader of the metadata quorum. If this broker is the controller, they
+ * are answered locally. A request can fail, for example because there is no controller during an election, so callers
+ * can choose to make a single attempt or to retry until a timeout.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Body, type Input, type Message, type NodeId } from '@odradek/protocol';

@@ -1,6 +1,7 @@
 /**
- * Answers the requests that brokers send to the controller. A node that is not the controller answers NOT_CONTROLLER. A
- * broker may send requests only for itself. So the broker id in a request must be the sender's node id (`from`).
+ * Answers the requests that brokers send to the controller, or returns NOT_CONTROLLER if this node is not the
+ * controller. A broker may send requests only on its own behalf, so the broker id in a request must match the sender's
+ * node id (the `from` parameter).
  */
 import {
   ErrorCode,

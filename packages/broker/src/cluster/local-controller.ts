@@ -1,6 +1,6 @@
 /**
- * Contains the controller of this node. The controller is active only while this node leads the metadata quorum.
- * Otherwise the controller answers requests with NOT_CONTROLLER.
+ * The controller that runs on this node. It is active only while the node leads the metadata quorum. At other times it
+ * answers requests with NOT_CONTROLLER.
  */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Lets a node send a request to itself, for example when it is the controller. Such a request is answered by the same
- * code as a request from another node.
+ * Lets a node send a request to itself, for example a request for the controller when the node is the controller. The
+ * request is handled by the same code as one from another node.
  */
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { Hello } from '../peers/hello.ts';

@@ -1,11 +1,10 @@
 /**
- * Answers the cluster's internal requests. Only members of the cluster may send these requests:
+ * Answers the internal requests that only members of the cluster may send:
  *
  * - requests of the metadata quorum
- * - requests of brokers to the controller
- * - the request with which the controller asks a broker about the logs of that broker's replicas
- * - ZooKeeper requests that change data or concern a session (a broker receives such a request from a client and
- *   forwards it to the leader of the metadata quorum)
+ * - requests from brokers to the controller
+ * - GetReplicaLogInfo, with which the controller asks a broker for the state of its logs
+ * - writes and session requests from ZooKeeper clients, which brokers forward to the leader of the metadata quorum
  *
  * Members use only one version of each API.
  */

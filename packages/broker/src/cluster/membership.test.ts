@@ -1,4 +1,4 @@
-/** Tests the times at which a broker sends heartbeats to the controller. */
+/** Tests the timing of the heartbeats that a broker sends to the controller. */
 import { silentLogger } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, nodeId, type Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Registers this broker in its cluster, and sends heartbeats to the controller. Before the broker stops, other brokers
- * take over the partitions that it leads (KIP-631). If the controller does not know the broker epoch any more, the
- * broker registers again.
+ * Manages this broker's membership in its cluster (KIP-631): registration, heartbeats to the controller, and the
+ * controlled shutdown, in which other brokers take over the partitions that this one leads. If the controller no longer
+ * recognizes this broker's epoch, the broker registers again.
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,8 +1,6 @@
 /**
- * Reports offline replicas to the controller. A replica is offline if its log has failed or is damaged. The broker also
- * reports when a replica is available again. The broker repeats each report until the metadata contains the change.
- * Each report is an AssignReplicasToDirs request (KIP-858). The directory id in the request tells the controller the
- * state of the replica's log (controller/replica-directories.ts).
+ * Tells the controller when a replica on this broker goes offline because its log has failed or is damaged, and when
+ * the replica is available again. Each report is repeated until the cluster's metadata reflects it.
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
@@ -115,6 +113,10 @@ export class OfflineReplicas {
     return { lost, emptied, reopened };
   }
 
+  /**
+   * A report is an AssignReplicasToDirs request (KIP-858). Its directory ids encode the state of each replica's log
+   * (controller/replica-directories.ts).
+   */
   async #report(directories: ReturnType<typeof directoriesOf>): Promise<void> {
     const { nodeId, brokerEpoch, proxy, logger } = this.#options;
     const { errorCode } = await proxy.ask(

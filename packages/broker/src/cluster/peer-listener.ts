@@ -1,6 +1,6 @@
 /**
- * The brokers of a cluster connect to each other with WebSockets, at the path /peer. A broker can have several
- * listeners. This module finds the listener that accepts the connections of other brokers.
+ * Finds which of a broker's listeners accepts connections from the other brokers of the cluster. Brokers connect to
+ * each other over WebSocket, at the path /peer.
  */
 export const PEER_LISTENER = 'WS';
 

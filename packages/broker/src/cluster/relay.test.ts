@@ -1,4 +1,7 @@
-/** Tests how a broker forwards client requests to a broker that clients cannot reach. */
+/**
+ * Tests how a broker relays client requests to another broker that clients cannot reach directly, such as one in a
+ * browser tab.
+ */
 import { ErrorCode, nodeId } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { produce } from '../handlers/00-produce.ts';

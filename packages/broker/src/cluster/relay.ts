@@ -1,8 +1,7 @@
 /**
- * Forwards client requests to brokers that clients cannot reach, for example to a broker in a browser tab. A broker in
- * a tab connects to the other brokers itself, and receives the forwarded requests over these connections. If clients
- * cannot reach the leader of a partition, they are told that the forwarding broker is the leader
- * (handlers/current-leader.ts). So clients send their requests to the forwarding broker.
+ * Relays client requests to a partition leader that clients cannot reach, such as a broker in a browser tab. Clients
+ * are told that another, reachable broker is the leader (handlers/current-leader.ts). This stand-in forwards their
+ * requests over the connection that the real leader has opened to it.
  */
 import {
   ApiKey,

@@ -1,6 +1,7 @@
 /**
- * Lets clients fetch from this broker if they cannot reach the leader of a partition (relay.ts). For each read, this
- * broker sends a fetch request to the leader. While a client waits for new records, this broker repeats the request.
+ * Serves fetches for a partition when clients cannot reach its leader, for example because the leader runs in a browser
+ * tab (relay.ts). Clients fetch from this broker instead, and it fetches the records from the leader. While a client
+ * waits for new records, this broker keeps polling the leader.
  */
 import { ErrorCode, offset, producerId, type NodeId, type Uuid } from '@odradek/protocol';
 import {

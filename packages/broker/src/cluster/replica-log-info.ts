@@ -1,7 +1,7 @@
 /**
- * Sends and answers GetReplicaLogInfo requests (KIP-966). With such a request, the controller asks a broker for the
- * state of the broker's logs. The controller asks when every replica of a partition may have lost committed records.
- * The controller then compares the logs and chooses the new leader.
+ * Sends and answers GetReplicaLogInfo requests (KIP-966). When every replica of a partition may have lost committed
+ * records, the controller uses this request to ask the brokers for the state of their logs. It then compares the
+ * answers to choose the new leader.
  */
 import {
   ErrorCode,

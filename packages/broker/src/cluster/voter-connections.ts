@@ -1,6 +1,6 @@
 /**
- * Checks whether this node can reach a majority of the metadata quorum's voters. Also describes failed connections to
- * voters, in a text that the node can log.
+ * Checks whether this node can reach a majority of the voters in the metadata quorum, and builds the text for log
+ * messages about failed connections to them.
  */
 import { nodeId, type NodeId } from '@odradek/protocol';
 import type { Voter } from '../config/voters.ts';

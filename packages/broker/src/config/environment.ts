@@ -1,12 +1,12 @@
 /**
- * Reads configuration keys from environment variables. The variables of Kafka's container images work, too.
+ * Reads the broker's configuration from environment variables. Besides Odradek's own variables, it accepts those of
+ * Kafka's container images.
  *
+ *   Variable                     Configuration key
  *   ODRADEK_LOG_RETENTION_MS     log.retention.ms
- *   ODRADEK_MAX_GROUPS           odradek.max.groups
+ *   ODRADEK_MAX_GROUPS           odradek.max.groups (the prefix is not repeated in the variable)
  *   KAFKA_LOG_RETENTION_MS       log.retention.ms
  *   KAFKA_CFG_LOG_RETENTION_MS   log.retention.ms
- *
- * If a key begins with `odradek.`, the name of its variable contains ODRADEK only once.
  */
 import type { ConfigEntry } from './broker-config.ts';
 import { brokerKeys } from './broker-keys.ts';

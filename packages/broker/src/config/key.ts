@@ -1,8 +1,7 @@
 /**
- * Contains the functions that define configuration keys, as in the ConfigDef of Kafka 4.2. A definition contains the
- * type, the default, the range and the description of a key. If a key differs from the key of the same name in Kafka,
- * the description says so. TypeScript derives the type of a value from the definition: `config['log.retention.ms']` is
- * a number.
+ * Functions for defining configuration keys, modelled on the ConfigDef of Kafka 4.2. A definition gives the key's type,
+ * default, range and description. The description also mentions any difference from Kafka's key of the same name.
+ * TypeScript infers the type of each value from its definition, so `config['log.retention.ms']` is a number.
  */
 
 export type ConfigType =

@@ -1,6 +1,7 @@
 /**
- * Parses listeners in Kafka's notation, NAME://host:port. `listener.security.protocol.map` assigns a protocol to each
- * name. The protocols with WS in their names use WebSocket, and do not exist in Apache Kafka.
+ * Parses listeners in Kafka's notation, NAME://host:port, and the setting `listener.security.protocol.map`, which
+ * assigns a protocol to each listener name. Besides Kafka's protocols, Odradek has four of its own that use WebSocket:
+ * WS, WSS, SASL_WS and SASL_WSS.
  */
 
 export interface ProtocolTraits {

@@ -1,7 +1,7 @@
 /**
- * Lists Kafka's configuration keys that this version of Odradek does not support. The broker refuses both these keys
- * and unknown keys. For a key in this file, the error message names the missing feature. When you add a feature, move
- * the keys of that feature to the table of supported keys.
+ * Lists the Kafka configuration keys that this version of Odradek does not support. The broker rejects them as it
+ * rejects unknown keys, but with an error message that names the missing feature. When you add a feature, move its keys
+ * to the tables of supported keys (broker-keys.ts, topic-keys.ts).
  */
 import { brokerKeys } from './broker-keys.ts';
 import { topicKeys } from './topic-keys.ts';

@@ -1,6 +1,6 @@
 /**
- * Parses the voters of the metadata quorum in `controller.quorum.voters`. Each entry has Kafka's notation,
- * id@host:port.
+ * Parses `controller.quorum.voters`, the setting that lists the voters of the metadata quorum. As in Kafka, each entry
+ * has the form id@host:port.
  */
 
 export interface Voter {

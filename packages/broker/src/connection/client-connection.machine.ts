@@ -1,10 +1,10 @@
 /**
- * Defines the states of one client connection. The state machine decides whether the connection accepts new requests.
- * The machine also stores the reason why the connection ends. Bytes and requests do not pass through the state machine.
+ * Defines the states of one client connection. The state machine decides whether the connection accepts new requests,
+ * and records why it ends. Bytes and requests do not pass through the machine.
  *
- *   open             connected, no valid request yet
+ *   open             the client has connected, but has not sent a valid request yet
  *   authenticating   the listener requires SASL, and the client has not authenticated yet
- *   ready            at least one valid request has arrived
+ *   ready            normal operation, after the first valid request or a successful authentication
  *   draining         reads no more requests; closes after the remaining responses are sent
  *   closed
  */

@@ -1,7 +1,7 @@
 /**
- * The class `Connections` manages all client connections of the broker. The class limits the number of connections and
- * closes idle connections. When the broker stops, the class sends the remaining responses before it closes the
- * connections. An XState actor holds the state of each connection (client-connection.machine.ts).
+ * Manages all client connections of the broker: limits their number, closes idle ones, and drains them when the broker
+ * stops, so that outstanding responses are still sent. An XState actor holds the state of each connection
+ * (client-connection.machine.ts).
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock, Connection, Logger } from '@odradek/ports';

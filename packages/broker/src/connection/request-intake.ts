@@ -1,9 +1,7 @@
 /**
- * Splits the bytes of one connection into requests, and passes the requests on. Each connection has limits for its
- * requests in progress and for its unsent responses. Further limits apply to all connections together
- * (request-budget.ts). When one of these limits is reached, this class stops reading the socket (backpressure). If the
- * requests of a connection have taken much processing time, the connection pauses, so that other connections get their
- * turn.
+ * Splits the byte stream of one connection into requests, and applies backpressure. It stops reading the socket when
+ * the connection reaches its limit of in-flight requests or unsent responses, or when all connections together reach
+ * the broker's limits (request-budget.ts).
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
 import { FrameReader } from '@odradek/protocol';
@@ -102,7 +100,10 @@ export class RequestIntake {
     return this.#throttledUntilMs - beforeMs;
   }
 
-  /** Counts time for which a request blocked the event loop. */
+  /**
+   * Counts the time for which a request blocked the event loop. When enough has added up, this connection pauses, so
+   * that other connections get their turn.
+   */
   noteWork(tookMs: number): void {
     if (tookMs < COUNTED_WORK_MS_MIN) return;
     this.#workedMs += tookMs;

@@ -1,8 +1,7 @@
 /**
- * This class stores the time at which each broker last sent a heartbeat to the active controller. The class also stores
- * the offset up to which each broker has applied the metadata log. A new controller does not know the heartbeats that
- * its predecessor received. So the new controller waits a full session timeout for the first heartbeat of each running
- * broker. The class uses a monotonic clock, so a change of the system time does not end any session.
+ * Tracks the brokers' heartbeats on the active controller. For each broker, it stores when the session expires, and how
+ * far the broker has applied the metadata log. Times come from a monotonic clock, so a change of the system time does
+ * not end any session.
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Offset } from '@odradek/protocol';
@@ -38,9 +37,9 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Starts the sessions for a controller that has just become active. It has received no heartbeats yet, so every
-   * broker that is not fenced gets the time of one session. A fenced broker may have registered with the previous
-   * controller and wait to be unfenced. It counts as alive from its next heartbeat on.
+   * Starts the sessions for a controller that has just become active. It does not know which heartbeats its predecessor
+   * received, so every unfenced broker gets a full session timeout to send one. A fenced broker may have registered
+   * with the previous controller and wait to be unfenced. It counts as alive from its next heartbeat on.
    */
   begin(image: MetadataImage, metadataOffset: Offset): void {
     this.#sessions.clear();

@@ -1,6 +1,6 @@
 /**
- * Decides how the metadata changes when a broker is fenced, unfenced, stopped or unregistered (KIP-631). The functions
- * read neither the clock nor the metadata log: the controller passes in the necessary facts.
+ * Decides how the metadata changes when a broker is fenced, unfenced, stopped or unregistered (KIP-631). The controller
+ * passes in everything that a decision depends on, so these functions read neither the clock nor the metadata log.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

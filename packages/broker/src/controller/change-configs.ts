@@ -1,6 +1,6 @@
 /**
- * Looks up the configuration of a topic, broker or group in the cluster's metadata. To replace such a configuration,
- * `configOp` builds a write operation for the metadata.
+ * Helpers for changing the configuration of a topic, broker or group. They look up the current configuration in the
+ * cluster's metadata, and build the write operation that replaces it.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

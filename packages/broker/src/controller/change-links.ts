@@ -1,7 +1,7 @@
 /**
- * Decides how cluster links are created, promoted and deleted. A link copies topics between this cluster and another
- * one. If a link copies topics into this cluster, clients can only read the copies. When the link is promoted, the
- * copies become ordinary topics, in one atomic change of the metadata.
+ * Decides how the metadata changes when a cluster link is created, promoted or deleted. A link copies topics between
+ * this cluster and another one. Topics that it copies into this cluster are read-only for clients. Promoting the link
+ * turns them into ordinary topics, in one atomic change.
  */
 import { ErrorCode, leaderEpoch } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
- * Decides how the SCRAM credentials of users change (KIP-554). If a request contains more than one change for the same
- * user, all changes for this user are refused.
+ * Decides which of the requested changes to users' SCRAM credentials are applied (KIP-554). If a request contains more
+ * than one change for the same user, all changes for that user are refused.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { bytesToBase64 } from '@odradek/protocol/sasl';

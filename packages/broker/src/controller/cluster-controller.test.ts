@@ -1,6 +1,6 @@
 /**
- * Tests the active controller. A simple object replaces the metadata quorum and commits every proposal immediately. A
- * test can commit a conflicting change just before the controller's proposal.
+ * Tests the active controller (`ClusterController`). The metadata quorum is replaced by a stub, which immediately
+ * commits the metadata changes that the controller proposes.
  */
 import { ErrorCode, nodeId, offset, type Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';
@@ -18,7 +18,7 @@ const TWO = nodeId(2);
 const cluster = async (partitions: readonly Partition[] = []) => {
   const metadata = new MetadataLog();
   const clock = new ManualClock();
-  /** Called before a proposal is checked. */
+  /** Runs once, before the controller's next proposal is checked, so that a test can commit a conflicting change. */
   let overtake: (() => Promise<unknown>) | undefined;
   const proposed: (readonly TreeOp[])[] = [];
   const quorum = {

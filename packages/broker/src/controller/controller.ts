@@ -1,8 +1,7 @@
 /**
- * Contains the part of the controller that changes topics, configurations, ACLs, users and quotas. The controller runs
- * on the leader of the metadata quorum. To decide on a change, the controller reads its own copy of the metadata, which
- * is called the image. A change is complete when the quorum has committed the change and the change has been applied to
- * the image.
+ * The part of the controller that changes topics, configurations, ACLs, users and quotas. The controller runs on the
+ * leader of the metadata quorum. It checks each request against its own copy of the metadata (the image), and then
+ * proposes the change to the quorum. The change is complete once it has been committed and applied to the image.
  */
 import type { Random } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Builds the operations that delete a topic from the cluster's metadata. The operations also store a pending deletion
- * for each broker that has replicas of the topic. A pending deletion is an entry in the metadata. It lists the
- * partitions whose files the broker must remove.
+ * Builds the operations that delete a topic from the cluster's metadata. For each broker that hosts replicas of the
+ * topic, the operations also add a removal note to the metadata (removal-notes.ts), which tells that broker which
+ * partitions to delete from its disk.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

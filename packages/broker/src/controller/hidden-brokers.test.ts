@@ -1,7 +1,7 @@
 /**
- * Tests how the controller places replicas when one of the cluster's brokers runs in a browser tab. This broker has no
- * listeners, because other programs cannot connect to a browser tab. The broker gets a replica only if a request
- * explicitly assigns the replica to this broker.
+ * Tests how the controller places replicas when one of the cluster's brokers runs in a browser tab. Such a broker has
+ * no listeners, because a tab cannot accept connections. It gets only the replicas that a request explicitly assigns to
+ * it.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Runs tasks with the same key one after the other. For example, the controller uses the name of a topic as the key. So
- * each change of a topic starts from the result of the previous change. Tasks with different keys run at the same time,
- * so that one flush of the metadata log can store the changes of several tasks.
+ * A mutex per key: tasks with the same key run one after the other, and tasks with different keys run concurrently. The
+ * controller uses topic names as keys, for example. Each change to a topic then sees the result of the previous one,
+ * while changes to different topics can share one flush of the metadata log.
  */
 export class KeyedMutex {
   readonly #last = new Map<string, Promise<unknown>>();

@@ -1,8 +1,7 @@
 /**
- * Decides which partitions return to their preferred leader. The preferred leader is the first broker in the
- * partition's list of replicas, but brokers that clients cannot reach are skipped. When a broker fails, other brokers
- * become the leaders of its partitions. The failed broker can lead these partitions again when it is back and its
- * replicas are in sync.
+ * Decides which partitions go back to their preferred leader. A broker that fails loses the leadership of its
+ * partitions, and can regain it once it is back and in sync. The preferred leader is the first broker in a partition's
+ * replica list, not counting brokers that clients cannot reach.
  */
 import type { NodeId } from '@odradek/protocol';
 import { addingOf, removingOf } from '@odradek/replication';

@@ -1,13 +1,6 @@
 /**
- * Calculates the next state of a partition: its replicas, ISR, leader and epochs. The controller uses this code for
- * every change to a partition. The exception is `Controller.beginEpochs`, which only begins new leader epochs.
- * `changePartition` works in this order:
- *
- * 1. It completes a reassignment if the new replicas are in sync.
- * 2. It updates the list of eligible leader replicas (KIP-966).
- * 3. It elects a leader.
- * 4. It increases the epochs.
- * 5. It checks the result (`assertSound`).
+ * Calculates the next state of a partition (its replicas, ISR, leader and epochs) when the controller changes the
+ * partition.
  */
 import { leaderEpoch, type NodeId } from '@odradek/protocol';
 import {
@@ -83,7 +76,18 @@ interface Draft {
   isUnclean: boolean;
 }
 
-/** The next assignment, or null if nothing changes. */
+/**
+ * Returns the next assignment, or null if nothing changes. The steps are, in this order:
+ *
+ * 1. Complete a reassignment if the new replicas are in sync.
+ * 2. Update the list of eligible leader replicas (KIP-966).
+ * 3. Elect a leader.
+ * 4. Increase the epochs.
+ * 5. Check the result (`assertSound`).
+ *
+ * The controller calls this function for every change to a partition. The one exception is `Controller.beginEpochs`,
+ * which only begins new leader epochs.
+ */
 export const changePartition = (
   current: PartitionAssignment,
   update: PartitionUpdate,

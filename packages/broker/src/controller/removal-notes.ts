@@ -1,8 +1,7 @@
 /**
- * Tells brokers to remove the files of partitions that they no longer host. When a broker is removed from a partition's
- * replicas, the metadata gets a note for this broker (a pending deletion). The note stays until the files are removed.
- * So a broker that was down still finds its note after a restart. If a broker has no note for a partition, the broker
- * keeps the partition's files, because they may still be needed (replicas/leftovers.ts).
+ * Builds removal notes (also called pending deletions): entries in the metadata that tell a broker to delete the files
+ * of partitions that it no longer hosts. A note stays until the files are gone, so even a broker that was down finds it
+ * after a restart. Without a note, a broker keeps the files, because they may still be needed (replicas/leftovers.ts).
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

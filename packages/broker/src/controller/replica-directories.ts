@@ -1,11 +1,10 @@
 /**
- * Decides how the metadata of a partition changes when the log of a replica fails or becomes available again. The
- * replica's broker reports both events with AssignReplicasToDirs (KIP-858). The directory id in the report shows the
- * state of the log:
+ * Decides how a partition's metadata changes when the log of a replica fails or becomes available again. Brokers report
+ * both events with AssignReplicasToDirs (KIP-858), and use the request's directory id to encode the state of the log:
  *
- * - Kafka's id for a lost directory: the log has failed or is damaged. The replica leaves the ISR and cannot lead.
- * - The id of the broker's own directory: the replica has started again without records, and has to catch up.
- * - An id that Kafka reserves but does not use: the log is open again, and still has its records.
+ * - `LOST_DIRECTORY`: the log has failed or is damaged. The replica leaves the ISR and cannot lead.
+ * - `REOPENED_DIRECTORY`: the log is open again, and still has its records.
+ * - The broker's own directory id: the replica has started over with an empty log, and has to catch up.
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
- * Tests how logs, replicas, fetchers and the controller's decisions work together while random faults occur. Some tests
- * add a known bug to the code and expect the cluster to violate an invariant. These tests show that the invariant
- * checks can find bugs.
+ * Tests how logs, replicas, fetchers and the controller work together in a small simulated cluster with random faults.
+ * To show that the cluster's invariant checks can find bugs, some tests add a known bug to the code and expect a check
+ * to fail.
  */
 import { describe, expect, it } from 'vitest';
 import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';

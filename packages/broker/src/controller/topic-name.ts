@@ -1,13 +1,13 @@
-/**
- * Checks topic names by Kafka's rules. A valid topic name can also be used as the name of a folder, and in a path of
- * the ZooKeeper-like tree that stores the cluster's metadata.
- */
+/** Validates topic names according to Kafka's rules. */
 
 const TOPIC_NAME_LENGTH_MAX = 249;
 
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
 
-/** Why the name is invalid, or null. */
+/**
+ * Returns why the name is invalid, or null if it is valid. A valid name is also safe to use as a folder name, and as
+ * part of a path in the ZooKeeper-like tree that stores the cluster's metadata.
+ */
 export const topicNameProblem = (name: string): string | null => {
   if (name.length === 0) return 'the topic name is empty';
   if (name === '.' || name === '..') return `the topic name cannot be "${name}"`;

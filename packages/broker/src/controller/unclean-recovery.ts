@@ -1,8 +1,8 @@
 /**
- * Elects a partition's leader when all in-sync replicas and all eligible leader replicas may have lost records
- * (KIP-966). Some replica may nevertheless have all committed records, so the controller asks each replica for the
- * state of its log. If a replica is known to have all committed records, the controller elects this replica
- * immediately. Otherwise the controller elects the replica with the longest undamaged log.
+ * Elects a leader for a partition whose in-sync replicas and eligible leader replicas may all have lost records
+ * (unclean recovery, KIP-966). The controller asks each replica for the state of its log. If an answer proves that a
+ * replica still has all committed records, that replica is elected immediately. Otherwise the one with the longest
+ * undamaged log is elected.
  */
 import type { NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

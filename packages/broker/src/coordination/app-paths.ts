@@ -1,6 +1,6 @@
 /**
- * Converts an application's paths into paths of the metadata tree, and back. Applications use this tree as they would
- * use ZooKeeper, but they have access only to the nodes below "/app". An application sees "/app" as its root "/". So no
+ * Converts between the paths that applications use and the paths in the cluster's metadata tree. Applications can store
+ * data in this tree as they would in ZooKeeper, but only below "/app", which they see as the root "/". So no
  * application can read or write the cluster's own state.
  */
 import { APP_LIMITS } from './limits.ts';

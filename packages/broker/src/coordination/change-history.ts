@@ -1,8 +1,8 @@
 /**
- * The cluster's metadata includes a tree in which applications can store data (docs/coordination.md). The nodes of this
- * tree are like ZooKeeper's znodes. This module keeps a history of the latest changes to these nodes. To watch nodes, a
- * client asks for the changes since an offset of the metadata log. The history contains the paths of the changed nodes,
- * but not their values. The client reads the new values with a separate request.
+ * Keeps the latest changes to the coordination tree, the part of the cluster's metadata in which applications store
+ * data as they would in ZooKeeper (docs/coordination.md). Watches are served from this history: a client asks for the
+ * changes since an offset of the metadata log. The history has the paths of the changed nodes but not their values,
+ * which the client reads with a separate request.
  */
 import { TreeChangeKind } from '@odradek/protocol';
 import type { TreeChange } from '@odradek/quorum';

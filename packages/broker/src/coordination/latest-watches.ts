@@ -1,8 +1,8 @@
 /**
- * Ensures that at most one WatchTree request waits on each connection. With this request, a client waits for changes of
- * the coordination tree, a tree of nodes like the one in ZooKeeper (docs/coordination.md). The request lists the
- * client's watches, which name the nodes to observe. To add or remove a watch, the client sends a new request with the
- * complete list. The previous request then ends, and returns the changes that it has found.
+ * WatchTree is a long-polling request for changes in the ZooKeeper-like coordination tree (docs/coordination.md). Each
+ * request lists all the nodes that the client watches, so the client adds or removes a watch by sending a new request.
+ * This module then makes the previous request on that connection return with the changes found so far. As a result,
+ * each connection has at most one waiting WatchTree request.
  */
 import type { WaitLimits } from './tree-waits.ts';
 

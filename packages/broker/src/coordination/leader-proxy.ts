@@ -1,7 +1,7 @@
 /**
- * Forwards requests to the leader of the metadata quorum. If the leader does not respond, the sender of the request
- * gets an error code. REQUEST_TIMED_OUT means that the leader may have executed the request. NOT_CONTROLLER means that
- * the leader has not received the request.
+ * Forwards requests to the leader of the metadata quorum. If no response arrives, the request fails with one of two
+ * errors: NOT_CONTROLLER if it certainly did not reach the leader, or REQUEST_TIMED_OUT if the leader may have executed
+ * it.
  */
 import { ErrorCode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
- * Tests how a broker handles write requests for the coordination tree, which works like ZooKeeper. In some tests, the
- * broker does not know yet that another broker leads the metadata quorum. In other tests, the broker cannot reach the
- * leader.
+ * Tests writes to the coordination tree, a ZooKeeper-like store in which every write goes through the leader of the
+ * metadata quorum. The tests cover a leader that may have been replaced without knowing it, and a broker that cannot
+ * reach the leader to forward a write.
  */
 import {
   ErrorCode,

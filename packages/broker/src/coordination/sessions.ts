@@ -1,8 +1,7 @@
 /**
- * Opens, renews and closes the sessions of applications that use the coordination tree. The cluster stores its
- * metadata, including these sessions, in a tree of nodes. One part of this tree is for applications, and is called the
- * coordination tree. As in ZooKeeper, the ephemeral nodes of an application exist until its session ends
- * (docs/coordination.md). This code runs on the leader of the metadata quorum.
+ * Opens, renews and closes the sessions of applications that use the coordination tree, Odradek's counterpart of
+ * ZooKeeper (docs/coordination.md). As in ZooKeeper, an application's ephemeral nodes exist until its session ends.
+ * Sessions are stored in the cluster's metadata, and this code runs on the leader of the metadata quorum.
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
- * Checks whether a change in the coordination tree matches one of a client's watches. Applications use this tree as
- * they would use ZooKeeper (docs/coordination.md). Hash sets make the check fast, even if a request contains many
- * watches.
+ * Holds a client's watches on the coordination tree, which applications use as they would use ZooKeeper
+ * (docs/coordination.md), and checks whether a change in the tree matches one of them. The watched paths are kept in
+ * hash sets, so the check is fast even with many watches.
  */
 import { TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 

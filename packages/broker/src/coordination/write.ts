@@ -1,9 +1,8 @@
 /**
- * Answers WriteTree, the request that changes the coordination tree. Applications use this tree as they would use
- * ZooKeeper (docs/coordination.md). The metadata quorum stores the cluster's state in a larger tree, the metadata tree.
- * The coordination tree is a subtree of the metadata tree. This module runs on the leader of the quorum. The module
- * checks that applications do not store too much data (limits.ts), and then converts the requested operations to
- * operations on the metadata tree.
+ * Answers WriteTree, the request that changes the coordination tree. This is the subtree of the cluster's metadata that
+ * applications use as they would use ZooKeeper (docs/coordination.md). The code runs on the leader of the metadata
+ * quorum: it checks the storage limits for applications (limits.ts), translates the requested operations into
+ * operations on the whole metadata tree, and proposes them to the quorum.
  */
 import {
   ErrorCode,

@@ -1,7 +1,6 @@
 /**
- * `ZooKeeperLink` carries requests from the ZooKeeper server in a broker to the ZooKeeper server on the leader of the
- * metadata quorum. The program that starts the broker creates the broker's ZooKeeper server and attaches this server to
- * the `ZooKeeperLink`. The broker does not create the server itself.
+ * Each broker can run an embedded ZooKeeper server for ZooKeeper clients. `ZooKeeperLink` carries requests from this
+ * broker's ZooKeeper server to the one on the broker that leads the metadata quorum.
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';
@@ -26,7 +25,10 @@ export const CALL_ZOOKEEPER_LEADER = {
 };
 
 export class ZooKeeperLink {
-  /** Undefined unless this broker serves ZooKeeper's clients. */
+  /**
+   * The embedded server. The broker does not create it: the program that starts the broker does, and sets this field.
+   * Undefined unless this broker serves ZooKeeper's clients.
+   */
   server: { answerMember(request: Uint8Array): Promise<Uint8Array> } | undefined;
   readonly #leader: LeaderProxy | undefined;
 

@@ -1,7 +1,7 @@
 /**
- * Answers one fetch request with several responses, called parts, if the client allows it. So a consumer that waits at
- * the end of a log does not have to send a request for each response. The broker sends new records as they arrive,
- * until the request's time limit or one of its size limits is reached. The limits apply to all parts together.
+ * Streams the answer to one fetch request as several responses, called parts, if the client allows it. A consumer at
+ * the end of a log then gets new records as they arrive, without sending a new request each time. The request's time
+ * limit and size limits apply to the whole stream, which ends when one of them is reached.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

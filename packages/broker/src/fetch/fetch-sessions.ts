@@ -1,6 +1,6 @@
 /**
- * Stores all incremental fetch sessions of the broker. `max.incremental.fetch.session.cache.slots` limits the number of
- * sessions. The total number of partitions in all sessions is limited, too.
+ * The broker's cache of incremental fetch sessions. It limits both the number of sessions
+ * (`max.incremental.fetch.session.cache.slots`) and the total number of partitions in them.
  */
 import type { Clock, Random } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

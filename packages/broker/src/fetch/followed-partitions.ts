@@ -1,6 +1,7 @@
 /**
- * Lets several consumers share one encoded fetch response. The consumers must be waiting at the end of the same
- * partition, and must need the same response format.
+ * Groups the consumers that are waiting for new records at the end of a partition. Consumers that wait on the same
+ * partition and need the same response format form one `FollowedPartition`, which encodes each fetch response once for
+ * all of them.
  */
 import type { Clock } from '@odradek/ports';
 import { FollowedPartition, type FollowedPartitionOptions } from './followed-partition.ts';

@@ -1,8 +1,7 @@
 /**
- * Reads the partitions of a fetch request, in order and within the limits of the request. If there are fewer than
- * `minBytes` bytes of records, the request waits for more records. The wait ends after `maxWaitMs`, after an error, or
- * when the client disconnects. A waiting request keeps no records in memory. Instead, all requested partitions are read
- * again when one of them changes.
+ * Collects the records for a fetch request by reading its partitions in order, up to the request's size limits. If
+ * fewer than `minBytes` bytes are available, the request waits for more. It stops waiting early if an error occurs or
+ * the client disconnects, and at the latest after `maxWaitMs`.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
@@ -87,6 +86,10 @@ const hasError = (reads: Reads, absent: ReadonlySet<number>): boolean =>
       (it.errorCode !== ErrorCode.NONE && !absent.has(i)) || it.divergingEpoch !== undefined,
   );
 
+/**
+ * Reads all requested partitions again whenever one of them changes, so that a waiting request does not have to keep
+ * records in memory.
+ */
 const waitForMore = (
   first: Reads,
   absent: ReadonlySet<number>,

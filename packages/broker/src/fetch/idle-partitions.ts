@@ -1,13 +1,10 @@
 /**
- * Skips the idle partitions in a follower's fetch session. So the cost of a fetch depends on the number of active
- * partitions, and not on the size of the session.
+ * Skips the idle partitions in a follower's fetch session, so that the cost of a fetch depends on the number of active
+ * partitions and not on the size of the session.
  *
  * A partition is idle while the follower is in sync, has all records, and knows the leader's high watermark and log
- * start offset (replication/src/idle-follower.ts). The partition becomes active when a request names it, or when the
- * leader's replica reports a change: an append, a new assignment or a new log start offset.
- *
- * A fetch that skips a partition still counts as a fetch of that partition. Otherwise the follower would seem to lag,
- * and could be removed from the ISR when the first record arrives after a long pause.
+ * start offset (replication/src/idle-follower.ts). It becomes active again when a request names it, or when it changes
+ * on the leader: through an append, a new assignment or a new log start offset.
  */
 import { offset, type NodeId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';
@@ -102,6 +99,8 @@ export class IdlePartitions {
     };
     this.#active.delete(partition);
     const progress = replica.leadership!.follower(fetch.nodeId)!;
+    // A fetch that skips the partition still counts as a fetch of it. Otherwise the follower would seem to lag, and
+    // could be removed from the ISR when the first record arrives after a long pause.
     const skipping = { lastFetchMs: () => this.#lastFetchMs, onReplaced: wake };
     progress.beginSkipping(skipping);
     replica.watch(wake, { ofAppends: true });

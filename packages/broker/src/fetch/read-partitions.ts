@@ -1,6 +1,6 @@
 /**
- * Reads the partitions of a fetch request in order, until the limits of the request are reached. Does not wait for new
- * records: gather.ts waits, and then reads the partitions again.
+ * Reads the partitions of a fetch request once, in order and within the request's size limits. Waiting for new records
+ * is left to gather.ts, which then reads the partitions again.
  */
 import { ErrorCode, offset, type NodeId } from '@odradek/protocol';
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';

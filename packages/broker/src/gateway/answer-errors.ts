@@ -1,7 +1,7 @@
 /**
- * Looks for error codes in the responses that a gateway receives. A gateway passes requests from web pages to a Kafka
- * cluster. Some error codes show that the gateway's metadata is outdated, for example because the leader of a partition
- * has changed.
+ * A gateway forwards the requests of clients, such as web pages, to a Kafka cluster. This file checks the cluster's
+ * responses for error codes that mean that the gateway's metadata is stale, for example because a partition has a new
+ * leader.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * Determines which API versions and features a gateway offers to its clients. A gateway passes requests from web pages
- * to a Kafka cluster. The gateway offers a version or a feature only if the gateway itself and all brokers of that
- * cluster support it.
+ * A gateway forwards its clients' requests to a Kafka cluster. This module determines which API versions and features
+ * the gateway offers. For the APIs that it forwards, these are the ones that both the gateway and every broker of the
+ * cluster support.
  */
 import {
   ApiKey,

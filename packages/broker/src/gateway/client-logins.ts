@@ -1,8 +1,7 @@
 /**
- * A gateway forwards the requests of clients to a Kafka cluster. If the setting `odradek.gateway.forward.logins` is
- * true, the gateway uses each client's own credentials to log in to the cluster. So the cluster itself checks what each
- * client is allowed to do. If several clients have the same credentials, the gateway uses the same connections to the
- * cluster for all of these clients.
+ * A gateway forwards the requests of clients to a Kafka cluster. If `odradek.gateway.forward.logins` is true, the
+ * gateway logs in to the cluster with each client's own credentials, so that the cluster itself authorizes the client's
+ * requests. Clients with the same credentials share their connections to the cluster.
  */
 import type { Clock } from '@odradek/ports';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';

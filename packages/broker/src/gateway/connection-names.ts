@@ -1,7 +1,7 @@
 /**
- * Chooses a connection for each client request that the gateway forwards to a broker. On each connection, a broker
- * handles one request at a time. So a request that waits at the broker, such as JoinGroup, needs a connection of its
- * own.
+ * Chooses the connection over which a gateway (a proxy between clients and a Kafka cluster) forwards a request to a
+ * broker. Most requests share a few connections. However, a broker handles one request at a time on each connection, so
+ * a request that waits at the broker, such as JoinGroup, needs a connection of its own.
  */
 
 /** The number of connections to each broker that clients share. */

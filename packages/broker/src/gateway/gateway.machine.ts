@@ -1,11 +1,11 @@
 /**
  * Defines the states of a gateway. A gateway forwards the requests of its clients to a Kafka cluster.
  *
- *   connecting  The gateway tries to reach the cluster for the first time. New client connections wait.
- *   waiting     The gateway has not reached the cluster, and tries again. Client connections are refused.
+ *   connecting  The first attempt to reach the cluster is in progress. New client connections are put on hold.
+ *   waiting     The first attempt has failed, and the gateway keeps retrying. Client connections are refused.
  *   running     The gateway forwards the requests of clients.
- *   cutOff      The gateway has lost contact with the cluster. Clients stay connected, and get retriable errors.
- *   draining    The gateway sends the outstanding responses.
+ *   cutOff      The gateway was running, but has lost the cluster. Clients stay connected, and get retriable errors.
+ *   draining    The gateway is stopping, and sends the outstanding responses.
  *   stopped
  */
 import { assign, fromPromise, setup } from 'xstate';

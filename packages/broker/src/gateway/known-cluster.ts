@@ -1,9 +1,6 @@
 /**
- * A gateway forwards client requests to a Kafka cluster. This module stores the gateway's metadata about that cluster:
- * the brokers, and the topics that clients use. Clients connect only to the gateway, and cannot reach the brokers of
- * the cluster. So the stored metadata marks these brokers as unreachable for clients. The class Relay
- * (cluster/relay.ts) forwards requests that are meant for a broker with this mark. That is how the gateway passes
- * requests on to the cluster. An ordinary Odradek broker also uses Relay, to reach brokers that run in browser tabs.
+ * A gateway forwards client requests to a Kafka cluster. This module caches the gateway's metadata about that cluster:
+ * its brokers, and the topics that clients use.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import {
@@ -127,6 +124,9 @@ export class KnownCluster {
     const present = new Set(brokers.map((it) => it.nodeId));
     for (const id of this.image.hidden)
       if (!present.has(id)) changes.push({ path: brokerPath(id), value: null });
+    // Clients connect only to the gateway, so the brokers are stored without listeners, which marks them as unreachable
+    // for clients. Relay (cluster/relay.ts) then forwards the requests for them, just as it does in an ordinary broker
+    // for the brokers that run in browser tabs.
     for (const { nodeId: id } of brokers)
       if (id !== own && !this.image.hidden.has(nodeId(id)))
         changes.push(brokerChange(nodeId(id), []));

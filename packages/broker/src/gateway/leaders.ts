@@ -1,8 +1,8 @@
 /**
- * A gateway forwards the requests of its clients to a Kafka cluster. This module sends each request to the leaders of
- * the partitions that the request names. If these partitions have different leaders, the request must be split, and the
- * responses must be merged. This module uses the class Relay (cluster/relay.ts) to split and to merge. A broker uses
- * the same class to forward requests to leaders that run in browser tabs.
+ * A gateway forwards the requests of its clients to a Kafka cluster. This module routes the requests that must go to
+ * partition leaders. If the partitions in a request have different leaders, `Relay` (cluster/relay.ts) splits the
+ * request and merges the responses. Brokers use the same class to forward requests to a leader that runs in a browser
+ * tab.
  */
 import { ApiKey, ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import { Relay, copiedRecords } from '../cluster/relay.ts';

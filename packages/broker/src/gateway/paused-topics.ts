@@ -1,8 +1,8 @@
 /**
- * A gateway forwards the requests of its clients to a Kafka cluster. This module makes the clients stop using topics
- * that are being moved to another cluster. The setting `odradek.gateway.paused.topics` selects these topics. Producers
- * get a retriable error. Members of consumer groups get new assignments without these topics, so they commit their
- * offsets and stop reading the topics.
+ * Stops the clients of a gateway (a proxy for a Kafka cluster) from using topics that are being moved to another
+ * cluster. The setting `odradek.gateway.paused.topics` selects the topics to pause. Producers get a retriable error.
+ * Members of consumer groups get new assignments without the paused topics, so they commit their offsets and stop
+ * reading those topics.
  */
 import { withoutTopics } from '@odradek/coordinator';
 import {

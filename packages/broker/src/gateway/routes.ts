@@ -1,8 +1,6 @@
 /**
- * A gateway forwards the requests of clients to a Kafka cluster. This file has a route for each API that these clients
- * can use. A route is a function that sends a request to one or more brokers, or answers the request in the gateway.
- * APIs that only brokers use have no route. An API that administers a single broker has no route either, because
- * clients see only the gateway.
+ * A gateway forwards its clients' requests to a Kafka cluster. This file defines a route for each API that clients can
+ * use: a function that sends the request to one or more brokers, or answers it in the gateway itself.
  */
 import {
   ErrorCode,
@@ -186,6 +184,10 @@ const fetch: Route = ({ cluster, services }, { request, context }) => {
   return missing === undefined ? answer() : cluster.learn(missing).then(answer);
 };
 
+/**
+ * APIs that only brokers use have no route. Neither do APIs that administer a single broker, because clients see only
+ * the gateway.
+ */
 export const ROUTES: Partial<Record<ServedApiName, Route>> = {
   Produce: produce,
   Fetch: fetch,

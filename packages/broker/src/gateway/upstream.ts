@@ -1,7 +1,6 @@
 /**
- * A gateway forwards the requests of its clients, such as web pages, to a Kafka cluster. This module defines the
- * interface through which the gateway sends these requests. The package `node` implements this interface with the
- * connections of an ordinary client.
+ * Defines the interface through which a gateway forwards the requests of its clients, such as web pages, to a Kafka
+ * cluster. The implementation is in packages/node, and uses the connections of an ordinary Kafka client.
  */
 import type { Message, NodeId } from '@odradek/protocol';
 

@@ -1,8 +1,7 @@
 /**
- * A gateway forwards the requests of its clients to a Kafka cluster. This module creates `UserParts` objects, which
- * contain the components that send these requests. Usually the gateway logs in to the cluster with its own credentials,
- * and all clients share one `UserParts` object. If the gateway logs in with its clients' credentials instead, each
- * login has a separate `UserParts` object.
+ * A gateway forwards its clients' requests to a Kafka cluster. This module creates `UserParts`: the components that
+ * send requests to the cluster under one login. Usually the gateway logs in with its own credentials, so all clients
+ * share one `UserParts` object. If it uses its clients' credentials instead, there is one object per login.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

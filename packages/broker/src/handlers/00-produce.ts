@@ -1,6 +1,7 @@
 /**
- * Produce: validates and appends the batch of each partition immediately. So batches are appended in the order of the
- * requests on the connection. The response is sent when the records are as durable as `acks` demands.
+ * Produce: validates the batch for each partition and appends it to the log. The append happens immediately, which
+ * keeps the batches in the order in which they arrived on the connection. The response is sent once the records are as
+ * durable as `acks` requires.
  */
 import { ErrorCode, produceRequest, produceResponse, type Body } from '@odradek/protocol';
 import type { RequiredAcks } from '@odradek/replication';

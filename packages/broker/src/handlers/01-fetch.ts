@@ -1,7 +1,6 @@
 /**
  * Fetch: returns records to consumers and followers. Supports long polls, fetch sessions (KIP-227), isolation levels
- * and leader epoch fencing. A request from a follower contains a replica id. The broker accepts a request with a
- * replica id on connections between brokers, but refuses it on client connections.
+ * and leader epoch fencing.
  */
 import { ErrorCode, fetchRequest, fetchResponse, nodeId, type Body } from '@odradek/protocol';
 import { targetKey, type FetchTarget } from '../fetch/fetch-session.ts';
@@ -56,6 +55,8 @@ export const answerFetch = (
   const isolation = request.isolationLevel === 1 ? 'readCommitted' : 'readUncommitted';
   const replicaId = apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId;
   const isReplica = replicaId >= 0;
+  // Followers identify themselves with a replica id. It is accepted only on connections between brokers, never on
+  // client connections.
   if (isReplica && replicaId !== context.member) return refuseReplica(request, apiVersion);
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
   const requested = targetsOf(request, usesTopicIds);

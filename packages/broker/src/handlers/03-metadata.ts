@@ -1,8 +1,7 @@
 /**
- * Handles the Metadata request, which asks for the brokers of the cluster and for the partitions of topics. A broker
- * has one address per listener. The response contains each broker's address for the listener that the client used. If a
- * requested topic does not exist, the broker creates it, but only if the request and the broker's configuration allow
- * this. After the broker has created a topic, it does not respond until clients can write to the topic.
+ * Metadata: returns the brokers of the cluster and the partitions of the requested topics. The brokers' addresses are
+ * those for the listener to which the client is connected. A requested topic that does not exist is created, if both
+ * the request and the broker's configuration allow it.
  */
 import {
   ErrorCode,
@@ -129,6 +128,7 @@ const findTopic = (
     : absent(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 };
 
+/** Creates a missing topic. The response is delayed until clients can write to the new topic. */
 const create = async (
   broker: BrokerServices,
   name: string,

@@ -1,6 +1,5 @@
 /**
- * ApiVersions: returns the APIs and versions that this broker supports. A request in a version that is too new gets a
- * response in version 0 (KIP-511). That response contains the supported versions of ApiVersions.
+ * ApiVersions: returns the APIs that this broker supports, with the range of versions for each.
  */
 import {
   ErrorCode,
@@ -47,6 +46,8 @@ export function describeVersions(
     minVersion: it.advertisedMin,
     maxVersion: it.versions[1],
   }));
+  // The client's ApiVersions request is itself too new for this broker. The response uses version 0, and tells the
+  // client which versions of ApiVersions it can use (KIP-511).
   if (context.apiVersion === UNSUPPORTED_API_VERSIONS) {
     return {
       errorCode: ErrorCode.UNSUPPORTED_VERSION,

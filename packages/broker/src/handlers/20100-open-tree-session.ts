@@ -1,6 +1,6 @@
 /**
- * OpenTreeSession, an API of Odradek: opens a session for an application that uses the coordination tree. This tree
- * works like ZooKeeper (docs/coordination.md). The ephemeral nodes of the application exist until its session ends.
+ * OpenTreeSession: opens a session on the coordination tree, Odradek's ZooKeeper-like tree of nodes for applications
+ * (docs/coordination.md). An application's ephemeral nodes exist until its session ends. Kafka does not have this API.
  */
 import { openTreeSessionRequest, openTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * RenewTreeSession, an API of Odradek: restarts the timeout of an application's session in the coordination tree. This
- * tree works like ZooKeeper (docs/coordination.md).
+ * RenewTreeSession, an API specific to Odradek: keeps an application's session alive by restarting its timeout. The
+ * session belongs to the coordination tree, Odradek's ZooKeeper-like service (docs/coordination.md).
  */
 import { renewTreeSessionRequest, renewTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

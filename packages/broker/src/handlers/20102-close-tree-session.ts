@@ -1,6 +1,6 @@
 /**
- * Handles CloseTreeSession, an API of Odradek's coordination tree. The tree works like ZooKeeper
- * (docs/coordination.md). The request closes an application's session and deletes the session's ephemeral nodes.
+ * CloseTreeSession: closes an application's session with the coordination tree, Odradek's ZooKeeper-like store
+ * (docs/coordination.md), and deletes the session's ephemeral nodes. This API is specific to Odradek.
  */
 import { closeTreeSessionRequest, closeTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * ReadTree, an API of Odradek: reads nodes of the coordination tree and their children. This tree works like ZooKeeper
- * (docs/coordination.md). The broker reads from its own copy of the tree.
+ * ReadTree: reads nodes and their children from the coordination tree, Odradek's ZooKeeper-like store
+ * (docs/coordination.md). This API is specific to Odradek. The broker answers from its own copy of the tree.
  */
 import { readTreeRequest, readTreeResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

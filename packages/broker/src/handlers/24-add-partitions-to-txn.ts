@@ -1,11 +1,10 @@
 /**
- * AddPartitionsToTxn: adds partitions to a producer's transaction. Since version 4, a request can cover several
- * producers. Such a request can also check whether a transaction contains certain partitions, without adding the
- * partitions. Older and newer producers add partitions in different ways (KIP-890):
+ * AddPartitionsToTxn: asks the transaction coordinator to add partitions to a producer's transaction. Who sends the
+ * request depends on the producer's version (KIP-890):
  *
- * - An older producer sends this request itself. When the partition leader receives records, it asks the coordinator
- *   whether the transaction contains the partition.
- * - A newer producer does not send this request. The partition leader adds the partition instead.
+ * - An older producer sends it before writing to a partition. When the records arrive, the partition leader sends the
+ *   request too, but only to verify that the partition was added.
+ * - A newer producer just writes to the partition, and the partition leader sends the request on its behalf.
  */
 import type { TransactionPartition } from '@odradek/coordinator';
 import {
@@ -31,7 +30,10 @@ interface Requested {
   readonly topics: readonly Topic[];
 }
 
-/** Requests contain several transactions since this version. */
+/**
+ * Since this version, a request can cover the transactions of several producers. It can also verify that partitions
+ * belong to a transaction, without adding them.
+ */
 const MANY_SINCE = 4;
 const FENCED_SINCE = 2;
 

@@ -1,7 +1,6 @@
 /**
- * DescribeConfigs: returns the current settings of topics, groups and brokers. For each setting, the response says
- * where the value comes from. The response can also list the synonyms, which are the settings that can supply this
- * value.
+ * DescribeConfigs: returns the current settings of topics, groups and brokers, and says where each value comes from. On
+ * request, it also lists each setting's synonyms: all the settings from which it can take its value.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * AlterUserScramCredentials: sets and deletes SCRAM credentials (KIP-554). The request contains the salted password.
- * The broker stores keys that are derived from the salted password, but not the salted password itself.
+ * AlterUserScramCredentials: sets and deletes SCRAM credentials (KIP-554). The broker does not store the salted
+ * password from the request, only the keys derived from it.
  */
 import { deriveScramKeys, type Cryptography } from '@odradek/ports/cryptography';
 import {

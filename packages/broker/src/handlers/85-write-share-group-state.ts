@@ -1,7 +1,6 @@
 /**
- * WriteShareGroupState: the leader of a partition sends this request to the share coordinator. The request contains the
- * delivery states of the partition's records for one share group. For example, a record can be available or
- * acknowledged. The coordinator stores these states.
+ * WriteShareGroupState: a partition leader asks the share coordinator to store the delivery states of records for one
+ * share group, for example whether each record is available or acknowledged.
  */
 import { writeShareGroupStateRequest, writeShareGroupStateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

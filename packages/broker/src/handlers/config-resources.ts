@@ -1,7 +1,6 @@
 /**
- * Contains the code that DescribeConfigs, AlterConfigs and IncrementalAlterConfigs share. The code finds the topic,
- * broker or group that a request names. The code also checks the new configuration, and builds the response for each
- * resource.
+ * Helpers shared by DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. They find the resource (a topic, broker
+ * or group) that a request names, validate a new configuration for it, and build its entry in the response.
  */
 import { ErrorCode, nodeId } from '@odradek/protocol';
 import type { ConfigResource } from '../controller/controller.ts';

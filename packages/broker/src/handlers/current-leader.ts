@@ -1,7 +1,6 @@
 /**
- * Includes a partition's current leader in a response that has an error such as NOT_LEADER_OR_FOLLOWER (KIP-951). So
- * the client can contact the leader at once, without a metadata request. The leader can change while a produce request
- * waits. So the broker looks up the leader only when it builds the response.
+ * Looks up a partition's current leader, so that a response with an error such as NOT_LEADER_OR_FOLLOWER can name it
+ * (KIP-951). The client can then contact the leader at once, without a Metadata request.
  */
 import { ErrorCode, type LeaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
 import type { PartitionAssignment } from '@odradek/replication';
@@ -31,7 +30,10 @@ export const leaderForClients = (
 export const isWrongBroker = (errorCode: number | undefined): boolean =>
   errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
 
-/** With `topicId` null the topic is found by name. Returns undefined when the partition does not exist. */
+/**
+ * With `topicId` null the topic is found by name. Returns undefined when the partition does not exist. The broker calls
+ * this only when it builds the response, because the leader can change while a produce request waits.
+ */
 export const currentLeader = (
   broker: FetchServices,
   topicId: Uuid | null,

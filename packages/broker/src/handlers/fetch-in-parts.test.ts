@@ -1,4 +1,7 @@
-/** Tests how the broker answers one Fetch request with several responses. These responses are called parts. */
+/**
+ * Tests Odradek's extension of Fetch in which the broker answers one request with several responses, called parts. The
+ * client receives new records without sending another request.
+ */
 import {
   ErrorCode,
   correlationIdOf,

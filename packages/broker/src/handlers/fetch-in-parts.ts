@@ -1,6 +1,7 @@
 /**
- * Connects the Fetch handler with the code that answers one request with several responses, called parts
- * (fetch/answer-in-parts.ts).
+ * If the client allows it, the broker streams the answer to one Fetch request as several responses, called parts. This
+ * file decides whether a request is answered in this way, and connects the Fetch handler to the code that streams the
+ * parts (fetch/answer-in-parts.ts).
  */
 import {
   ErrorCode,

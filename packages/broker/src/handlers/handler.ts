@@ -1,6 +1,6 @@
 /**
- * Defines the structure of an API handler. Each handler has its own file, whose name begins with the API key.
- * ApiVersions and docs/api-coverage.md show the versions that the handlers support.
+ * Defines the structure of an API handler. Each handler has its own file, whose name begins with the API key. The
+ * versions that a handler supports are listed in the ApiVersions response and in docs/api-coverage.md.
  */
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';
 import type { Principal } from '../security/principal.ts';

@@ -1,6 +1,6 @@
 /**
- * Builds the response to a refused request, for any API. Most responses contain a single error. If a response contains
- * an error for each item of the request, all items get the same error.
+ * Builds the error response for a refused request of any API. Most APIs have one error code for the whole response.
+ * Others have one for each item of the request, such as each topic, and then all items get the same error.
  */
 import { ApiKey, defaultOf, type ErrorCode, type Message, type fields } from '@odradek/protocol';
 

@@ -1,4 +1,4 @@
-/** Replaces error codes that are too new for a client. The client gets the older code for the same problem. */
+/** Replaces an error code that is too new for the client with the older code for the same problem. */
 import { ErrorCode } from '@odradek/protocol';
 
 /**

@@ -1,7 +1,7 @@
 /**
- * The state of a broker, with all its parts, such as the settings and the replica manager. Some parts are created
- * together with the broker object. While the broker starts, start.ts adds the other parts step by step. When the broker
- * stops, shutdown.ts closes the parts that exist.
+ * `BrokerState` holds the components of a broker, such as its settings and its replica manager. The constructor creates
+ * some of them, and start.ts adds the rest step by step while the broker starts. When the broker stops, shutdown.ts
+ * closes those that have been created.
  */
 import type { GroupCoordinator, TransactionCoordinator } from '@odradek/coordinator';
 import { LogResources, type PartitionLog } from '@odradek/log';

@@ -1,7 +1,7 @@
 /**
- * Stops a broker. `shutDown` performs a controlled shutdown. If the broker fails, `giveUp` closes all connections, and
- * then `abandon` closes the remaining components. All three functions close only the components that have already been
- * created, so they can also stop a broker that has not finished starting.
+ * Stops a broker, either in a controlled shutdown (`shutDown`) or after a failure. After a failure, `giveUp` first
+ * closes all connections, and `abandon` then closes the rest of the broker. All three functions also work on a broker
+ * that has not finished starting: they skip the components that do not exist yet.
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from '../clean-shutdown.ts';

@@ -1,7 +1,4 @@
-/**
- * A link copies topics from another cluster, the source. This file tests how a link finds out that it has copied all
- * records.
- */
+/** Tests how a link, which copies topics from another cluster (the source), detects that it has copied all records. */
 import type { Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { testClock } from '../testing/test-broker.ts';

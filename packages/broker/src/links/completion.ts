@@ -1,9 +1,6 @@
 /**
- * A link copies topics from another cluster, the source. This module waits until a link has copied everything. The
- * module checks the copies repeatedly. It stops waiting when the copies are complete in two consecutive checks and the
- * source's end offsets have not changed between these checks. A changed end offset means that a producer is still
- * writing to the source. If the link ended while the producer was writing, the producer's later records would not be
- * copied.
+ * A link copies topics from another cluster, the source. Before the link ends, this module waits until the copies have
+ * caught up with the source and producers have stopped writing there.
  */
 import type { Clock } from '@odradek/ports';
 import type { BrokerServices } from '../services.ts';
@@ -50,6 +47,8 @@ export const untilComplete = async (options: CompletionOptions): Promise<void> =
   let completeEnds: string | undefined;
   while (!options.isStopped()) {
     const rest = await restOf(options);
+    // The copies must be complete in two consecutive checks, with the same end offsets at the source. If an end offset
+    // has moved, a producer is still writing, and its later records would not be copied if the link ended now.
     if (rest.size === 0 && rest.ends === completeEnds) return;
     const reason =
       rest.size === 0 && completeEnds !== undefined

@@ -1,6 +1,6 @@
 /**
- * A link copies topics between two clusters (docs/links.md). This module checks whether any link that is configured in
- * this cluster copies a given topic into this cluster. The copy need not exist yet.
+ * A link copies topics between two clusters (docs/links.md). This module checks whether one of this cluster's links
+ * imports a given topic, even if the local copy does not exist yet.
  */
 import type { LinkNode } from '../metadata/nodes.ts';
 import { topicSelector } from './topic-patterns.ts';

@@ -1,7 +1,7 @@
 /**
- * A link connects this cluster to another cluster. This file runs the links that copy topics from the other cluster to
- * this broker. Each of these links uses the class `Mirror` to copy the records. Every few seconds, the link also copies
- * the offsets that consumer groups have committed.
+ * A link is a part of the broker that copies topics between two clusters. This file implements the inbound direction,
+ * from another cluster to this broker. The class `Mirror` copies the records, and every few seconds the link also
+ * copies the offsets that consumer groups have committed in the other cluster.
  */
 import { isPattern, nameSelector, topicSelector } from './topic-patterns.ts';
 import { Mirror } from '../mirror/mirror.ts';

@@ -1,7 +1,7 @@
 /**
- * The interface through which the link manager starts links. A link copies topics from or to another cluster, and each
- * direction needs its own implementation. So far only one direction exists: copying-link.ts copies
- * topics from another cluster.
+ * A link copies topics between this cluster and another one. `LinkRunner` is the interface through which the broker
+ * starts a link, and each direction of copying needs its own implementation. The only one so far (copying-link.ts)
+ * copies from the other cluster to this one.
  */
 import type { LinkNode } from '../metadata/nodes.ts';
 import type { BrokerServices } from '../services.ts';

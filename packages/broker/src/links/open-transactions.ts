@@ -1,12 +1,15 @@
 /**
- * A cluster link copies topics from another cluster, the source. Promoting the link ends the copying and lets clients
- * write to the copies. During the promotion, this module aborts the open transactions in the copies. A transaction can
- * still be open if the source cluster could not be reached during the promotion. The coordinator of the transaction is
- * in the source cluster, and does not write a commit or abort marker to the copies. Without a marker, consumers with
- * `read_committed` would wait forever.
+ * A link copies topics from another cluster, the source. Promoting the link ends the copying and lets clients write to
+ * the copies. This module performs one step of the promotion: it aborts the transactions that are still open in the
+ * copies.
  */
 import type { BrokerServices } from '../services.ts';
 
+/**
+ * A transaction can still be open if the source was unreachable during the promotion. Its coordinator is in the source
+ * cluster and will never write a commit or abort marker to the copies. Without a marker, `read_committed` consumers
+ * would wait forever.
+ */
 export const abortOpenTransactions = async (
   { replicas, image, markers, logger }: BrokerServices,
   topics: readonly string[],

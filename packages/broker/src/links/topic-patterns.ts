@@ -1,6 +1,7 @@
 /**
- * Patterns for the names of topics and groups, such as "orders", "news.*" and "*". A `*` stands for any characters.
- * Browser pages load this module, too. The module imports nothing, so that the download stays small.
+ * Matches the names of topics and groups against patterns such as "orders", "news.*" and "*", where `*` stands for any
+ * sequence of characters. This module has no imports, because web pages load it too and their download should stay
+ * small.
  */
 
 /** Internal topics of a cluster and of an outbox are never copied. */

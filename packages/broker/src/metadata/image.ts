@@ -1,7 +1,7 @@
 /**
- * Contains the metadata image: this broker's copy of the cluster's metadata, in memory. The image changes only when the
- * metadata quorum has committed a change. A change replaces the affected objects and does not modify them. So other
- * code can safely keep references to objects.
+ * The metadata image is this broker's in-memory copy of the cluster's metadata. It reflects only changes that the
+ * metadata quorum has committed. An update replaces the affected objects instead of mutating them, so other code can
+ * safely keep references to them.
  */
 import type { PartitionAssignment } from '@odradek/replication';
 import { collisionKey } from '../controller/topic-name.ts';

@@ -1,8 +1,7 @@
 /**
- * Passes committed metadata changes to the broker's components. The first receiver is the metadata image, this broker's
- * copy of the metadata. The replica manager and the group coordinator receive changes only after the broker has
- * recovered its logs. The image cannot wait that long, because the recovery needs the image's list of this broker's
- * replicas.
+ * Applies committed metadata changes to the metadata image, which is this broker's in-memory copy of the cluster's
+ * metadata. Once the broker has recovered its logs, the changes are also passed to the replica manager and the group
+ * coordinator.
  */
 import type { GroupCoordinator } from '@odradek/coordinator';
 import type { BrokerObserver } from '@odradek/ports';
@@ -32,7 +31,10 @@ export class MetadataChanges {
     this.#options = options;
   }
 
-  /** Loads the existing tree into the image, and applies all later changes. */
+  /**
+   * Loads the existing tree into the image, and applies all later changes. This must happen before log recovery, which
+   * reads the list of this broker's replicas from the image.
+   */
   follow(quorum: Pick<QuorumMember, 'tree' | 'onChange'>): void {
     const { image, settings, nodeId, observer } = this.#options;
     const initial: NodeChange[] = [];

@@ -1,7 +1,7 @@
 /**
- * Types for the broker's metrics. The program that runs the broker formats the metrics as text. Names follow the rules
- * of Prometheus: they match `[a-zA-Z_:][a-zA-Z0-9_:]*`, and the names of counters end in `_total`. Units are base units
- * (`_seconds`, `_bytes`).
+ * Types for the metrics that the broker reports. The broker provides them as plain data, and packages/node formats them
+ * as text for Prometheus. Metric names follow Prometheus's conventions: they match `[a-zA-Z_:][a-zA-Z0-9_:]*`, they use
+ * base units (`_seconds`, `_bytes`), and the names of counters end in `_total`.
  */
 export type MetricFamily = ScalarFamily | HistogramFamily;
 

@@ -1,8 +1,7 @@
 /**
- * Copies records from another cluster (the source) to topics of this cluster (the mirrors). Mirrors and followers use
- * the same fetcher class. For a mirror, the fetcher identifies itself as a client, not as a replica. So the fetcher
- * receives only records below the source's high watermark. Batches are appended unchanged, with the offsets and leader
- * epochs of the source.
+ * Copies records from another cluster (the source) to topics of this cluster (the mirrors), using the same fetcher
+ * class that followers use for replication. Batches are appended unchanged, with the offsets and leader epochs of the
+ * source.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { nodeId, offset, type LeaderEpoch } from '@odradek/protocol';
@@ -20,7 +19,10 @@ import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.t
 import { linkToSource } from './source-link.ts';
 import { SourceMetadata, logIdOf } from './source-metadata.ts';
 
-/** The replica id of clients. */
+/**
+ * The replica id of clients. A mirror's fetcher identifies itself as a client, not as a replica, so it receives only
+ * records below the source's high watermark.
+ */
 const CLIENT = nodeId(-1);
 /**
  * The limits of one fetch request. A fetcher sends one request at a time to its source broker, and pauses while a log

@@ -1,6 +1,6 @@
 /**
- * Tests mirroring (copying topics from another cluster) with two complete brokers. The local broker connects to the
- * source broker as a client, and copies the source broker's topics.
+ * Tests mirroring (copying topics from another cluster) with two complete brokers. One is the source. The other
+ * connects to it as a client and copies its topics.
  */
 import { ClusterSource } from '@odradek/client/mirror-source';
 import type { ClientHost } from '@odradek/client';

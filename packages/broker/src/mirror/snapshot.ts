@@ -1,6 +1,6 @@
 /**
- * Describes the status of mirrors. A mirror is a copy of a topic from another cluster (the source). The status is plain
- * data without methods.
+ * Types that describe the status of a broker's mirrors as plain data. A mirror is a copy of a topic from another
+ * cluster, called the source.
  */
 export interface MirrorSnapshot {
   /**

@@ -1,7 +1,6 @@
 /**
- * Connects a replica fetcher to one broker of another cluster, called the source cluster. The fetcher copies topics
- * from that cluster. The source cluster has its own leader epochs. So this module replaces the leader epochs in the
- * fetcher's requests with the epochs of the source cluster.
+ * Lets a replica fetcher copy topics from a broker of another cluster, called the source. The two clusters have
+ * different leader epochs, so this module replaces the local epochs in the fetcher's requests with those of the source.
  */
 import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

@@ -1,6 +1,6 @@
 /**
- * Stores metadata of the source, which is the cluster that this broker mirrors. This metadata contains the source's
- * topics. For each partition, it also contains the leader and the high watermark.
+ * A broker can mirror another cluster, called the source. This file keeps track of the source's topics, and of the
+ * leader and high watermark of each partition.
  */
 import { ZERO_UUID, type LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '@odradek/replication';

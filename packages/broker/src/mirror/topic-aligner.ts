@@ -1,7 +1,7 @@
 /**
- * Creates a mirror (a copy) of each selected topic of another cluster. That cluster is called the source. If a topic in
- * the source gets more partitions, its mirror gets more partitions, too. If the source is replaced by another cluster,
- * this module deletes the mirrors of the topics that the new source does not have.
+ * A mirror is a local copy of a topic in another cluster, the source. This module keeps the mirrors in line with the
+ * source's topics: it creates a mirror for each topic that is selected for mirroring, and adds partitions to a mirror
+ * when its source topic gains partitions.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { NewEpoch } from '../controller/controller.ts';
@@ -51,6 +51,7 @@ export class TopicAligner {
       conflicts.map((it) => [it, 'a topic with this name exists here and is not a mirror']),
     );
     const epochs = feeding.update(source);
+    // If a different cluster has replaced the source, delete the mirrors of topics that the new source does not have.
     for (const topic of drop) await this.#delete(topic);
     for (const { old } of recreate) {
       await this.#delete(old);

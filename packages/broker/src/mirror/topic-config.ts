@@ -1,6 +1,6 @@
 /**
- * Builds the topic configuration of a mirror. A mirror is a copy of a topic from another cluster. The mirror gets some
- * of the settings of the original topic, which is called the source.
+ * Builds the topic configuration of a mirror, which is a copy of a topic in another cluster. The mirror inherits some
+ * of the settings of that topic (the source).
  */
 
 /** Settings for retention and compaction. Every mirror gets them. */

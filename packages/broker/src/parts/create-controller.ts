@@ -1,6 +1,7 @@
 /**
- * Creates the `Controller`, which changes topics and configurations. For a standalone broker, this module also creates
- * the `ClusterController`, which elects partition leaders and manages partition reassignments.
+ * Creates two objects that change the cluster's metadata. `Controller` changes topics and configurations.
+ * `ClusterController` elects partition leaders and manages reassignments; it is created here only for a standalone
+ * broker.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import { createClusterController } from '../cluster/create-cluster-controller.ts';

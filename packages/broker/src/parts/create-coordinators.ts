@@ -1,6 +1,6 @@
 /**
- * Creates the coordinators of consumer groups, share groups and transactions. Each coordinator stores its state in an
- * internal topic. A coordinator uses a partition of its topic only if this broker leads the partition.
+ * Creates the coordinators for consumer groups, share groups and transactions. Each coordinator stores its state in an
+ * internal topic. It is responsible for a partition of that topic only while this broker is the partition's leader.
  */
 import {
   GroupCoordinator,

@@ -1,7 +1,6 @@
 /**
- * Defines the hello, the first frame that two members of a cluster send each other. The hello identifies the sender. If
- * the receiver refuses the sender, for example because their cluster ids differ, the receiver sends the reason, reads
- * nothing else and closes the connection.
+ * Defines the hello: the first frame that each side sends, to identify itself, when two members of a cluster connect.
+ * This module also decides whether a hello must be refused, for example because the cluster ids differ.
  */
 import { utf8Decode, utf8Encode, type NodeId, type Uuid } from '@odradek/protocol';
 
@@ -75,7 +74,10 @@ export const decodeHello = (
   };
 };
 
-/** Why the connection must be refused, for the logs of both sides. Undefined if both sides belong together. */
+/**
+ * Why the connection must be refused, for the logs of both sides. Undefined if both sides belong together. The side
+ * that refuses sends this reason, reads nothing more, and closes the connection.
+ */
 export const whyRefused = (
   own: Hello,
   other: ReceivedHello,

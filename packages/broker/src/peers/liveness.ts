@@ -1,7 +1,7 @@
 /**
- * Detects connections whose other side is gone (half-open connections). A power failure or a broken network does not
- * close a connection, so this side would wait forever. If a connection is silent, this side sends pings. If no bytes
- * arrive after that, this side closes the connection.
+ * Detects half-open connections. When a peer loses power or the network breaks, nothing closes the connection, and this
+ * broker would wait on it forever. So the broker pings a peer that has gone silent, and closes the connection if still
+ * nothing arrives.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

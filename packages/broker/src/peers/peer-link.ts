@@ -1,8 +1,6 @@
 /**
- * Sends requests to one other member of the cluster. If there is no connection when a request is made, this module
- * opens one. The request waits until the connection is up or the timeout expires. During the backoff after a connection
- * failure, requests fail immediately. If a request fails after it was sent, the other member may have handled it
- * already. For this reason, a failed request is not sent again.
+ * Sends requests to one other member of the cluster, and connects to it on demand. A failed request is never retried
+ * here, because the other member may already have handled it.
  */
 import { sharingStates } from '@odradek/ports';
 import type {
@@ -133,6 +131,10 @@ export class PeerLink {
     this.#actor.send({ type: 'close.requested' });
   }
 
+  /**
+   * Connects if necessary, and waits until the connection is up or the timeout expires. Fails immediately during the
+   * backoff after a connection failure.
+   */
   #awaitChannel(timeoutMs: number): Promise<PeerChannel> {
     const { state, reason } = this.state;
     if (state === 'closed' || state === 'backingOff' || this.#waiters.size >= PEER_WAITERS_MAX)

@@ -1,6 +1,6 @@
 /**
- * Tests that two nodes refuse each other if they belong to different clusters, and that they log the refusal only once.
- * Also tests a node that belongs to the same cluster but is not ready yet. Such a node must not be refused.
+ * Tests that two nodes refuse each other if they belong to different clusters, and log the refusal only once. A node of
+ * the same cluster must not be refused just because it is not ready yet.
  */
 import type { Connection } from '@odradek/ports';
 import { nodeId, voteRequest, voteResponse, type Uuid } from '@odradek/protocol';

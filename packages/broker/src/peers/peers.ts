@@ -1,8 +1,7 @@
 /**
- * Sends requests to the other members of the cluster, and accepts their connections. To send a request, this member
- * usually connects to the other member. But a broker in a browser page has no address, so nobody can connect to it.
- * Instead, the broker in the page connects to the other members, and those members send their requests back over these
- * connections.
+ * Manages the connections between this broker and the other members of the cluster. Normally, the member that wants to
+ * send a request opens the connection. A broker that runs in a browser page is the exception, because it cannot accept
+ * connections. It connects to the other members, and they send their requests back over the same connections.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Random } from '@odradek/ports';
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';

@@ -1,7 +1,6 @@
 /**
- * Limits how fast clients connect (KIP-612). If connections arrive at a listener too fast, the next ones wait in a
- * queue. If connections from one IP address arrive faster than the quota for this address allows, the broker closes the
- * next one after a delay. Without this delay, the client would try again at once.
+ * Limits the rate of new client connections, per listener and per IP address (KIP-612). A connection that exceeds the
+ * listener's limit waits in a queue. A connection that exceeds the quota of its IP address is closed after a delay.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MetadataImage } from '../metadata/image.ts';
@@ -120,6 +119,7 @@ export class ConnectionGate {
     ])
       it?.record(-1, nowMs);
     const reason = `the quota connection_creation_rate (${limit}) of ${host} is exceeded`;
+    // The refusal is delayed, because the client would otherwise try again at once.
     if (this.#waiting.size >= WAITING_MAX) arrival.refuse(reason);
     else this.#after(waitMs, arrival, () => arrival.refuse(reason));
   }

@@ -1,7 +1,7 @@
 /**
- * Limits the rate at which clients create and delete partitions (KIP-599). This quota applies to CreateTopics,
- * DeleteTopics and CreatePartitions. When a client has exceeded its quota, newer versions of these APIs return an error
- * for each further topic. Older versions still process the topics, but the client has to wait before its next request.
+ * Limits the rate at which clients create and delete partitions with CreateTopics, DeleteTopics and CreatePartitions
+ * (KIP-599). Once a client has exceeded its quota, newer versions of these APIs refuse the remaining topics in the
+ * request. With older versions, all topics are processed, but the client has to wait before its next request.
  */
 import { ApiKey, ErrorCode, type Message, type Uuid } from '@odradek/protocol';
 import type { Handler } from '../handlers/handler.ts';

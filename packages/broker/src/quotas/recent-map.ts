@@ -1,4 +1,4 @@
-/** A map with a limited number of entries. At the limit, the entry that was unused for the longest time is removed. */
+/** A map with a maximum size. When it is full, adding an entry evicts the least recently used one. */
 export class RecentMap<Value> {
   readonly #entries = new Map<string, Value>();
   readonly #sizeMax: number;

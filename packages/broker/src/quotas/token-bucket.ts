@@ -1,7 +1,7 @@
 /**
- * Limits how fast a client can create and delete partitions (KIP-599). Each created or deleted partition takes a token
- * from the bucket. The quota is the number of new tokens per second. A request may take more tokens than the bucket
- * holds, but then the next request has to wait.
+ * The token bucket that limits how fast a client can create and delete partitions (KIP-599). Each partition costs one
+ * token, and the client's quota is the refill rate in tokens per second. A request may overdraw the bucket, but then
+ * the next request has to wait.
  */
 import { WAIT_MS_MAX, type Windows } from './windowed-rate.ts';
 

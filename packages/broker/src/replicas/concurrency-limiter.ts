@@ -1,13 +1,15 @@
 /**
  * Limits how many logs are opened or removed at the same time. A topic may have thousands of logs, and each operation
- * in progress needs memory. After many operations in a row, the limiter also pauses, so that the event loop can do
- * other work. The pause is necessary if the logs are stored in memory and not on a disk. Operations in memory never
- * wait, so thousands of them would block the event loop.
+ * in progress needs memory.
  */
 import type { Clock } from '@odradek/ports';
 
 /** More concurrent operations take memory and gain nothing on one disk. */
 const AT_ONCE_MAX = 64;
+/**
+ * After this many operations in a row, the limiter yields to the event loop. This matters for logs that are stored in
+ * memory: their operations never wait for a disk, so thousands of them would block the event loop.
+ */
 const IN_A_ROW_MAX = 256;
 
 export class ConcurrencyLimiter {

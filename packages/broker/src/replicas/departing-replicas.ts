@@ -1,11 +1,11 @@
 /**
- * Lists the replicas whose files are being removed. The list is indexed by topic and partition, so that look-ups are
- * fast even while thousands of replicas of a deleted topic are being removed. A partition has several entries if it
- * left this broker, came back, and left again.
+ * Keeps track of the replicas whose files are being removed from this broker. They are indexed by topic and partition,
+ * so that look-ups stay fast when a topic with thousands of partitions is deleted.
  */
 import type { HostedReplica } from './hosted-replica.ts';
 
 export class DepartingReplicas {
+  /** A partition has several entries if it was moved off this broker, moved back, and moved off again. */
   readonly #byTopicId = new Map<string, Map<number, HostedReplica[]>>();
 
   add(hosted: HostedReplica): void {

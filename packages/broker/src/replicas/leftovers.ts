@@ -1,7 +1,7 @@
 /**
- * Handles leftover files: when a broker starts, it may find files of partitions that it no longer hosts. If the
- * metadata lists these files as a pending deletion, the broker deletes them. It keeps and reports all other leftover
- * files, because they may still be needed.
+ * When a broker starts, it may find leftover files of partitions that it no longer hosts. This module deletes them if
+ * the cluster's metadata says that their deletion is pending. Any other leftover files are reported but kept, because
+ * they may still be needed.
  */
 import { folderOf } from '@odradek/log';
 import type { FileEntry, Logger, Volume } from '@odradek/ports';

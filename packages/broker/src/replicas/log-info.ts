@@ -1,7 +1,6 @@
 /**
- * Describes the log of a replica: where it ends, and whether records may be missing. Sometimes the controller does not
- * know which replica, if any, has all committed records. The controller then compares the descriptions of the logs to
- * choose a leader (KIP-966).
+ * Summarizes the log of a replica: where it ends, and whether records may be missing. The controller compares these
+ * summaries to elect a leader when it does not know which replica, if any, has all committed records (KIP-966).
  */
 import type { LogEnd } from '@odradek/log';
 import type { VolumeTraits } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Works on the folder of a partition while the partition's log is not open. `PartitionFolders` can find the topic that
- * owns the folder, and can remove the folder.
+ * Operations on the folder of a partition whose log is not open: listing its files, finding out which topic it belongs
+ * to, and removing it.
  */
 import { decodePartitionMetadata } from '@odradek/log';
 import type { FileEntry, Volume } from '@odradek/ports';

@@ -1,7 +1,6 @@
 /**
- * Reads and writes the checkpoint files. These files store offsets for each log, for example the log's recovery point.
- * The broker uses these offsets at its next start. If a log cannot be opened, its old recovery point and its old log
- * start offset stay in the files.
+ * Reads and writes the checkpoint files. They store the offsets that the broker needs for each log at its next start,
+ * such as the recovery point and the log start offset.
  */
 import type { OffsetCheckpoint, PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, TimerHandle, Volume } from '@odradek/ports';
@@ -193,6 +192,7 @@ export class ReplicaCheckpoints {
   ): Promise<void> {
     const entries: OffsetCheckpoint[] = [];
     for (const { topic, partition, log } of this.#hosted()) {
+      // A log that could not be opened keeps its old recovery point and log start offset in the files.
       const offset = log === undefined ? ofUnopened.get(idOf(topic, partition)) : offsetOf(log);
       if (offset !== undefined) entries.push({ topic, partition, offset });
     }

@@ -1,7 +1,7 @@
 /**
- * Opens, closes and removes the log of a replica, and moves a damaged log to another folder. These operations are
- * called by the replica's state machine. The operations also update the offsets in the checkpoint files, such as the
- * log's recovery point.
+ * Performs the file operations for a replica's state machine: opening, closing and removing the replica's log, and
+ * moving a damaged log to another folder. This class also keeps the log's checkpointed offsets, such as its recovery
+ * point, up to date.
  */
 import { folderOf, type LogCorruptError, type LogOptions, type PartitionLog } from '@odradek/log';
 import type { Clock, FileEntry, Logger, Volume } from '@odradek/ports';

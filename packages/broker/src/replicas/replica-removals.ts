@@ -1,8 +1,7 @@
 /**
- * When a replica is no longer assigned to this broker, this module removes the replica's files. The cluster's metadata
- * contains a list of pending deletions: the topics whose files this broker still has to remove. When all files of a
- * topic are removed, the topic's entry is deleted from this list. If some files remain, the entry stays, and the broker
- * tries again at its next start.
+ * Removes the files of replicas that are no longer assigned to this broker. The cluster's metadata records this work as
+ * one pending deletion per topic, which is cleared once all of the topic's files are gone. If some files cannot be
+ * removed, the deletion stays pending, and the broker tries again at its next start.
  */
 import type { Logger } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

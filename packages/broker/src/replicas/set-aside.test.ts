@@ -1,6 +1,6 @@
 /**
- * Tests that a damaged log is copied to another folder before the original files are removed. After a power loss at any
- * point, the original folder or the new folder must contain the whole log.
+ * Tests how a broker sets a damaged log aside: it copies the log to another folder, and then removes the original
+ * files. After a power loss at any point, at least one of the two folders must contain the whole log.
  */
 import { INCOMPLETE } from '@odradek/log';
 import type { Volume } from '@odradek/ports';

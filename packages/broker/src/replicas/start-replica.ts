@@ -1,7 +1,5 @@
 /**
- * Creates a replica on this broker and starts the replica's state machine. If the broker later finds damaged records
- * while reading the replica's log, this module reports the damage to the state machine. The state machine can then
- * replace the log with a copy from another replica.
+ * Creates a replica of a partition on this broker and starts the state machine that manages it.
  */
 import { VolumeError, type Clock, type Logger } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
@@ -64,7 +62,10 @@ export const startReplica = (
   options.files.open(added).then(start, start);
 };
 
-/** Reports unreadable records to the replica's state machine, because other replicas may have them. */
+/**
+ * Reports damaged or unreadable records to the replica's state machine, which can then replace the log with a copy from
+ * another replica.
+ */
 const reportReadFailure = (replicas: HostedReplicas, key: ReplicaKey, error: unknown): void => {
   const hosted = replicas.find(key);
   if (hosted === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Finds the share coordinator of a share partition. If the coordinator is on another broker, requests about the share
- * partition's state are sent to that broker.
+ * A share partition is a share group's view of one topic partition, and a share coordinator stores its state (KIP-932).
+ * This module routes requests for that state to the right coordinator, on this broker or on another one.
  */
 import type { ShareStateApi, ShareStateCoordinator, SharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, type NodeId } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Tests which batches the broker selects for a member of a share group. The input is the bytes read from a log. */
+/**
+ * Given the bytes read from a log, the broker selects the batches for a member of a share group. This file tests that
+ * selection.
+ */
 import { BatchView, buildBatch, crc32cJs, endTxnMarker, setBaseOffset } from '@odradek/protocol';
 import { offset, producerEpoch, producerId, type EndTxnKind } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

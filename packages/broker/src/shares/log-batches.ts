@@ -1,6 +1,6 @@
 /**
- * Finds the batches in the bytes that were read from a log. Only the headers of the batches are decoded, not their
- * records. Control batches and batches of aborted transactions are marked, because no member of a share group may get
+ * Splits the bytes that were read from a log into batches, without decoding the records of data batches. Control
+ * batches and batches of aborted transactions are marked as undeliverable, because no member of a share group may get
  * them.
  */
 import type { BatchSpan } from '@odradek/coordinator';

@@ -1,6 +1,6 @@
 /**
- * Reads the log of a partition for the members of a share group. When a member needs records, this class reads enough
- * for several members. So the next members often get their records without another read.
+ * Reads the log of a partition for the members of a share group. When one member needs records, this class reads ahead
+ * far enough for several members, so that later requests can often be served without another read.
  */
 import { ErrorCode, offset } from '@odradek/protocol';
 import {

@@ -1,7 +1,6 @@
 /**
- * For each partition, caches the batches that were last read from disk. The members of a share group read the same
- * partition. One member continues at the offset where another member stopped, often in the same batch. So one read from
- * disk serves several members. Batches that the log already has in memory are not cached.
+ * Caches the most recent disk read of each partition for share groups. The members of a share group fetch consecutive
+ * ranges of a partition, often from the same batch, so one disk read can serve several members.
  */
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';
 
@@ -51,6 +50,7 @@ export class RecentReads {
     return known.read;
   }
 
+  /** Called only for reads from disk. Batches that the log already has in memory are not cached here. */
   keep(replica: PartitionReplica, recent: RecentRead): void {
     this.drop(replica);
     const { sizeBytes } = recent.read;

@@ -1,8 +1,7 @@
 /**
- * Connects a share partition (a share group's state for one partition) with the replica that stores the records.
- * `ServedPartition` also has a list of the fetch requests that are waiting for records. When records arrive, the class
- * wakes these requests one by one, and stops when no records are left. So a single record does not wake all the
- * requests, even if a thousand members of the group are waiting.
+ * Serves the records of one partition to the members of one share group. It reads the records from the local replica,
+ * and tracks their delivery states in the group's `SharePartition`. It also keeps the fetch requests that are waiting
+ * for records.
  */
 import type { AcquireRequest, AcquiredRecords, SharePartition } from '@odradek/coordinator';
 import type { Clock } from '@odradek/ports';
@@ -217,6 +216,10 @@ export class ServedPartition {
     }
   };
 
+  /**
+   * Wakes the waiting fetches one by one, and stops when no records are left. So a single new record does not wake them
+   * all, even if a thousand members are waiting.
+   */
   #serve(): void {
     this.#isServing = false;
     /** Skips fetches that want at least this many bytes, because an earlier fetch has not found them. */

@@ -1,6 +1,7 @@
 /**
- * Manages the share partitions of this broker. A share partition tracks which records of one topic partition a share
- * group has processed. The leader of the topic partition keeps the share partition.
+ * Manages the share partitions of this broker. A share partition is the state of one share group for one topic
+ * partition: it tracks which records the group has processed. This state is kept by the broker that leads the topic
+ * partition.
  */
 import {
   SharePartition,

@@ -1,7 +1,7 @@
 /**
- * Handles one fetch by a member of a share group. The fetch acquires records from one requested partition after the
- * other, within the limits of the request. If too few records are available, the fetch waits for more records before it
- * acquires any. So other members can acquire the available records in the meantime.
+ * Handles one fetch by a member of a share group. It goes through the requested partitions in order and acquires
+ * records up to the limits of the request. If too few records are available, it waits for more without acquiring any,
+ * so that other members can still get them.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

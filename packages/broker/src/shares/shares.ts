@@ -1,6 +1,6 @@
 /**
- * Holds the broker's state for share groups (Kafka's queues, KIP-932). The state consists of the members' share
- * sessions and of the share partitions that the members read.
+ * Holds the broker's state for share groups (Kafka's queues, KIP-932). There are two parts: share sessions list the
+ * partitions that each member reads, and share partitions track which records each group has processed.
  */
 import type { SharePartitionsOptions } from './share-partitions.ts';
 import { SharePartitions } from './share-partitions.ts';

@@ -1,4 +1,4 @@
-/** The APIs that the tests use, each with its request and response. */
+/** Lists the Kafka APIs that the broker's tests call, with the definitions of their requests and responses. */
 import * as wire from '@odradek/protocol';
 
 export const api = {

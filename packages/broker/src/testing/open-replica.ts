@@ -1,6 +1,6 @@
 /**
- * Creates a partition replica that is the leader, for tests that need no complete broker. The replica has a real log on
- * a simulated disk in memory.
+ * Creates the leader replica of a partition, for tests that do not need a whole broker. The replica uses a real log on
+ * a simulated in-memory disk.
  */
 import { PartitionLog, defaultLogConfig } from '@odradek/log';
 import { silentLogger, type Clock } from '@odradek/ports';

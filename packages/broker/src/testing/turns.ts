@@ -1,4 +1,4 @@
-/** Waits for some turns of the event loop, so that all work that does not wait for a timer can finish. */
+/** Lets the event loop run for a number of turns, so that pending work can finish unless it is waiting for a timer. */
 export const settle = async (turns = 20): Promise<void> => {
   for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve));
 };

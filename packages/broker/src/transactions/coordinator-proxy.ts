@@ -1,9 +1,9 @@
 /**
- * Asks the transaction coordinator whether partitions belong to a producer's transaction (KIP-890). The coordinator can
- * be on any broker.
+ * Asks the transaction coordinator, which can be on any broker, whether partitions belong to a producer's transaction
+ * (KIP-890).
  *
- * Without this check, a delayed batch could open a transaction that the coordinator does not know. The transaction
- * would never end, and `read_committed` consumers would wait for its end forever.
+ * Without this check, a batch that arrives late could open a transaction of which the coordinator is unaware. That
+ * transaction would never end, and would block `read_committed` consumers forever.
  */
 import type {
   ProducerIdentity,

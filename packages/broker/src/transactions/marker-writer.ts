@@ -1,6 +1,6 @@
 /**
- * Writes the result of a transaction (commit or abort) to the partitions of the transaction. Each partition leader
- * appends a marker, and answers when the in-sync replicas have the marker.
+ * Writes the commit or abort marker of a transaction to every partition that took part in it. The leader of each
+ * partition appends the marker and responds once the in-sync replicas have it.
  */
 import type {
   GroupCoordinator,

@@ -1,5 +1,6 @@
 /**
- * The type of the functions that add commands to the program. Each file that defines commands exports such a function.
+ * Each file that defines CLI commands exports a function that registers them with Commander. `AddCommands` is the type
+ * of that function.
  */
 import type { Command } from 'commander';
 import type { World } from '../world.ts';

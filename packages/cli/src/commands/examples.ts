@@ -1,6 +1,6 @@
 /**
- * Formats examples for a help text. If `command` is given, such as "topic create", only the examples of this command
- * are included.
+ * Formats example command lines for a help text. If `command` is given, such as "topic create", only the examples for
+ * that command are included.
  */
 export function examplesHelp(examples: readonly string[], command = ''): string {
   const start = `odradek ${command}`;

@@ -1,7 +1,6 @@
 /**
- * Lists the Kafka APIs for administration. Each entry names the highest version that the client uses. Most web pages do
- * not need these APIs. The list is separate from `api.ts`, so that such pages do not have to load the code for these
- * APIs.
+ * Lists Kafka's admin APIs, each with the highest version that the client uses. They are kept apart from the other APIs
+ * (api.ts) because most web pages do not need them and should not have to load their code.
  */
 import {
   createTopicsRequest,

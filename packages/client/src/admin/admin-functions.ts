@@ -1,6 +1,6 @@
 /**
- * Exports the functions that implement the methods of `Admin`. A web page loads this module only when the page first
- * needs one of the functions (when-used.ts).
+ * Exports the functions that implement the methods of `Admin`. Web pages load this module lazily, when one of the
+ * functions is first needed (when-used.ts).
  */
 export { describeCluster, describeLogDirs, describeProducers } from './cluster-info.ts';
 export { alterConfig, describeConfig, listConfigResources } from './configs.ts';

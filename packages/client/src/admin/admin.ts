@@ -1,7 +1,4 @@
-/**
- * Defines the class `Admin`, which has all functions for administrators. The other files of this folder implement these
- * functions.
- */
+/** Defines `Admin`, the admin client. Its operations are implemented in the other files of this folder. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';

@@ -1,6 +1,6 @@
 /**
- * Returns the functions that implement the methods of `Admin`. A web page loads these functions at the first call of an
- * `Admin` method.
+ * Loads the code that implements the methods of `Admin`. In a web page, this code is not downloaded until the
+ * application first calls one of the methods.
  */
 import { loadAdminFunctions } from '#admin';
 import type { AbortSignalLike } from '@odradek/ports';

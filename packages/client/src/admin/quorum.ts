@@ -1,4 +1,4 @@
-/** Returns the state of the metadata quorum. Also adds voters to the quorum and removes voters from it. */
+/** Admin operations on the metadata quorum: describing its state, and adding and removing voters. */
 import type { Uuid } from '@odradek/protocol';
 import { UnsupportedApi } from '../errors.ts';
 import type { Cluster } from '../cluster.ts';

@@ -1,7 +1,6 @@
 /**
- * Lists what the share coordinators store about the messages of a share group (KIP-932). For each message, the list
- * contains the state and the number of deliveries. The list does not contain acquisition locks, because only partition
- * leaders know which member holds a message.
+ * Lists the state and the delivery count of a share group's messages, as stored by the share coordinators (KIP-932).
+ * The list does not show which member has acquired a message, because only the partition leaders know that.
  */
 import {
   readShareGroupStateRequest,

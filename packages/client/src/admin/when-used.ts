@@ -1,6 +1,6 @@
 /**
- * Loads the functions of `Admin` when a web page first calls one of them. Programs outside the browser use at-once.ts
- * instead of this file. The entry `#admin` in package.json chooses between the two files.
+ * Loads the code behind the `Admin` client lazily, when a web page first calls one of its methods. Outside the browser,
+ * at-once.ts is used instead: the `#admin` entry in package.json selects one of the two files.
  */
 import { ConnectionLost } from '../errors.ts';
 import type { LoadAdminFunctions } from './at-once.ts';

@@ -1,7 +1,7 @@
 /**
- * The entry point for applications. A bus is connected to one cluster. The bus has one producer and any number of
- * consumers. Closing the bus closes the producer and the consumers, except for consumers that `newConsumer` has
- * created. Topics can have typed keys and values (topic.ts).
+ * The entry point for applications: `connect` returns a `Bus`, which sends messages to one cluster and consumes
+ * messages from it. A bus has one producer and any number of consumers. To give the keys and values of a topic
+ * TypeScript types, declare the topic with `topic()` (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';
@@ -371,6 +371,8 @@ export class Bus {
    * Sends all messages that were passed to `send`, commits the offsets of processed messages, leaves the groups and
    * closes all connections. Loops over `consume` end. `close` does not wait for messages that are still being
    * processed, so you can call it while you process a message. The group delivers these messages again.
+   *
+   * Closes the producer and the consumers of the bus, but not consumers that `newConsumer` has returned.
    *
    * If no broker can be reached, `close` waits until the producer gives up the unsent messages (`deliveryTimeoutMs`).
    */

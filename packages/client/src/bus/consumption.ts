@@ -1,6 +1,6 @@
 /**
- * Reads a topic for `Bus.consume`. The application can process the messages one after the other, in parallel, or in
- * batches.
+ * Implements `Bus.consume`, with which an application reads the messages of a topic. The application can process them
+ * one at a time, in parallel, or in batches.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';

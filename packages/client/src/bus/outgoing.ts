@@ -1,6 +1,6 @@
 /**
- * Turns the messages of an application into records. The records go either directly to a broker or to the outbox. The
- * outbox stores records locally until a remote broker has accepted them.
+ * Encodes an application's messages as Kafka records. The caller then either sends the records directly to a broker or
+ * puts them in the outbox, a local store that keeps them until a remote broker has accepted them.
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';

@@ -1,6 +1,6 @@
 /**
- * The parts of Standard Schema (https://standardschema.dev) that the client uses. Standard Schema is the interface that
- * zod, valibot and arktype share.
+ * Validates values through Standard Schema (https://standardschema.dev), the common interface of validation libraries
+ * such as zod, valibot and arktype. Only the parts of the interface that the client uses are declared here.
  */
 import { SchemaMismatch } from '../errors.ts';
 

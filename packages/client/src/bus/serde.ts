@@ -1,6 +1,6 @@
 /**
- * Converts keys and values to bytes and back. Null is not converted, because Kafka uses null for a missing key and for
- * the value of a tombstone.
+ * Serializes and deserializes record keys and values. Null bypasses serialization, because in Kafka it stands for a
+ * missing key or for the value of a tombstone.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 

@@ -1,7 +1,7 @@
 /**
- * The status of a `Bus`, the client's main class for applications. The status contains the states of the connection,
- * the producer and the consumers. `BusStatus` has the two functions that React, Svelte and XState expect: `subscribe`
- * and `getSnapshot`.
+ * `BusStatus` lets an application observe a `Bus`, the client's main class. It reports the state of the connection, the
+ * producer and the consumers through `subscribe` and `getSnapshot`, the two functions that React, Svelte and XState
+ * expect.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterState } from '../cluster.machine.ts';

@@ -1,6 +1,6 @@
 /**
- * Lets an application declare a topic. The declaration gives the TypeScript type and the format (such as JSON) of the
- * keys and of the values. The declaration can also contain settings, which are used if the client creates the topic.
+ * Lets an application declare a topic: the TypeScript types of its keys and values, and their formats (such as JSON). A
+ * declaration can also contain topic settings, which apply if the client creates the topic.
  */
 import { SchemaMismatch, asError } from '../errors.ts';
 import { isSchema, validated } from './schema.ts';

@@ -1,7 +1,7 @@
 /**
- * Joins a consumer group and commits offsets. Also starts reading the partitions that are assigned to the consumer, and
- * gives up the partitions that are revoked. A state machine decides when the consumer starts reading a partition or
- * gives one up. The interface to this state machine is in group-membership.ts.
+ * The part of a consumer that deals with its consumer group: it joins the group, commits offsets, starts reading
+ * assigned partitions and gives up revoked ones. When to take on or give up a partition is decided by a separate state
+ * machine, whose interface is in group-membership.ts.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

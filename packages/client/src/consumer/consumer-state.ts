@@ -1,7 +1,8 @@
 /**
- * The state that all parts of a consumer share, such as its partitions.
+ * The state that all parts of a consumer share, such as the assigned partitions.
  *
- * After each `await`, check `PartitionState.isAssigned`, because the consumer may have lost the partition.
+ * The consumer can lose a partition during any `await`. Code that works on a partition must therefore check
+ * `PartitionState.isAssigned` after each `await`.
  */
 import type { TimerHandle } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -1,12 +1,16 @@
 /**
- * Returns fetched records to the program, one batch at a time. The consumer's position moves as soon as records are
- * returned. The records count as unprocessed until `Consumer.finished` is called for them.
+ * Hands the records that a consumer has fetched to the application, one batch at a time, and advances the consumer's
+ * position past them.
  */
 import type { ConsumerRecord, Fetched } from './fetched.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { PartitionState } from './partition-state.ts';
 import { keyOf } from './topic-partition.ts';
 
+/**
+ * The position advances as soon as a record is returned, but the record counts as unprocessed until `Consumer.finished`
+ * is called for it.
+ */
 export class FetchCollector {
   readonly #consumerState: ConsumerState;
   /** The partition whose batch is being returned. */

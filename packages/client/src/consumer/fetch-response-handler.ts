@@ -1,7 +1,7 @@
 /**
- * Handles each partition in the response to a fetch request. Records are buffered until the application takes them.
- * After an error, the handler looks for the new leader or resets the position. If a retry cannot help, the handler
- * stops the consumer with the error.
+ * Processes a consumer's fetch responses, partition by partition, and buffers the records until the application takes
+ * them. Depending on the kind of error that a partition reports, the handler looks up the new leader or resets the
+ * consumer's position. An error that a retry cannot fix stops the consumer.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

@@ -1,7 +1,9 @@
 /**
- * A broker holds a fetch request while the requested partitions have no new records. These tests check that such a
- * waiting request does not delay the records of the consumer's other partitions. The request must not delay a seek or a
- * resume, either. Other tests check what happens if a compression codec cannot be loaded.
+ * Tests the consumer's fetching in two situations:
+ *
+ * - A broker holds a fetch request because the requested partitions have no new records. This must not delay a seek, a
+ *   resume, or the records of other partitions.
+ * - A compression codec cannot be loaded.
  */
 import { describe, expect, it } from 'vitest';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

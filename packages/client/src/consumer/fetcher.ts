@@ -1,7 +1,7 @@
 /**
- * Fetches records from brokers before the program asks for the records. Normally each broker gets one request at a
- * time. The consumer buffers the records of each partition, and a request includes the partitions whose buffers are not
- * full. Partitions are read from their leaders, or from a nearer replica that the leader names (KIP-392).
+ * Prefetches records for a consumer, which buffers them per partition until the application asks for them. A partition
+ * is fetched whenever its buffer has room, either from its leader or from a closer replica that the leader recommends
+ * (KIP-392). Normally only one fetch request per broker is in flight.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs of consumer groups. Many web pages do not need these APIs. The APIs are defined here and not in
- * `api.ts`, so that a bundler can leave them out.
+ * The Kafka APIs for consumer groups. They are kept separate from `api.ts` so that a bundler can leave them out of the
+ * many web pages that do not use groups.
  */
 import {
   consumerGroupHeartbeatRequest,

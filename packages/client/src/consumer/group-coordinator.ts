@@ -1,6 +1,7 @@
 /**
- * Finds the coordinator of a group, and commits and reads the group's offsets there. The coordinator is the broker that
- * stores these offsets. If another broker becomes the coordinator, the next request finds the new coordinator.
+ * Commits and fetches the offsets of a consumer group. The requests go to the group's coordinator, the broker that
+ * stores these offsets. This module finds that broker, and looks it up again for the next request if the coordinator
+ * has moved.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Api } from '../api.ts';

@@ -1,8 +1,7 @@
 /**
  * A state machine that sends the heartbeats of a group member to the coordinator at fixed intervals. The heartbeats
- * continue while the application processes records, so a slow application stays in its group. If the coordinator cannot
- * be reached, the heartbeat is repeated. If the coordinator responds with an error, the parent state machine receives
- * the error. The heartbeats then end, unless the error only announces a rebalance.
+ * continue while the application processes records, so a slow application stays in its group. This machine runs as a
+ * child of the state machine for the group membership, and reports errors to that parent.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
 import { setup } from '../machine.ts';
@@ -68,6 +67,8 @@ export const heartbeatMachine = setup({
       invoke: {
         src: 'sendHeartbeat',
         onDone: { target: 'waiting', actions: 'clearFailures' },
+        // If the coordinator cannot be reached or has moved, the heartbeat is retried. Other errors go to the parent
+        // and end the heartbeats, unless the error only announces a rebalance.
         onError: [
           {
             guard: {

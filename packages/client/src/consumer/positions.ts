@@ -1,8 +1,7 @@
 /**
- * Finds the offset at which the consumer continues to read each partition. This offset is called the position. If the
- * application has called `seek`, that call sets the position. Otherwise the committed offset is used. If there is no
- * committed offset, the reset policy decides. When a partition gets a new leader, the position is checked against the
- * new leader's log (KIP-320).
+ * Determines the consumer's position in each partition: the offset from which it reads next. Unless the application has
+ * called `seek`, the consumer starts at the committed offset. If there is none, the reset policy decides. When a
+ * partition gets a new leader, this module checks that the position is still in that leader's log (KIP-320).
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, LogTruncated, NoOffset, UnsupportedApi, isRetriable } from '../errors.ts';

@@ -1,4 +1,7 @@
-/** Looks for new partitions of a consumer's topics, and for partition leaders that the client does not know. */
+/**
+ * Watches the metadata of a consumer's topics. It detects new partitions, and looks up the leader of any partition
+ * whose leader is unknown.
+ */
 import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, isRetriable } from '../errors.ts';
 import { LeaderSearch } from '../leader-search.ts';

@@ -1,6 +1,6 @@
 /**
- * The APIs of the coordination tree. The tree consists of nodes, as in ZooKeeper. Locks and elections are built on this
- * tree. Only Odradek's brokers have these APIs.
+ * Lists the APIs of the coordination tree, a ZooKeeper-like tree of nodes on which locks and elections are built. Only
+ * Odradek's brokers have these APIs.
  */
 import {
   closeTreeSessionRequest,

@@ -1,4 +1,4 @@
-/** The options of the class `Coordination`, which offers locks, elections and a tree of nodes as in ZooKeeper. */
+/** The options of the `Coordination` class, which offers locks, elections and a ZooKeeper-like tree of nodes. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { SessionOptions } from './session.ts';
 import type { TreeWatch } from './tree-types.ts';

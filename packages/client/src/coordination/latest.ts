@@ -1,7 +1,7 @@
 /**
- * Creates async iterables from sources that report a new value after each change. Values that arrive while the reader
- * is busy wait in a queue. The caller passes a function (`join`) that decides which values stay in the queue. One such
- * function is `latest`, which keeps only the newest value.
+ * Turns a callback-based source of values into an async iterable. Values that arrive while the body of the `for await`
+ * loop is running are queued. The caller passes a function that decides which queued values to keep, such as `latest`,
+ * which keeps only the newest.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 
@@ -10,7 +10,10 @@ export interface Source<T> {
   fail(error: Error): void;
 }
 
-/** Begins when the caller begins to iterate, and ends when the loop is left. At the signal it ends without an error. */
+/**
+ * Begins when the caller begins to iterate, and ends when the loop is left. At the signal it ends without an error.
+ * `join` receives the queued values and a new value, and returns the values that stay in the queue.
+ */
 export async function* iterate<T>(
   begin: (source: Source<T>) => () => void,
   join: (waiting: readonly T[], value: T) => readonly T[],

@@ -1,7 +1,7 @@
 /**
- * Tests the state machine of a client's session. Such a session works like a ZooKeeper session. The test sends every
- * event in every state. A table contains the expected reactions. The state machine must ignore an event that has no
- * entry in the table.
+ * Tests the state machine of a client's coordination session, which works like a ZooKeeper session. The test sends
+ * every event in every state, and compares the reactions with a table. An event that has no entry in the table must be
+ * ignored.
  */
 import { describe, expect, it } from 'vitest';
 import { outcomesOf } from '../testing/outcomes.ts';

@@ -1,7 +1,7 @@
 /**
- * Contains the state machine of a client's session in the coordination tree. This tree and its sessions work like those
- * of ZooKeeper. The client's locks belong to the session. The client renews the session regularly. Each renewal begins
- * a lease, during which the client may rely on its locks.
+ * Contains the state machine of a client's session in the coordination tree, Odradek's equivalent of ZooKeeper's tree
+ * of nodes. As in ZooKeeper, the locks that a client holds belong to its session. The client renews the session
+ * regularly, and each renewal begins a lease: a period during which the client may rely on its locks.
  */
 import { assign, fromPromise } from 'xstate';
 import { setup } from '../machine.ts';

@@ -1,7 +1,7 @@
 /**
- * Gives a `Coordination` object access to the coordination tree, which works like ZooKeeper's. `TreeAccess` holds the
- * connections, the watches and the session. The code in recipes/ uses the tree through `TreeAccess` to implement locks,
- * leader elections, group membership and counters.
+ * `TreeAccess` holds a client's connections, watches and session for the coordination tree, Odradek's equivalent of
+ * ZooKeeper's tree of nodes. It is used by `Coordination`, the class that applications call, and by the code in
+ * recipes/, which implements locks, leader elections, group membership and counters.
  */
 import type { AbortSignalLike, Random } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

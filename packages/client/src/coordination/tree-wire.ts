@@ -1,8 +1,8 @@
 /**
- * Sends requests that read, write or watch the coordination tree, which works like ZooKeeper (docs/coordination.md).
- * Any broker can answer these requests. Failed requests are repeated, except writes that may have taken effect. Some
- * brokers may have an older state of the tree than others. But the client never returns an older state than it has
- * returned before.
+ * Sends the requests that read, write or watch the coordination tree, Odradek's counterpart of ZooKeeper's tree of
+ * znodes (docs/coordination.md). Any broker can answer from its own copy of the tree. A copy may lag behind, but reads
+ * are monotonic: they never return an older state than this client has already seen. Failed requests are retried,
+ * except for writes that may have taken effect.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import {

@@ -1,6 +1,6 @@
 /**
- * Tests how a client watches the coordination tree for changes. This tree works like ZooKeeper's tree of nodes. If the
- * broker rejects one of a client's watches, the other watches must continue.
+ * Tests that when the broker rejects one of a client's watches, the other watches continue. A watch reports changes in
+ * the coordination tree, which works like ZooKeeper's tree of znodes.
  */
 import { ErrorCode, TreeChangeKind } from '@odradek/protocol';
 import type { WatchTreeRequest, WatchTreeResponse } from '@odradek/protocol';

@@ -1,8 +1,5 @@
 /**
- * Implements KafkaJS's admin functions for the configuration of topics and brokers. In KafkaJS, `alterConfigs` resets
- * all settings that the call does not name. This module implements `alterConfigs` with an IncrementalAlterConfigs
- * request. Such a request changes only the settings that it names. So, to behave like KafkaJS, the module also names
- * each setting that must be reset.
+ * Implements KafkaJS's admin functions that read and change the configuration of topics and brokers.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { Admin as Administrator } from '../admin/admin.ts';
@@ -76,6 +73,8 @@ export class AdminConfigs<B extends Uint8Array> {
           const set = (await administrator.describeConfig(resource)).filter(
             ({ isOverride, readOnly }) => isOverride && !readOnly,
           );
+          // In KafkaJS, `alterConfigs` resets all settings that the call does not name. The request used here,
+          // IncrementalAlterConfigs, leaves such settings unchanged, so they are reset explicitly (with null).
           const changes = Object.fromEntries<string | null>([
             ...set.map((entry): [string, null] => [entry.name, null]),
             ...configEntries.map((entry): [string, string] => [entry.name, entry.value]),

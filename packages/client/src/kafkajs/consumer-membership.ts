@@ -1,8 +1,6 @@
 /**
- * Tracks whether a consumer of the KafkaJS API is a member of its group, and reports changes to the application. Each
- * new assignment of partitions gets a number, so that the consumer can recognize records that it fetched under an
- * earlier assignment. The offsets of these records can no longer be marked as processed (KafkaJS's `resolveOffset`) or
- * committed.
+ * Part of the KafkaJS-compatible consumer. Tracks whether the consumer is currently a member of its group, and reports
+ * joins and rebalances to the application.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';
@@ -14,7 +12,11 @@ export class ConsumerMembership<B extends Uint8Array> {
   readonly #options: RunOptions<B>;
   /** Called before the event GROUP_JOIN is emitted. */
   readonly #onJoined: (topicsNotSubscribed: readonly string[]) => void;
-  /** Grows by one with each assignment. */
+  /**
+   * Grows by one with each assignment of partitions, so that the consumer can recognize records that it fetched under
+   * an earlier assignment. The offsets of such records can no longer be marked as processed (KafkaJS's `resolveOffset`)
+   * or committed.
+   */
   assignmentId = 0;
   isStable = false;
 

@@ -1,7 +1,7 @@
 /**
- * Stores two offsets for each partition: the resolved offset and the committed offset. The resolved offset says how far
- * the application has processed the partition (KafkaJS's `resolveOffset`). As in Kafka, each of the two is the offset
- * of the next record to process.
+ * Tracks two offsets for each partition: how far the application has processed it (KafkaJS calls this the resolved
+ * offset, see `resolveOffset`), and how far that progress has been committed. As in Kafka, both point to the next
+ * record to process.
  */
 import { groupByTopic, keyOf, partitionKey } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines what `odradek/kafkajs`, the replacement for KafkaJS, needs from Node.js or the browser. `KafkaJSHost` extends
- * `ClientHost`, which defines what Odradek's own client needs.
+ * `odradek/kafkajs` is Odradek's replacement for KafkaJS. `KafkaJSHost` defines what it needs from the platform
+ * (Node.js or the browser), in addition to the `ClientHost` that Odradek's own client needs.
  */
 import type { Dial } from '@odradek/ports';
 import type { ClientHost } from '../host.ts';

@@ -1,8 +1,7 @@
 /**
  * Exports the parts of KafkaJS's API that are the same in Node.js and in browsers. `@odradek/node/kafkajs` and
- * `@odradek/web/kafkajs` add the two parts that differ. One part is the code for network connections. The other is the
- * class that holds the bytes of a record's key or value. That class is `Buffer` in Node.js and `PortableBuffer` in
- * browsers.
+ * `@odradek/web/kafkajs` add what depends on the platform: the network connections, and the class for binary keys and
+ * values (`Buffer` in Node.js, `PortableBuffer` in browsers).
  */
 export {
   AclOperationTypes,

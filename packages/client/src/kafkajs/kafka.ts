@@ -1,8 +1,6 @@
 /**
- * The base class of `Kafka` in Odradek's replacement for KafkaJS. There is one subclass for Node.js and one for
- * browsers. The two subclasses open network connections in different ways. Applications receive bytes as a `Buffer` in
- * Node.js, and as a `PortableBuffer` in browsers. An option that is not supported causes an error that names the
- * option.
+ * The base class of `Kafka` in Odradek's replacement for KafkaJS. Its two subclasses, for Node.js and for browsers,
+ * differ in how they open connections and in the class that they use for binary data (`Buffer` or `PortableBuffer`).
  */
 import { createAdmin } from './admin.ts';
 import { logLevel } from './constants.ts';
@@ -72,6 +70,7 @@ export class KafkaApi<B extends Uint8Array> {
   }
 }
 
+/** Throws if an option is not supported. The error names the option. */
 function check(config: KafkaConfig): void {
   const { sasl, socketFactory } = config;
   if (sasl) saslOptionsOf(config);

@@ -1,7 +1,7 @@
 /**
- * Measures how long each request takes. The client reports these durations in the same events as KafkaJS, such as
- * `consumer.network.request`. The module wraps a connection, and reads the first bytes of each request and response
- * that passes through. So the other classes of the client need no code for these events.
+ * Measures how long each request takes, so that the client can emit the same network events as KafkaJS, such as
+ * `consumer.network.request`. It wraps each connection and reads the first bytes of the requests and responses that
+ * pass through, so the rest of the client needs no code for these events.
  */
 import type { Clock, Connection, ConnectionHandler, Dial } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

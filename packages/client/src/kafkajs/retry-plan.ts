@@ -1,6 +1,6 @@
 /**
  * Converts KafkaJS's `retry` options to the retry policy of Odradek's own client. KafkaJS limits the number of
- * attempts. Odradek's client limits the total time of all attempts.
+ * attempts, whereas Odradek's client limits their total time, so the number of retries is converted to a timeout.
  */
 import type { RetryPolicy } from '../retry.ts';
 import type { RetryOptions } from './types.ts';

@@ -1,6 +1,6 @@
 /**
- * The options of a `ConsumerRun` (consumer-run.ts). Each start of a KafkaJS consumer creates a new `ConsumerRun`, which
- * ends when the consumer is stopped or crashes.
+ * The options of a `ConsumerRun` (consumer-run.ts), which represents one run of a KafkaJS consumer: from the time the
+ * consumer starts until it stops or crashes.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ConsumerOptions } from '../consumer/consumer-options.ts';

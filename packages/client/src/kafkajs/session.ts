@@ -1,7 +1,6 @@
 /**
- * Connects one client of the KafkaJS API (a producer, a consumer or an admin client) to the cluster. As in KafkaJS,
- * each client has its own connections. `connect` creates a `Cluster` object, which holds these connections.
- * `disconnect` closes this object.
+ * Connects a producer, consumer or admin client of the KafkaJS API to the cluster. As in KafkaJS, each client has its
+ * own connections. They are held in a `Cluster` object, which `connect` creates and `disconnect` closes.
  */
 import type { Dial, Endpoint } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

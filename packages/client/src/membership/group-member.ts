@@ -1,7 +1,8 @@
 /**
- * A member of a group. This class sends heartbeats, accepts assigned partitions, and releases revoked partitions. A
- * state machine decides when these steps happen. Consumer groups and share groups use different heartbeat requests, so
- * each kind of group has its own `HeartbeatApi`.
+ * A member of a group in which the broker assigns the partitions: a share group (KIP-932), or a consumer group with the
+ * new protocol (KIP-848). This class sends heartbeats, accepts assigned partitions and releases revoked ones; the state
+ * machine in group-member.machine.ts decides when. The two kinds of group use different heartbeat requests, so each has
+ * its own implementation of `HeartbeatApi`.
  */
 import { sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';

@@ -1,11 +1,14 @@
 /**
- * Maps the source offsets of copied records to their target offsets, when a topic moves to another cluster
- * (docs/move.md). A range contains the records that one transaction has copied to one partition. The target offsets of
- * these records are consecutive. Their source offsets may have gaps, because transaction markers and aborted records
- * are not copied, and because compaction may have removed records.
+ * When a topic moves to another cluster (docs/move.md), its records are copied in transactions and get new offsets. A
+ * `CopiedRange` describes the records that one transaction has copied to one partition, and maps their offsets in the
+ * source cluster to their offsets in the target cluster.
  */
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 
+/**
+ * The target offsets of the records are consecutive. Their source offsets may have gaps, because transaction markers
+ * and aborted records are not copied, and because compaction may have removed records.
+ */
 export interface CopiedRange extends TopicPartition {
   /** The offset of the first record at the source. */
   readonly source: number;

@@ -1,8 +1,9 @@
 /**
- * Copies the records of topics that move to another cluster (docs/move.md). The records are written in transactions.
- * Each transaction also stores the source offset at which the next transaction begins. So after a crash, the copier
- * continues after the last committed transaction. Each transaction also adds an entry to the index that translates
- * source offsets to target offsets (offset-index.ts).
+ * Copies the records of topics that move from a source cluster to a target cluster (docs/move.md). The records are
+ * written in transactions, and each transaction also stores two more things at the target:
+ *
+ * - How far the source has been copied, so that the copier can resume from there after a crash.
+ * - The old and new offsets of its records, so that offsets can be translated later (offset-index.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

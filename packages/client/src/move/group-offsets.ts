@@ -1,8 +1,7 @@
 /**
  * Copies the committed offsets of consumer groups when topics move from a source cluster to a target cluster
- * (docs/move.md). The same record has different offsets in the two clusters, so each offset is translated. A group then
- * continues at the target with the first record that it has not read at the source. If a group already has members at
- * the target, its offsets there do not change.
+ * (docs/move.md). A record has different offsets in the two clusters, so each offset is translated. A group can then
+ * continue at the target where it left off at the source.
  */
 import { listGroups, setGroupOffsets } from '../admin/groups.ts';
 import type { Cluster } from '../cluster.ts';
@@ -81,6 +80,7 @@ export class GroupOffsets {
       await setGroupOffsets(target, groupId, changed);
     } catch (error) {
       if (!(error instanceof CommitFailed)) throw error;
+      // The group already has members at the target, so its offsets there do not change.
       if (!this.#reported.has(groupId))
         notify(`group ${groupId} has members at the target, so its offsets stay as they are there`);
       this.#reported.add(groupId);

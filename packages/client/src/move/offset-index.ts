@@ -1,8 +1,8 @@
 /**
- * When a topic moves to another cluster, each record has an old offset at the source and a new offset at the target.
- * This class translates the old offset to the new one (docs/move.md). The records are copied in transactions. Each
- * transaction also writes the old and new offsets of its records to an index topic at the target. So offsets can also
- * be translated after a restart, and after compaction has removed records.
+ * Translates a record's offset in the source cluster to its offset in the target cluster, when a topic moves between
+ * the two (docs/move.md). The mapping is stored in an index topic at the target, and is written in the same
+ * transactions that copy the records. So offsets can still be translated after a restart, or after compaction has
+ * removed records.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,12 +1,12 @@
 /**
- * Pauses topics that are being moved to another cluster (docs/move.md). This module sets the topic configuration
- * `odradek.paused` at the source cluster. The setting has these effects:
+ * Pauses topics that are moving from a source cluster to a target cluster (docs/move.md), by setting the topic
+ * configuration `odradek.paused` at the source. While a topic is paused:
  *
- * - Producers get a retriable error. They repeat their requests until a gateway (docs/gateway.md) takes over the
- *   address of the source cluster. The gateway forwards the requests to the target cluster.
- * - The partitions of the topics are revoked from the members of consumer groups.
- * - Open transactions can still write to the topics. The coordinator aborts each transaction that does not end within
- *   its timeout.
+ * - Producers get a retriable error. They keep retrying until a gateway (docs/gateway.md) takes over the address of the
+ *   source cluster and forwards their requests to the target.
+ * - Consumer groups revoke the topic's partitions from their members.
+ * - Transactions that are already open can still write to the topic, until they end or the coordinator aborts them at
+ *   their timeout.
  */
 import { describeConfigsApi, describeGroupsApi } from '../admin/admin-api.ts';
 import { alterConfig, describeConfig } from '../admin/configs.ts';

@@ -1,12 +1,7 @@
 /**
- * A move copies topics from a source cluster to a target cluster (docs/move.md). This file reads the progress of a
- * move. The progress of a partition consists of two offsets: the next offset to copy from the source, and the matching
- * offset at the target.
- *
- * The move stores its progress at the target, as the committed offsets of a dedicated consumer group. It commits the
- * source offset, and puts the target offset in the metadata of that commit. Kafka deletes the committed offsets of a
- * group that is idle for a week. If the committed offsets are gone, the progress comes from the index that translates
- * source offsets to target offsets (offset-index.ts).
+ * Reads how far each partition has been copied while topics move from a source cluster to a target cluster
+ * (docs/move.md). This progress consists of two offsets: the next offset to copy from the source, and the matching
+ * offset at the target. It is stored at the target, as the committed offsets of a dedicated consumer group.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { listPartitionOffsets } from '../admin/offsets.ts';
@@ -65,6 +60,8 @@ export async function readProgress(
   const unread: Unread[] = [];
   for (const partition of partitions) {
     const key = keyOf(partition);
+    // Kafka deletes the committed offsets of a group that is idle for a week. The progress then comes from the index
+    // that translates source offsets to target offsets (offset-index.ts).
     const next = positionOf(committed.get(key)) ?? (await lastOf(index, partition));
     if (next !== undefined) sourceOffsets.set(key, next.source);
     const from = Math.max(next?.target ?? 0, starts.get(key)!);
@@ -80,6 +77,7 @@ interface Position {
   readonly target: number;
 }
 
+/** The committed offset is the source offset. The target offset is in the metadata of the commit. */
 function positionOf(committed: CommittedOffset | undefined): Position | undefined {
   if (!committed?.metadata) return undefined;
   const { next } = JSON.parse(committed.metadata) as { readonly next: number };

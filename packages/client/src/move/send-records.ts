@@ -1,9 +1,6 @@
 /**
- * Copies records to the target cluster when topics are moved (docs/move.md). This module writes the records in a
- * transaction, and finds out their new offsets. During the move, no other program writes to the target topics. So the
- * records of a transaction get consecutive offsets in each partition, and the offset of the first record is enough to
- * calculate the offsets of the others. As a check, the module compares the actual offset of the last record with the
- * calculated offset.
+ * When topics are moved to another cluster (docs/move.md), this file writes their records to that cluster in a
+ * transaction, and returns the offsets that the records got there.
  */
 import type { PolledBatch } from '../consumer/consumer.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
@@ -58,6 +55,11 @@ export async function sendAll(
   return Promise.all([...byPartition.values()].map(rangeOf));
 }
 
+/**
+ * No other program writes to the target topics during a move, so the records of a transaction get consecutive offsets
+ * in each partition. The offset of the first record therefore determines all others. The offset of the last record is
+ * only used to check this.
+ */
 async function rangeOf({ partition, source, runs, first, last }: Sent): Promise<CopiedRange> {
   const [{ offset: target }, { offset: lastTarget }] = await Promise.all([first, last]);
   const range = { ...partition, source, target, runs };

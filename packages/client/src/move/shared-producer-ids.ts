@@ -1,8 +1,8 @@
 /**
- * When topics move from a source cluster to a target cluster (docs/move.md), this module finds the producer ids that
- * are in use in both clusters. The two clusters can give the same id to different producers, because Apache Kafka and
- * older versions of Odradek assign producer ids from 0 upwards. A producer keeps its id when it moves to the target. If
- * another producer there has the same id, the target rejects the records of the moved producer.
+ * Finds the producer ids that are in use in both clusters when topics move from a source cluster to a target cluster
+ * (docs/move.md). A producer keeps its id when it switches to the target, and its records are rejected there if another
+ * producer already has that id. Such collisions happen because Apache Kafka and older versions of Odradek assign
+ * producer ids from 0 upwards.
  */
 import { describeProducers } from '../admin/cluster-info.ts';
 import type { Cluster } from '../cluster.ts';

@@ -1,8 +1,8 @@
 /**
- * Runs the last step of moving topics to another cluster (docs/move.md). In this step, programs stop using the topics
- * at the source cluster. First the topics are paused: clients can no longer write to the topics, and groups give up
- * their partitions. Then this module copies the last records of the topics, and the offsets that the groups have
- * committed. If an error occurs, the pause ends, and programs can continue at the source.
+ * Runs the switch-over, the last step of moving topics to another cluster (docs/move.md). It first pauses the topics in
+ * the source cluster, so that producers can no longer write to them and consumer groups give up their partitions. It
+ * then copies the remaining records and the groups' committed offsets to the target cluster. If anything fails, it
+ * lifts the pause, so that clients can continue in the source cluster.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';

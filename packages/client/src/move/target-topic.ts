@@ -1,8 +1,7 @@
 /**
- * Creates a topic in the target cluster when the topic moves between clusters (docs/move.md). The new topic gets the
- * same number of partitions as the source topic. The source topic's configuration overrides are copied too. Two kinds
- * are left out: settings that exist only in Odradek, and settings that the target cluster refuses. Until the move is
- * finished, the two topics may have different settings for timestamps and for the maximum batch size.
+ * When a topic is moved between clusters (docs/move.md), this module creates its copy in the target cluster. The copy
+ * gets the partition count and the configuration overrides of the source topic. Overrides that are specific to Odradek,
+ * or that the target cluster rejects, are left out.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';
@@ -19,8 +18,9 @@ const UNLIMITED = '9223372036854775807';
 const KAFKA_MESSAGE_BYTES = 1_048_588;
 
 /**
- * Until the switch, the copy accepts records with old timestamps, does not change them, and takes batches of the usual
- * size. `finishTopic` recognises these values, and gives the topic those of the source.
+ * Temporary settings of the copy, until clients switch to the target cluster. With them, the copy accepts records with
+ * old timestamps and keeps those timestamps. During that time, its maximum batch size is also raised to Kafka's default
+ * if the source has a smaller one. `finishTopic` recognises these values and replaces them with those of the source.
  */
 const WHILE_COPYING: Configs = {
   'message.timestamp.type': 'CreateTime',

@@ -1,8 +1,6 @@
 /**
- * Counts how many records of an outbox are pending, sent or refused. An outbox keeps records on a local broker until
- * the outbox's sender has delivered them to a remote broker (the server). Each browser tab has its own `Backlog`. A
- * `Backlog` reads both the outbox's records and the journal. The journal is the topic in which the sender stores the
- * results of its deliveries.
+ * An outbox keeps records on a local broker until they have been delivered to a remote broker (the server). A `Backlog`
+ * counts how many of these records are pending, sent or refused.
  */
 import { AbortSource } from '../abort-source.ts';
 import type { Cluster } from '../cluster.ts';
@@ -62,6 +60,10 @@ const LOST: Fate = {
     'the storage of this browser was cleared, and it is not known whether the record was sent',
 };
 
+/**
+ * Each browser tab has its own `Backlog`. It gets the counts by reading two topics on the local broker: one holds the
+ * outbox's records, and the other (the journal) holds the result of each delivery, as written by the outbox's sender.
+ */
 export class Backlog {
   readonly #local: Cluster;
   readonly #topics: OutboxTopics;

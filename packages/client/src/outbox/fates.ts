@@ -1,6 +1,6 @@
 /**
- * An outbox stores records locally and sends them to a server. This module remembers the result of each sent record.
- * The result says where the server has stored the record, or why the server has refused it.
+ * An outbox stores records locally and sends them to a server. This module remembers the result, or "fate", of each
+ * record that was sent: where the server stored it, or why the server refused it.
  */
 import type { JournalRecord } from './journal.ts';
 

@@ -1,9 +1,7 @@
 /**
- * Reads and writes the journal of an outbox (docs/outbox.md). An outbox stores records on a local broker. The outbox's
- * sender uploads these records to another cluster, the server. The journal is a local topic that contains the state of
- * the sender. Each record of the journal contains the whole state, so the last record is enough to recover. Only one
- * sender may run at a time. If a sender finds that another sender has written to the journal, it gets the error
- * `SenderFenced`.
+ * An outbox (docs/outbox.md) stores records on a local broker, and its sender uploads them to a remote cluster (called
+ * the server). This file reads and writes the outbox's journal: a local topic in which the sender saves its state. Each
+ * journal record contains the whole state, so the sender can recover from the last valid one.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { AbortSignalLike } from '@odradek/ports';
@@ -108,8 +106,9 @@ async function offsetOf({ local, topic }: JournalSource, timestamp: number): Pro
 }
 
 /**
- * Writes the journal, and stops a sender that another sender has replaced. Two senders would deliver everything twice.
- * For example, a tab hangs, another tab takes its place, and then the first tab continues.
+ * Writes the journal, and stops a sender that another sender has replaced (with the error `SenderFenced`). Only one may
+ * run at a time, because two senders would deliver everything twice. For example, a tab hangs, another tab takes its
+ * place, and then the first tab continues.
  *
  * Each record contains the offset that the sender expects for this record. If another sender has written in the
  * meantime, the record gets a higher offset and is invalid. The sender of the invalid record notices this before it

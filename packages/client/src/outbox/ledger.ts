@@ -1,15 +1,15 @@
 /**
- * An outbox stores records locally (docs/outbox.md). The outbox's sender is the component that uploads these records to
- * the server. The sender writes each of its decisions to a journal, as an event. This file defines the ledger, which is
- * the state that results from these events. The sender takes the following steps in order, so that the server stores
- * each record exactly once:
+ * An outbox stores records locally, and its sender uploads them to a server (docs/outbox.md). The sender writes each of
+ * its decisions to a journal as an event. This file defines the ledger: the sender's state, which results from
+ * replaying these events.
  *
- * 1. The sender writes a plan to the journal (`planned`). The plan contains the batches with their producer id and
- *    sequence numbers.
- * 2. The sender sends the batches. Each partition has at most one batch in flight. After a failure, the sender repeats
- *    the same batches with the same sequence numbers. So the server recognises a batch that it has already stored
- *    (KIP-98).
- * 3. When all batches have a result, the sender writes the results to the journal (`settled`).
+ * To get each record stored on the server exactly once, the sender works in three steps:
+ *
+ * 1. It writes a plan to the journal (the event `planned`): the batches to send, with their producer id and sequence
+ *    numbers.
+ * 2. It sends the batches, with at most one in flight per partition. After a failure, it resends the same batches with
+ *    the same sequence numbers, so the server recognises any that it has already stored (KIP-98).
+ * 3. When every batch has a result, it writes the results to the journal (the event `settled`).
  */
 import type { Identity } from '../producer/producer.machine.ts';
 

@@ -1,6 +1,7 @@
 /**
- * An outbox keeps records on a local broker, for example in the browser, until a server has accepted them. Any number
- * of tabs can have an `Outbox`. One `OutboxSender` sends the records of all tabs.
+ * An outbox stores outgoing records on a local broker, such as one in the browser, until a remote server has accepted
+ * them. Applications add records through the class `Outbox`, and a separate `OutboxSender` uploads them. In a browser,
+ * any number of tabs can add records, and a single sender serves them all.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import type { TopicSettings } from '../bus/topic-settings.ts';

@@ -1,8 +1,7 @@
 /**
- * Decides which records of an outbox are uploaded next, and in which batches. An outbox is a local store of unsent
- * records. The outbox has a sender, which uploads these records to a server. Before each decision, the planner compares
- * the server's cluster id, topics and end offsets with the state of the sender (ledger.ts). The planner returns its
- * decisions as events. The sender writes these events to the journal, a local topic that stores the sender's state.
+ * An outbox stores records locally until its sender uploads them to a server. The planner decides which records the
+ * sender uploads next, and in which batches. Before planning, it compares the server's cluster id, topics and end
+ * offsets with the state that the sender has recorded (ledger.ts).
  */
 import { ErrorCode, errorName } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';
@@ -26,6 +25,7 @@ export interface PlannerOptions {
 }
 
 export interface Round {
+  /** The planner's decisions. The sender writes them to its journal, a local topic. */
   readonly events: readonly JournalEvent[];
   readonly notices: readonly Notice[];
   /** False if there is no plan yet: write the events, then plan again. */

@@ -1,6 +1,7 @@
 /**
- * Creates the three topics of an outbox on the local broker. An outbox stores records until they are sent to a remote
- * server. The records are stored in topics, because topics survive a crash and every browser tab can append to them.
+ * An outbox keeps records on a local broker until they are sent to a remote server. This module creates the three
+ * topics in which an outbox stores its data. Topics are used because they survive a crash and every browser tab can
+ * append to them.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { createTopics } from '../admin/topics.ts';

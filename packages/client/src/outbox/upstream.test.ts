@@ -1,6 +1,6 @@
 /**
- * Tests how an outbox sends requests in two cases: after a connection was lost, and while the server is still creating
- * a topic. An outbox keeps each record locally until a server has accepted the record.
+ * An outbox keeps each record locally until a server has accepted it. These tests check that the outbox looks up the
+ * partition's leader again after a lost connection, and that it waits for a topic that the server is still creating.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';

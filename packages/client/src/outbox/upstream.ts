@@ -1,7 +1,6 @@
 /**
- * Sends the requests of an outbox (a local store of unsent records) to the server. Failed requests are retried by
- * `OutboxSender`, not by this class. The exception is `survey`, which repeats its metadata request while a topic is
- * being created.
+ * An outbox stores records locally until a server, the upstream, has accepted them. This module sends the requests to
+ * that server. Retrying failed requests is left to `OutboxSender`.
  */
 import { ErrorCode, batchesIn, errorName } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';
@@ -88,7 +87,10 @@ export class Upstream {
     noteSettings(this.#cluster, { ...settings, name: topic });
   }
 
-  /** Waits a moment for topics that are being created. */
+  /**
+   * Unlike the other methods, this one retries: it repeats its metadata request for a moment while a topic is being
+   * created.
+   */
   async survey(topics: readonly string[], mayCreate: boolean): Promise<Survey> {
     const ask = (): Promise<MetadataResponse> => this.#cluster.metadata({ topics, mayCreate });
     let { clusterId, topics: found } = await ask();

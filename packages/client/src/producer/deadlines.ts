@@ -1,7 +1,7 @@
 /**
- * After a long pause of the program, this module extends the timeouts of the records that are waiting in a producer.
- * Such a pause occurs when the computer sleeps or the browser freezes the page. Without the extension, records would
- * time out although their responses arrive a moment after the pause.
+ * Extends the timeouts of a producer's waiting records after the program was suspended, for example because the
+ * computer slept or the browser froze the page. Otherwise the records would time out as soon as the program resumes,
+ * even if their responses arrive a moment later.
  */
 export interface Wait {
   deadlineMs: number;

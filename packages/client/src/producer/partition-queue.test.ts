@@ -1,7 +1,7 @@
 /**
- * Tests the conditions under which the producer may send the next batch from a partition's queue. A broker recognises a
- * repeated batch only if the batch is among the producer's last five batches for the partition. So a new batch
- * sometimes has to wait until an older one is acknowledged.
+ * Tests when the producer may send the next batch from a partition's queue. A broker detects duplicates only among a
+ * producer's last five batches for a partition, so a new batch sometimes has to wait until an older one is
+ * acknowledged.
  */
 import { describe, expect, it } from 'vitest';
 import { NEVER, PartitionQueue } from './partition-queue.ts';

@@ -1,6 +1,6 @@
 /**
- * Holds the unacknowledged batches of one partition, oldest first. The last batch is still being filled. The queue
- * decides when each batch may be sent, and assigns the sequence numbers (KIP-98, KIP-360).
+ * The producer's queue of unacknowledged batches for one partition, oldest first. New records go into the last batch.
+ * The queue decides when each batch may be sent, and assigns its sequence numbers (KIP-98, KIP-360).
  */
 import type { RecordInput } from '@odradek/protocol';
 import type { Wait } from './deadlines.ts';

@@ -1,4 +1,4 @@
-/** Builds Produce requests. Each batch is encoded once, with its producer id and its sequence numbers. */
+/** Encodes the producer's record batches, and builds Produce requests from them. */
 import { buildBatch } from '@odradek/protocol/core';
 import type { CompressionName, Input, produceRequest } from '@odradek/protocol';
 import { addTo } from '../add-to.ts';
@@ -9,7 +9,10 @@ import type { Batch, PartitionQueue } from './partition-queue.ts';
 /** The batches of a request, each with its queue. */
 export type Taken = readonly (readonly [PartitionQueue, Batch])[];
 
-/** Throws `SchemaMismatch` for records that cannot be encoded. */
+/**
+ * Encodes a batch, including its producer id and sequence numbers. The caller keeps the result, so each batch is
+ * encoded only once. Throws `SchemaMismatch` for records that cannot be encoded.
+ */
 export function bytesOf(
   { topic, partition }: PartitionQueue,
   { records, identity, baseSequence }: Batch,

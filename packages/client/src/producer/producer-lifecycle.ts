@@ -1,6 +1,6 @@
 /**
- * Asks the cluster for a producer id. Asks for a new id if the brokers no longer accept the current id. The state
- * machine in producer.machine.ts decides when to send these requests.
+ * Obtains the producer id that an idempotent producer needs, and replaces the id when the brokers no longer accept it.
+ * The state machine in producer.machine.ts decides when to request an id, and this file sends the request.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { initProducerIdApi } from '../api.ts';

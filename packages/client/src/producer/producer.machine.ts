@@ -1,7 +1,7 @@
 /**
  * Contains the state machine of a producer. An idempotent producer requests a producer id and epoch before it sends its
- * first batch. If a broker rejects the producer id later, the producer requests another one. If a broker fences the
- * producer, the producer can send nothing any more.
+ * first batch, and requests a new id if a broker later rejects the current one. A producer that has been fenced can no
+ * longer send.
  */
 import type { Machine } from '../lifecycle.ts';
 

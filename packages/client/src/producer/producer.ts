@@ -1,6 +1,6 @@
 /**
- * Implements the producer, and decides when batches are sent. The records wait in accumulator.ts, and sender.ts sends
- * them. producer-lifecycle.ts requests the producer id.
+ * Implements the producer. This file decides when batches are sent, and delegates the rest: accumulator.ts buffers the
+ * records, sender.ts sends the batches, and producer-lifecycle.ts requests the producer id.
  */
 import { asyncDispose, type TimerHandle } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends batches to the leaders of their partitions and handles the responses. A request has at most one batch of each
- * partition. Up to five requests to a broker are pending at a time.
+ * Sends the producer's batches to the partition leaders and handles the responses. A request contains at most one batch
+ * per partition, and up to five requests per broker are in flight at a time.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { ProduceResponse } from '@odradek/protocol';

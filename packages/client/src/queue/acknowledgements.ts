@@ -1,8 +1,6 @@
 /**
- * Collects the acknowledgements of a share group member until they are sent to the partition leader. For each
- * partition, the leader accepts either all acknowledgements in a request or none. If the acquisition lock of just one
- * record has expired, the leader accepts none. So after a refusal, the member splits the acknowledgements into smaller
- * sets and sends each set in a separate request. The leader can then accept the valid acknowledgements.
+ * Collects the acknowledgements of a share group member until they are sent to the partition leader. Acknowledgements
+ * that have to be sent again also wait here.
  */
 import type { AcknowledgeType } from '@odradek/protocol';
 
@@ -64,9 +62,10 @@ export function inOrder(outcomes: readonly Outcome[]): readonly Outcome[] {
 }
 
 /**
- * Returns two parts of a group that was refused, or nothing for a single record. The leader refuses the whole group if
- * the lock of a single record has ended. To find this record, the client sends the two parts, and divides the refused
- * part again. Without these repetitions, all records of the group would be delivered again.
+ * Splits a refused group of outcomes in two, or returns nothing if it covers only one record. The leader accepts or
+ * refuses a request's acknowledgements for a partition as a whole, so one record whose lock has ended makes it refuse
+ * them all. To get the valid ones through, the client sends each half in a separate request, and splits a refused half
+ * again. Otherwise all records of the group would be delivered again.
  */
 export const halvesOf = ({ outcomes, untilMs }: OutcomeGroup): readonly OutcomeGroup[] =>
   halve(outcomes).map((half) => ({ outcomes: half, untilMs }));

@@ -1,7 +1,8 @@
 /**
- * Opens a queue (a topic that a share group reads, KIP-932) for the simulator and for the AMQP server. This file
- * imports the code for queues directly, because loading code on demand takes real time, and a simulation runs in
- * virtual time. Other programs call the client's method `Bus.queue`, which loads the code for queues at the first read.
+ * Opens a queue: a topic that is read through a share group (KIP-932). Applications normally do this with `Bus.queue`,
+ * which imports the code for queues dynamically at the first read. This file imports that code statically, and is used
+ * by the AMQP server and the simulator. The simulator needs a static import because it runs in virtual time, and a
+ * dynamic import takes real time.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';

@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs of share groups (KIP-932). These APIs are separate from `api.ts`, because most web pages do not need
- * them and should not have to load them.
+ * The Kafka APIs for share groups (KIP-932). They are kept out of api.ts so that web pages that do not use share
+ * groups, which is most of them, do not have to load this code.
  */
 import {
   shareAcknowledgeRequest,

@@ -1,7 +1,7 @@
 /**
- * Implements a member of a share group. This class returns the keys and values of records as bytes, without decoding
- * them. membership/group-member.ts sends the heartbeats and receives the assigned partitions. queue-fetcher.ts fetches
- * the records from the leaders of these partitions.
+ * A member of a share group (KIP-932) that returns keys and values as undecoded bytes. It combines a `GroupMember`,
+ * which sends heartbeats and receives the partition assignment, with a `QueueFetcher`, which fetches records from the
+ * leaders of the assigned partitions.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { AcknowledgeType } from '@odradek/protocol';

@@ -1,8 +1,7 @@
 /**
- * Keeps track of a client's share session with one broker (KIP-932). This broker is the leader of the partitions in the
- * session. The broker remembers these partitions, so a request has to list only the partitions that the client adds or
- * removes. The session epoch rises by one with each request. The first request of a session cannot contain
- * acknowledgements.
+ * Keeps track of a client's share session with one partition leader (KIP-932). As in a fetch session, the broker
+ * remembers which partitions the client reads, so a request lists only those that were added or removed. Each request
+ * carries the session epoch, which increases by one per request.
  */
 
 /** A partition as requests name it. */
@@ -17,6 +16,7 @@ export interface SessionChange {
   readonly removed: readonly SharePartition[];
 }
 
+/** The epoch of the request that opens a session. This request cannot contain acknowledgements. */
 const NEW_SESSION_EPOCH = 0;
 const EPOCH_MAX = 2 ** 31 - 1;
 /** The epoch of the request that closes the session. */

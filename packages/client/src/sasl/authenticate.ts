@@ -1,6 +1,6 @@
 /**
- * Authenticates a connection. SaslHandshake chooses the mechanism, and SaslAuthenticate sends the tokens (KIP-152). If
- * the session has a time limit, login.ts authenticates again before the session ends (KIP-368).
+ * Authenticates a connection with SASL. The client selects a mechanism with a SaslHandshake request, and then exchanges
+ * tokens with the broker in SaslAuthenticate requests (KIP-152).
  */
 import {
   ErrorCode,
@@ -23,7 +23,10 @@ const authenticateApi = /*@__PURE__*/ api(saslAuthenticateRequest, saslAuthentic
 /** Sends a request over the connection that is being authenticated. */
 export type AskBroker = <In, Out>(api: Api<In, Out>, body: NoInfer<In>) => Promise<Out>;
 
-/** Resolves with the lifetime of the session in milliseconds; 0 for no limit. */
+/**
+ * Resolves with the lifetime of the session in milliseconds, or 0 for no limit. If there is a limit, login.ts
+ * re-authenticates before the session expires (KIP-368).
+ */
 export async function authenticate(
   host: ClientHost,
   sasl: SaslOptions,

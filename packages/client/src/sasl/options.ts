@@ -1,7 +1,7 @@
 /**
- * The options with which a client logs in to brokers that require SASL. The client logs in again before its SASL
- * session ends. `LoginTiming` sets how early this happens, and the timeout for each login request. `SaslOptions` adds
- * the mechanism and the credentials.
+ * The options for logging in to brokers that require SASL: the mechanism, the credentials and the timing. A SASL
+ * session can expire, so the client logs in again before it does. `LoginTiming` sets how early, and also the timeout of
+ * each login request.
  */
 export interface LoginTiming {
   /**

@@ -1,6 +1,6 @@
 /**
- * Creates the SASL tokens for PLAIN and OAUTHBEARER. A SASL token is one message of a login. With these mechanisms a
- * client sends only one such message.
+ * Builds the message (the SASL token) that a client sends to log in with PLAIN or OAUTHBEARER. Both mechanisms need
+ * only one message from the client.
  */
 import { utf8Encode } from '@odradek/protocol/core';
 

@@ -1,6 +1,6 @@
 /**
- * Loads the code for SASL when the first connection needs it. Only web pages use this file. Other programs use
- * at-once.ts. The entry `#sasl` in package.json chooses between the two files.
+ * Loads the SASL code lazily, the first time that a connection needs it. The `#sasl` import in package.json resolves to
+ * this file in browsers. Elsewhere it resolves to at-once.ts, which loads the SASL code at startup.
  */
 import { ConnectionLost } from '../errors.ts';
 import type { LoadLogin } from './at-once.ts';

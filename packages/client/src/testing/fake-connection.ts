@@ -1,6 +1,6 @@
 /**
- * A connection in memory that replaces a real one in tests of the client. The test gets the client's requests, and
- * sends responses with `deliver`.
+ * An in-memory connection for tests of the client. The test plays the broker: it receives the client's requests in a
+ * callback, and responds by calling `deliver`.
  */
 import { TransportError } from '@odradek/ports';
 import type { Connection, ConnectionHandler } from '@odradek/ports';

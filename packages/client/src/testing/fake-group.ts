@@ -1,7 +1,6 @@
 /**
- * A fake group coordinator, for tests of groups in which the broker assigns the partitions. The test sets the member's
- * epoch and assignment. The coordinator returns the epoch in each heartbeat response. It also returns the assignment if
- * the assignment has changed, or if the heartbeat lists the member's partitions.
+ * A fake group coordinator, for tests of groups in which the broker assigns the partitions. A test sets the member's
+ * epoch and assignment, and the coordinator reports them to the member in its heartbeat responses.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
@@ -46,7 +45,8 @@ export class FakeGroup {
       ([topic, partitions]) => ({ topicId: topicIdOf(topic), partitions }),
     );
     const text = JSON.stringify(topicPartitions);
-    // As a broker does: the answer has the assignment if it has changed, or if the heartbeat contains everything.
+    // As a broker does: every answer has the epoch, but it has the assignment only if that has changed, or if the
+    // heartbeat is a full one, which lists the member's partitions.
     const hasAssignment = report.owned !== undefined || text !== this.#told;
     if (errorCode === ErrorCode.NONE) this.#told = text;
     const lost = this.lostAnswers.shift();

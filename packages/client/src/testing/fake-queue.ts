@@ -1,7 +1,6 @@
 /**
- * Simulates share groups (KIP-932) for tests with the fake broker. Each member is assigned all partitions. A request
- * can contain several acknowledgements for a partition. If one acknowledgement is invalid, all of the request's
- * acknowledgements for that partition are refused, as in Apache Kafka.
+ * Simulates share groups (KIP-932) in the fake broker that the client's tests use. Each member is assigned all
+ * partitions.
  */
 import {
   AcknowledgeType,
@@ -235,6 +234,7 @@ export class FakeQueue {
     return ErrorCode.NONE;
   }
 
+  /** Applies a request's acknowledgements for one partition. If one is invalid, all are refused, as in Apache Kafka. */
   #settle(key: string, batches: Batches, memberId: string): ErrorCode {
     const settled = batches.flatMap(({ firstOffset, lastOffset, acknowledgeTypes }) =>
       Array.from({ length: lastOffset - firstOffset + 1 }, (_, at) => ({

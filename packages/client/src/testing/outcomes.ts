@@ -1,8 +1,6 @@
 /**
- * Returns the reaction of a state machine to each event in each state, as a table. An entry is the next state, or
- * 'stays' if the event has an effect but does not change the state. There is no entry if the state ignores the event,
- * or if the event cannot occur in that state. Tests compare the whole table, so a new state must also be added to the
- * expected table.
+ * A test helper that builds a table of how a state machine reacts to each event in each state. Tests compare the whole
+ * table with an expected one, so a state that is added to the machine must also be added to the test.
  */
 import { transition } from 'xstate';
 import type {
@@ -23,6 +21,10 @@ export type Stimulus =
   | { readonly rejected: unknown }
   | 'timeout';
 
+/**
+ * By state, then by event: the next state, or 'stays' if the event has an effect but does not change the state. There
+ * is no entry if the state ignores the event, or if the event cannot occur in that state.
+ */
 export type Outcomes = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export function outcomesOf(

@@ -1,6 +1,6 @@
 /**
- * Represents a single transaction. An application can send messages and a consumer group's offsets as part of the
- * transaction. At the end, the application commits or aborts the transaction.
+ * Represents a single transaction. An application sends messages and consumer group offsets through it, and then
+ * commits or aborts it.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { CompressionName } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Draws a statechart as nested boxes. Active states are coloured, and arrows show the possible transitions. The
- * property `highlighted` emphasises one transition. Screen readers get a nested list instead of the drawing.
+ * Draws a statechart as nested boxes. Active states are coloured, and arrows show the possible transitions. Screen
+ * readers get a nested list instead of the drawing.
  */
 import { LitElement, html, nothing, svg } from 'lit';
 import type { TemplateResult } from 'lit';
@@ -29,6 +29,7 @@ export class StatechartElement extends LitElement {
   declare active: readonly string[];
   /** The transitions that are possible now. */
   declare transitions: readonly Transition[];
+  /** The transition to emphasise in the drawing. */
   declare highlighted: Transition | undefined;
   declare protected arrows: readonly Arrow[];
   readonly #resizing = new ResizeObserver(() => this.#draw());

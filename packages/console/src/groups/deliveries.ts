@@ -1,7 +1,6 @@
 /**
- * Renders a table of a share group's failed deliveries. These are records that the group has received but has not
- * processed successfully. For each record, the table shows whether the broker will deliver the record again or has
- * stopped trying.
+ * Renders the web console's table of failed deliveries: records that a share group has received but not processed
+ * successfully. For each record, the table shows whether the broker will redeliver it or has given up.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,7 +1,5 @@
 /**
- * Collects the groups of the cluster with their state, offsets and lag. A consumer group has a committed offset for
- * each partition. A share group has a start offset instead. All records before the start offset are finished: the
- * broker does not deliver them to the group again.
+ * Collects the state, offsets and lag of the consumer groups and share groups in the cluster.
  */
 import type { Admin, GroupDescription, GroupType, TopicPartition } from '@odradek/client';
 
@@ -17,7 +15,10 @@ export interface GroupFacts {
 }
 
 export interface GroupPartition extends TopicPartition {
-  /** The committed offset, or the start offset of a share group. Undefined if there is none. */
+  /**
+   * The committed offset of a consumer group, or the start offset of a share group. The broker does not deliver records
+   * before the start offset to the share group again. Undefined if there is no offset.
+   */
   readonly offset: number | undefined;
   /** Undefined if the partition has no leader or the topic was deleted. */
   readonly logEndOffset: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Converts the bytes of keys and values to text. The console puts this text only into DOM text nodes, and never treats
- * it as HTML.
+ * Converts record keys and values from bytes to text for display in the web console. The text is only ever inserted
+ * into DOM text nodes, never parsed as HTML.
  */
 export type Format = 'auto' | 'text' | 'json' | 'hex';
 export const formats: readonly Format[] = ['auto', 'text', 'json', 'hex'];

@@ -1,7 +1,6 @@
 /**
- * A list that shows new records as they arrive, newest first. The list keeps the last ROWS_MAX records. Older records
- * are dropped, but remain in the count of received records. While the list is paused, it does not change, but new
- * records are still counted.
+ * Supplies the rows for the console's live view of a topic: records are listed as they arrive, newest first. The user
+ * can pause the list.
  */
 import { readTopic } from '@odradek/client';
 import type { Bus, ReadRecord } from '@odradek/client';
@@ -10,6 +9,7 @@ import { rowOf } from './record-row.ts';
 import type { RecordRow } from './record-row.ts';
 import type { RowSource } from './row-source.ts';
 
+/** The list keeps this many records. Older ones are dropped, but still count in `received`. */
 const ROWS_MAX = 2000;
 /** How often the list is redrawn. */
 const UPDATE_MS = 125;
@@ -65,6 +65,7 @@ export class LiveTail implements RowSource {
 
   setVisible(): void {}
 
+  /** Freezes the list. Records that arrive during the pause are still counted. */
   pause(): void {
     this.#paused ??= { rows: this.#latest.slice(), received: this.received };
     this.#options.onChange();

@@ -1,6 +1,6 @@
 /**
- * The records of a topic as a list. The list is divided into pieces of 200 rows, and a piece is loaded only when it is
- * visible. The pieces that were visible most recently stay in memory.
+ * Provides the rows for the web console's list of a topic's records. The rows are loaded in pieces of 200 as they
+ * scroll into view, and the most recently viewed pieces stay in memory.
  */
 import type { Bus } from '@odradek/client';
 import { readExisting } from './read-existing.ts';

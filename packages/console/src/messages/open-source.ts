@@ -1,6 +1,6 @@
 /**
- * The console shows the records of a topic in a list. This module chooses the source of the list's rows: the log
- * itself, a search, or a live tail. A live tail shows only new records.
+ * Chooses where the console's list of records gets its rows: directly from the topic's log (`LogWindow`), from a search
+ * (`RecordSearch`), or from new records as they arrive (`LiveTail`).
  */
 import type { Bus } from '@odradek/client';
 import { LiveTail } from './live-tail.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads ranges of offsets from a topic. Retention may delete records after the ranges were computed. Such records are
- * skipped.
+ * Reads the records in given offset ranges of a topic. If retention has deleted some of them since the caller chose the
+ * ranges, it skips those records instead of failing.
  */
 import { BrokerError, readRanges } from '@odradek/client';
 import type { Bus, ReadRangesOptions, ReadRecord } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Defines a row in the console's list of records. A row contains the partition and offset of a record. The key and the
- * value are both cut to their first bytes. The complete record is loaded when the user opens it.
+ * Defines a row in the console's list of records. A row is a summary of one record, with its partition, its offset, and
+ * only the first bytes of its key and value. The complete record is loaded when the user opens the row.
  */
 import type { ReadRecord } from '@odradek/client';
 

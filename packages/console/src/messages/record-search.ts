@@ -1,9 +1,9 @@
 /**
  * Searches a topic for records that match a filter. The list of results grows during the search.
  *
- * For a compacted topic, the console uses this search even if the user has set no filter. The ordinary list
- * (log-window.ts) has a row for each offset. Many of these rows would be empty, because compaction has removed their
- * records.
+ * The web console also uses this search, even without a filter, to list the records of a compacted topic. The console's
+ * usual list (log-window.ts) has one row per offset, so it would show an empty row for every record that compaction has
+ * removed.
  */
 import type { Bus } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';

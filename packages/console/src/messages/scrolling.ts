@@ -1,7 +1,7 @@
 /**
- * Computes which rows of a list are visible. Browsers limit the height of a page. In Firefox, the limit is 17 million
- * pixels. A long list can be too tall for a page. In that case, one pixel of the page stands for more than one pixel of
- * the list.
+ * Computes which rows of a list are visible at a given scroll position. Browsers limit the height of a page (to 17
+ * million pixels in Firefox), and a long list can exceed that limit. In that case the page is made shorter than the
+ * list, and a position on the page is scaled to a position in the list.
  */
 export const ROW_PX = 28;
 const PAGE_PX_MAX = 15_000_000;

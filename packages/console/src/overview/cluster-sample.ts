@@ -1,6 +1,6 @@
 /**
- * Sends Kafka requests to measure the whole cluster. The result of one measurement is a sample. A sample contains log
- * end offsets, the sizes of the logs, and the response times of the brokers. Two samples are needed to calculate rates.
+ * Takes a sample of the cluster's state with Kafka requests: log end offsets, log sizes and the response times of the
+ * brokers. Rates, such as records per second, are calculated from two samples.
  */
 import type { Admin, BrokerInfo } from '@odradek/client';
 

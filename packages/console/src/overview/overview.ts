@@ -1,7 +1,4 @@
-/**
- * This view of the web console shows the throughput, the response times and the state of replication for the whole
- * cluster. While the view is paused, it sends no requests.
- */
+/** The web console's overview of the whole cluster: throughput, response times and replication status. */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { History } from '../charts/history.ts';
@@ -56,6 +53,7 @@ export class OverviewElement extends View {
   readonly #responseTimes = new History();
   readonly #cluster = new Loaded(this, () => this.#load(), { everyMs: REFRESH_MS });
   #rates: readonly TopicRate[] = [];
+  /** While the user has paused the view, it sends no requests. */
   #isPaused = false;
 
   async #load(): Promise<ClusterSample> {

@@ -1,7 +1,4 @@
-/**
- * Defines the main element of the web console. The element shows a navigation bar and one view at a time. The property
- * `bus` is a client that is connected to the cluster.
- */
+/** The main element of the web console. It shows a navigation bar and one view at a time. */
 import { LitElement, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { Bus, Unsubscribe } from '@odradek/client';
@@ -52,7 +49,7 @@ export class ConsoleElement extends LitElement {
   };
   static override styles = [tokens, base, noticeStyles, consoleStyles];
 
-  /** Undefined while the page is still connecting. */
+  /** The client that is connected to the cluster. Undefined while the page is still connecting. */
   declare bus: Bus | undefined;
   /** Stores the current place in the console. The default does not change the page's address. */
   declare navigation: Navigation;

@@ -1,6 +1,6 @@
 /**
- * Loads data about the cluster for a Lit element. The data is requested either once or at regular intervals. The
- * request is not repeated while the page is hidden.
+ * A Lit controller that loads cluster data for an element, either once or by polling. Polling pauses while the page is
+ * hidden.
  */
 import type { ReactiveController, ReactiveControllerHost } from 'lit';
 

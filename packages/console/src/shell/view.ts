@@ -1,7 +1,7 @@
 /**
- * The base class of all views of the web console. The console gives each view a context and a route (the view's
- * address). The field `bus` of the context contains an Odradek client. Views access the cluster only through this
- * client. So the same views work with a remote broker and with a broker that runs in the web page.
+ * The base class of all views of the web console. Each view receives a route, which is its address within the console,
+ * and a context. Views access the cluster only through the Odradek client in `context.bus`, so they work both with a
+ * remote broker and with a broker that runs in the web page.
  */
 import { LitElement } from 'lit';
 import type { CSSResultGroup } from 'lit';

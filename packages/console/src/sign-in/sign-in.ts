@@ -1,6 +1,6 @@
 /**
- * The form for signing in. The form does not store the credentials. It passes them to `submit`, and is removed after
- * the user has signed in.
+ * The sign-in form of the web console. It passes the credentials to its `submit` callback and does not store them. Once
+ * the user has signed in, the form is removed.
  */
 import { LitElement, css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * The state machine of one consumer group (KIP-848), with Kafka's states. The class in consumer-group.ts sends an event
- * when the members of the group have changed.
+ * The state machine of one consumer group (KIP-848), with the same states as in Kafka. consumer-group.ts sends the
+ * machine an event when the members of the group have changed.
  */
 import { assign, setup } from 'xstate';
 import type { ConsumerGroupPhase } from './group-state.ts';

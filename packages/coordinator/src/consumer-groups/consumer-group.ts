@@ -1,8 +1,8 @@
 /**
- * Manages one consumer group: its state, the deadlines of its members, and its pending changes. A request that changes
- * the group takes effect in memory at once. The change is also appended to the log of __consumer_offsets, and is
- * pending until it is committed in that log. The response is sent only then. A heartbeat that changes nothing is
- * answered at once.
+ * Manages one consumer group (KIP-848): its state and the timeouts of its members. When a request changes the group,
+ * the change takes effect in memory at once and is appended to __consumer_offsets. The change is pending until its
+ * records are committed, and only then is the response sent. A heartbeat that changes nothing is answered as soon as no
+ * earlier change is pending.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,8 +1,8 @@
 /**
- * Manages the consumer groups of one partition of __consumer_offsets. For a group with members, the coordinator keeps a
- * state machine, deadlines, and pending changes (consumer-group.ts). A change is pending until its records are
- * committed in the partition's log. For an empty group, the coordinator keeps only the state that is recorded in the
- * partition (group-state.ts).
+ * Manages all consumer groups (KIP-848) that are stored in one partition of __consumer_offsets. Every group has a
+ * `ConsumerGroupState` (group-state.ts), which is built from its records in that partition. A group with members also
+ * has a `ConsumerGroup` (consumer-group.ts), which runs its state machine, watches the timeouts of its members, and
+ * tracks the changes that are not yet committed to the log.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';

@@ -1,8 +1,10 @@
 /**
- * Encodes and decodes the subscriptions and assignments of group members that use the classic protocol
- * (ConsumerProtocolSubscription and ConsumerProtocolAssignment). The coordinator needs these formats because a group
- * with the new protocol (KIP-848) can also have classic members. The coordinator also uses the formats to remove paused
- * topics from the assignments of a classic group. A topic is paused while it moves to another cluster.
+ * Encodes and decodes the subscriptions and assignments of the classic group protocol (ConsumerProtocolSubscription and
+ * ConsumerProtocolAssignment). The coordinator needs to understand these formats in two cases:
+ *
+ * - A group that uses the new protocol (KIP-848) also has classic members.
+ * - A topic is paused because it is moving to another cluster. The coordinator then removes the topic from the
+ *   assignments of classic groups.
  */
 import { decode, MalformedFrame, write } from '@odradek/protocol';
 import { array, bytes, int32, message, string } from '@odradek/protocol/schema';

@@ -1,6 +1,6 @@
 /**
- * Keeps a count for each name. For example, the name is a topic, and the count is the number of members that subscribe
- * to the topic. A name is removed when its count reaches 0.
+ * A map from names to counts, for example from each topic name to the number of members that subscribe to the topic. An
+ * entry is removed when its count reaches 0.
  */
 export class Counts {
   readonly #counts = new Map<string, number>();

@@ -1,7 +1,7 @@
 /**
- * A draft is a list of records that describe how one request changes a group. Each record is applied to the state in
- * memory at once, so that later steps of the same request see it. The draft also contains the records that undo the
- * change if the append to the log fails.
+ * A draft collects the __consumer_offsets records for the changes that one request makes to a consumer group. Each
+ * record is applied to the group's in-memory state as it is added, so later steps of the same request see its effect.
+ * The draft also collects undo records, which restore the previous state if the append to the log fails.
  */
 import type { GroupMetadataRecord } from '../records/records.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';

@@ -1,7 +1,7 @@
 /**
- * Holds the state of one consumer group in memory. The coordinator stores the group's changes as records in
- * __consumer_offsets. Only `replay` changes the state, by applying one of these records. After a restart, the
- * coordinator reads the same records and applies them again. So a restart leads to the same state.
+ * Holds the state of one consumer group in memory. The coordinator writes every change of the group as a record to
+ * __consumer_offsets, and the state changes only when `replay` applies such a record. Replaying the stored records
+ * after a restart therefore restores the same state.
  */
 import type { Uuid } from '@odradek/protocol';
 import { Counts } from './counts.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads and writes the record ConsumerGroupMemberMetadataValue, which stores the subscription of a group member.
- * schemas.ts does not describe this record, because Odradek's schemas cannot express the record's tagged field. The
- * field contains a struct or null, and Kafka encodes the null as a zero byte.
+ * Encodes and decodes ConsumerGroupMemberMetadataValue, the record in __consumer_offsets that stores the subscription
+ * of a group member. Unlike the records in schemas.ts, it has its own codec, because Odradek's schemas cannot express
+ * its tagged field, a nullable struct.
  */
 import { decode, write, Writer } from '@odradek/protocol';
 import type { Reader } from '@odradek/protocol';
@@ -9,6 +9,7 @@ import type { MemberSubscription } from './group-records.ts';
 import { classicMemberMetadata, VALUE_VERSION } from './schemas.ts';
 
 const CLASSIC_TAG = 0;
+/** The tagged field contains a struct or null. Kafka encodes the null as a zero byte. */
 const NULL_MARK = 0;
 const VALUE_MARK = 1;
 

@@ -1,6 +1,6 @@
 /**
- * Immutable sets of partitions, grouped by topic id. A set never changes, so the same set can be used in the state of a
- * group, in a record and in a response.
+ * Sets of partitions, grouped by topic id. The sets are immutable, so a group's state, a log record and a response can
+ * all refer to the same one.
  */
 import type { Uuid } from '@odradek/protocol';
 

@@ -1,9 +1,9 @@
 /**
- * Brings a member's current assignment closer to the member's target assignment. A partition moves to another member in
- * three steps, so that it never has two owners:
+ * Moves a consumer group member from its current assignment towards its target assignment (KIP-848). A partition passes
+ * from one member to another in three steps, so that it never has two owners:
  *
- * 1. The coordinator tells the owner to give up the partition.
- * 2. The owner reports that it no longer has the partition.
+ * 1. The coordinator tells the old owner to give up the partition.
+ * 2. The old owner reports that it no longer has the partition.
  * 3. The new owner gets the partition.
  */
 import type { Uuid } from '@odradek/protocol';

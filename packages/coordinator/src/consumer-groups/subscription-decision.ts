@@ -1,6 +1,6 @@
 /**
- * Builds the records for __consumer_offsets when a member of a consumer group has a new subscription, or when the
- * member is removed. A member sends its subscription (topics, rack, assignor) in its heartbeats.
+ * A member of a consumer group sends its subscription (topics, rack, assignor) in its heartbeats. This file builds the
+ * records to write to __consumer_offsets when a member joins, changes its subscription or is removed.
  */
 import { AWAY_EPOCH, JOINING_EPOCH } from './heartbeat-check.ts';
 import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts';

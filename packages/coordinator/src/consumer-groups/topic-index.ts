@@ -1,6 +1,6 @@
 /**
- * Finds the groups that subscribe to a topic, so that these groups can react when the topic changes. Each group reports
- * changes of its subscriptions to this index.
+ * An index from topics to the groups that subscribe to them, used to find the groups that must react when a topic
+ * changes. Each group updates the index when its subscriptions change.
  */
 import type { TopicListener } from './subscribed-topics.ts';
 import type { TopicInfo, TopicSource } from './topic-source.ts';

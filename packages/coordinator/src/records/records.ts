@@ -1,8 +1,10 @@
 /**
- * Defines the records of the group coordinator, and encodes and decodes them. In memory, a record is an object. When a
- * coordinator writes a record, it encodes the object for the log and applies the original object to the coordinator's
- * state. When a coordinator loads the log, it decodes each record and applies the decoded object. Both cases must lead
- * to the same state, so the decoded object must equal the original object.
+ * Defines the records that the group coordinator stores in __consumer_offsets, and converts them between objects and
+ * bytes.
+ *
+ * Encoding and then decoding a record must give an equal object. The coordinator that writes a record applies the
+ * original object to its state, while a coordinator that later loads the log applies the decoded one, and both must
+ * reach the same state.
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

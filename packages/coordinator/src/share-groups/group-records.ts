@@ -1,6 +1,6 @@
 /**
- * The records of share groups in __consumer_offsets. Each record contains the complete new value of its key. The value
- * null deletes the key.
+ * Defines the records that store the state of share groups in __consumer_offsets. Each record replaces the whole value
+ * of its key, and a null value (a tombstone) deletes the key.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { Partitions } from '../consumer-groups/partitions.ts';

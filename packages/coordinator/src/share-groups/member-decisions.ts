@@ -1,7 +1,7 @@
 /**
  * Decides how a share group reacts when a member sends a heartbeat or leaves. A decision is either an error or a list
- * of records for __consumer_offsets. The coordinator applies these records to the state of the group. Then it creates
- * the response from the new state.
+ * of records to write to __consumer_offsets. The coordinator applies these records to the group's state, and then
+ * builds its response to the member from the new state.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { ShareGroupHeartbeatRequest } from '@odradek/protocol';

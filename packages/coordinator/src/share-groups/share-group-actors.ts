@@ -1,6 +1,6 @@
 /**
- * Creates an XState actor for each share group when the group gets its first member. To save memory, all actors use the
- * same state machine.
+ * Creates the XState actors that run the state machine of share groups. A group gets its own actor when its first
+ * member joins. To save memory, all actors share one definition of the machine.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

@@ -1,7 +1,6 @@
 /**
- * The state of one share group in memory. Only `replay` changes the state, by applying one record of the coordinator's
- * log. The coordinator applies each record before the record is committed. If the commit fails, the coordinator undoes
- * the change.
+ * The in-memory state of one share group. It changes only through `replay`, which applies one record of the group
+ * coordinator's log.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { Partitions } from '../consumer-groups/partitions.ts';
@@ -31,7 +30,10 @@ export class ShareGroupState {
     this.groupId = groupId;
   }
 
-  /** Applies a record, and returns a record that restores the previous value. */
+  /**
+   * Applies a record, and returns a record that restores the previous value. The coordinator applies each record before
+   * it is committed, and undoes the change if the commit fails.
+   */
   replay(record: ShareGroupRecord): ShareGroupRecord {
     switch (record.type) {
       case 'shareGroupEpoch': {

@@ -1,7 +1,7 @@
 /**
- * Holds one share group: its state, the sessions of its members, and the changes that are not yet fully replicated. A
- * request immediately changes the group in memory. The change is then written to __consumer_offsets as records. The
- * response is sent when these records are committed (fully replicated).
+ * Manages one share group (KIP-932): its state, the sessions of its members, and its uncommitted changes. A change
+ * takes effect in memory immediately and is then written to __consumer_offsets. The request that caused it is answered
+ * once that write is committed, that is, fully replicated.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,9 +1,10 @@
 /**
- * The list of partitions for which the share coordinator stores the state of a share group. When the group is deleted,
- * the states of all partitions in this list are deleted, too.
+ * The share coordinator stores a delivery state for each partition that a share group reads. The group keeps a list of
+ * these partitions, so that their states can be deleted when the group is deleted. The functions in this file query and
+ * update that list.
  *
- * The list is never incomplete: a partition is added before its state is created, and removed after its state was
- * deleted.
+ * Every partition that has a stored state is on the list: it is added before its state is created, and removed only
+ * after its state has been deleted.
  */
 import type { Uuid } from '@odradek/protocol';
 import { ascending } from '../consumer-groups/partitions.ts';

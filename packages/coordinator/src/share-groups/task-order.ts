@@ -1,6 +1,7 @@
 /**
- * Runs tasks one after the other. A share group has a delivery state for each partition that it reads. The tasks that
- * create and delete these states must not overlap. Otherwise a state that was just created could be deleted.
+ * Runs asynchronous tasks one at a time. A share group has a delivery state for each partition that it reads, and uses
+ * this class to create and delete those states in order. Otherwise a deletion could overlap with a creation and remove
+ * the state that was just created.
  */
 export class TaskOrder {
   #last: Promise<unknown> = Promise.resolve();

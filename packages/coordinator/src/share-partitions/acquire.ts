@@ -1,9 +1,6 @@
 /**
- * Selects the records that a member of a share group gets from a partition. The member first gets the records that must
- * be delivered again, and then new records. Each record has a limited number of delivery attempts. If the member fails
- * because of one bad record, all records in the same delivery lose an attempt. The bad record could thus use up the
- * attempts of the other records. To prevent this, records that have failed several times are delivered in smaller and
- * smaller sets.
+ * Selects the records that a member of a share group acquires from a partition. The member first gets records that are
+ * due for redelivery, and then records that have never been delivered.
  */
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';
@@ -83,9 +80,10 @@ export const throttledFrom = (deliveriesMax: number): number =>
   Math.max(2, Math.ceil(deliveriesMax / 2));
 
 /**
- * How many records with this number of deliveries are delivered together. If one record makes the member fail, the
- * failed attempt also counts for all records that were delivered together with this record. So the records are
- * delivered in smaller and smaller groups. At the last attempt, each record is delivered alone.
+ * How many records with this delivery count are delivered together. Each record has a limited number of delivery
+ * attempts. If one bad record makes the member fail, all records that were delivered with it lose an attempt, too. To
+ * keep the bad record from using up their attempts, records that have failed several times are delivered in smaller and
+ * smaller groups. At the last attempt, each record is delivered alone.
  */
 export const deliveriesAtOnce = (
   { deliveryCount, companions }: Pick<RecordRange, 'deliveryCount' | 'companions'>,

@@ -1,7 +1,8 @@
 /**
- * Tracks the delivery states of the records in a share partition. A range is a sequence of consecutive records that
- * have the same state. The files acquire.ts and acknowledge.ts decide how the states change. A record is finished when
- * its final state (acknowledged or archived) has been written to storage.
+ * Tracks the delivery state of each record in a share partition (a partition as read by one share group). Consecutive
+ * records with the same state are kept as one range. acquire.ts and acknowledge.ts decide how the states change.
+ *
+ * A record is called finished once its final state (acknowledged or archived) has been written to storage.
  *
  * Invariants:
  *

@@ -1,7 +1,6 @@
 /**
- * A sorted list of offset ranges that do not overlap. The list is divided into short arrays, so an insertion or a
- * removal shifts only a few ranges. This keeps changes fast even with hundreds of thousands of ranges. A caller may
- * change the offsets of a range in place if the order stays the same.
+ * A sorted list of non-overlapping offset ranges. It is stored as many short arrays (pieces), so an insertion or a
+ * removal shifts only a few elements and stays fast even with hundreds of thousands of ranges.
  */
 export interface OffsetRange {
   readonly first: number;
@@ -11,6 +10,7 @@ export interface OffsetRange {
 /** A piece that grows longer is divided. */
 const PIECE_LENGTH_MAX = 128;
 
+/** A caller may change the offsets of a stored range in place, as long as the order of the ranges stays the same. */
 export class OrderedRanges<Range extends OffsetRange> {
   /** No piece is empty. */
   readonly #pieces: Range[][] = [];

@@ -1,7 +1,6 @@
 /**
- * Creates an XState actor for each share partition of a broker. To save memory, all actors share one state machine. So
- * all actors run the same action functions, and each action first looks up the share partition that belongs to the
- * calling actor.
+ * Creates an XState actor for each share partition of a broker. To save memory, all actors share one state machine
+ * definition (share-partition.machine.ts), including its actions.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';
@@ -23,6 +22,7 @@ export class SharePartitionActors {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    // The actions are shared, so each one first looks up the share partition that belongs to the calling actor.
     const owner = (self: object): SharePartitionEffects => this.#owners.get(self)!;
     this.#logic = sharingStates(sharePartitionMachine).provide({
       actions: {

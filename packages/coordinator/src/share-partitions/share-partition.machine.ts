@@ -3,12 +3,11 @@
  * members of one share group (KIP-932). The state machine runs on the leader of the partition, and has these states:
  *
  * - loading: the leader reads the stored delivery state of the records.
- * - active: members get records.
- * - fenced: this broker has stopped the deliveries, for example because another broker leads the partition.
+ * - active: records are delivered to the members.
+ * - fenced: this broker has stopped delivering, for example because another broker now leads the partition.
  * - failed: the stored delivery state could not be read.
  *
- * After `fenced` or `failed`, the next fetch creates a new state machine. Deliveries are too frequent to send each one
- * to the state machine as an event.
+ * The states `fenced` and `failed` are final. The next fetch creates a new state machine.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import { assign, setup } from 'xstate';
@@ -71,6 +70,7 @@ export const sharePartitionMachine = setup({
         'state.unreadable': { target: 'failed', actions: noteError },
       },
     },
+    // Deliveries are too frequent to send each one to the state machine as an event.
     active: { tags: 'active' },
     fenced: { type: 'final', tags: 'fenced' },
     failed: { type: 'final', tags: 'failed' },

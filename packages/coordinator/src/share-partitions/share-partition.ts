@@ -1,7 +1,8 @@
 /**
- * Delivers the records of one partition to the members of one share group. This class runs on the leader of the
- * partition. The leader responds to a member's acknowledgement only after the share coordinator has stored the result.
- * A new leader loads the stored results, so it does not deliver acknowledged or archived records again.
+ * Delivers the records of one partition to the members of one share group. This class runs on the partition's leader,
+ * and tracks the delivery state of the records. When a member acknowledges records, it gets a response only after the
+ * share coordinator has stored their new state. A new leader loads the stored state, so it does not redeliver
+ * acknowledged or archived records.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

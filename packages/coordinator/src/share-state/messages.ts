@@ -1,6 +1,6 @@
 /**
- * Defines type aliases for the responses of the share coordinator. The types are derived from the message definitions
- * in the protocol package. In these types, a response may omit a field. The field then has its default value.
+ * Types for the responses of the share coordinator, derived from the message definitions in the protocol package. The
+ * coordinator may omit any field that has its default value.
  */
 import type {
   deleteShareGroupStateResponse,

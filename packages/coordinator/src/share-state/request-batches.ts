@@ -1,7 +1,7 @@
 /**
- * Combines requests about share partitions, so that share coordinators get fewer and larger requests. Requests for one
- * share group are sent together if they are made in the same turn of the event loop. If a coordinator has too many
- * requests in progress, new requests wait and are combined, too.
+ * Batches the requests to share coordinators, so that they get fewer and larger requests. Each call of `send` concerns
+ * one share partition (a topic partition as read by one share group). Calls for the same coordinator and the same group
+ * are combined into one request.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
@@ -84,6 +84,10 @@ export class RequestBatches<
     return queue;
   }
 
+  /**
+   * Sends in a microtask, so that all calls made until then can be combined. While the coordinator has too many
+   * in-flight requests, new calls stay in the queue and are combined later.
+   */
   #schedule(to: To, queue: RequestQueue<Part, Answer>): void {
     if (queue.isScheduled || queue.inProgress >= IN_PROGRESS_MAX) return;
     queue.isScheduled = true;

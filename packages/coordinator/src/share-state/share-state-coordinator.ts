@@ -1,8 +1,7 @@
 /**
- * The share coordinator stores how far share groups have read each partition (KIP-932). This progress is stored as
- * records in the topic __share_group_state. The broker that leads a partition of __share_group_state is the share
- * coordinator for all progress that is stored there. Only brokers send requests to the share coordinator, for example
- * WriteShareGroupState.
+ * The share coordinator stores how far each share group has read each partition (KIP-932), as records in the topic
+ * __share_group_state. Each partition of that topic is managed by the share coordinator on the broker that leads it.
+ * The coordinator's requests, such as WriteShareGroupState, come only from brokers.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

@@ -1,8 +1,6 @@
 /**
- * In a share group, each record has a delivery state. This file merges new states into the stored states. The new state
- * of a record always replaces the stored state, even if the stored state was final (acknowledged or archived). For
- * example, suppose that the share coordinator stores an acknowledgement, but the partition leader never receives the
- * coordinator's response. The leader then delivers the record again, so the state of the record changes again.
+ * The share coordinator stores the delivery states of a share partition as state batches: ranges of offsets whose
+ * records have the same delivery state and delivery count. This module merges updates into the stored batches.
  */
 import type { StateBatch } from '../share-partitions/persister.ts';
 
@@ -12,6 +10,10 @@ export type StateBatches = readonly StateBatch[];
 /**
  * Returns all batches without the offsets below `startOffset`. `stored` must be in order. The costs depend on `changed`
  * and on the stored batches between its first and last offset; the other ones are only copied.
+ *
+ * A changed state always replaces the stored one, even a final one (acknowledged or archived). For example, the share
+ * coordinator may store an acknowledgement, but its response never reaches the partition leader. The leader then
+ * delivers the record again, so the record's state changes again.
  */
 export function mergeBatches(
   stored: StateBatches,

@@ -1,7 +1,7 @@
 /**
- * Sends requests to the share coordinators to read and change the states of share partitions. The state of a share
- * partition says which records a share group has finished processing in one topic partition. After a temporary error, a
- * request is repeated for a limited time. Requests for the same coordinator are sent together.
+ * The client through which a broker reads and changes the state that share coordinators store. For each share group and
+ * topic partition (a share partition), this state says which records the group has finished processing. Requests to the
+ * same coordinator are batched, and retriable errors are retried for a limited time.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

@@ -1,7 +1,7 @@
 /**
- * The topic __share_group_state stores the states of share partitions. A share partition is one share group's view of a
- * topic partition. A shard represents one partition of __share_group_state that this broker leads. The shard keeps the
- * committed states in memory, and tracks the appends in progress.
+ * The share coordinator stores the state of each share partition (a topic partition as read by one share group) in the
+ * topic __share_group_state. A `StateShard` manages one partition of that topic while this broker is its leader. It
+ * keeps the committed states in memory and tracks in-flight appends.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from '../append-queue.ts';

@@ -1,9 +1,10 @@
 /**
- * A table with the states of share partitions. A share partition is a topic partition as one share group sees it. The
- * states are stored in the topic __share_group_state. Each partition of __share_group_state has its own table. In the
- * log of such a partition, a state consists of one snapshot and the updates that follow the snapshot. The table sorts
- * the states by the log offsets of their snapshots. Records before the oldest of these snapshots can be deleted from
- * the log.
+ * An in-memory table of the states that are stored in one partition of __share_group_state. Each state belongs to one
+ * share partition (a topic partition as read by one share group).
+ *
+ * In the log, a state consists of a snapshot record and the update records that follow it. The table is ordered by the
+ * log offsets of these snapshots, so its first entry shows how much of the log is still needed: all earlier records can
+ * be deleted.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';

@@ -1,6 +1,6 @@
 /**
- * A simulated broker for tests of the transaction coordinator. This broker keeps all partitions of __transaction_state
- * in one log. The broker also simulates the partition leaders, which accept or refuse transaction markers.
+ * A fake broker that hosts the transaction coordinator in tests. It stores the coordinator's records, and it simulates
+ * the partition leaders to which the coordinator sends transaction markers.
  */
 import { silentLogger } from '@odradek/ports';
 import type { Compression } from '@odradek/ports';
@@ -32,6 +32,7 @@ export class FakeTransactionHost implements TransactionHost {
   readonly markers: string[] = [];
   /** Partitions whose leader refuses markers, with the error code. A 'silent' leader does not answer. */
   readonly markerErrors = new Map<string, ErrorCode | 'silent'>();
+  /** One log for all partitions of __transaction_state. */
   readonly #log: Uint8Array[] = [];
   #held: (() => void)[] = [];
   #nextProducerId = 0;

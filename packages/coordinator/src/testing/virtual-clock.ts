@@ -1,7 +1,5 @@
 /**
- * A clock for tests. Its time changes only when a test calls `advance` or `suspend`. `advance` runs all timers that
- * become due, one after the other. After each timer, `advance` lets pending promise callbacks run. `suspend` simulates
- * a process that is paused for a while, so timers run late.
+ * A clock for tests, whose time changes only when a test calls `advance` or `suspend`.
  */
 import type { Clock } from '@odradek/ports';
 
@@ -40,6 +38,7 @@ export class VirtualClock implements Clock {
     return this.#timers.size;
   }
 
+  /** Runs the timers that become due, one after the other, and lets pending promise callbacks run after each. */
   async advance(byMs: number): Promise<void> {
     const untilMs = this.#nowMs + byMs;
     await this.settle();

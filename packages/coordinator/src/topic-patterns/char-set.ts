@@ -1,7 +1,6 @@
 /**
- * Implements sets of characters. They are used in the regular expressions that select topics. Topic names have only
- * ASCII characters, so each set is a table of 128 entries. If a pattern contains a character that is not ASCII, this
- * character matches nothing.
+ * Character sets, such as `[a-z]` or `\d`, for the regular expressions that select topics. Topic names contain only
+ * ASCII characters, so each set is a table of 128 entries, and a non-ASCII character in a pattern matches nothing.
  */
 export const CHARS = 128;
 

@@ -1,7 +1,7 @@
 /**
- * Compiles a parsed regular expression into a list of steps. A step is one instruction for matching, such as the test
- * of one character. Each step contains the indexes of the possible next steps. A repetition such as `a{1000}` becomes a
- * thousand steps. An expression that needs more than 10,000 steps is refused.
+ * Compiles a parsed regular expression into a program for matching. The program is a list of instructions, called
+ * steps, each of which does something simple, such as testing one character, and points to its possible successors.
+ * Repetitions are unrolled, so `a{1000}` becomes a thousand steps. A program may have at most 10,000 steps.
  */
 import type { CharSet } from './char-set.ts';
 import type { Assertion, PatternNode } from './parse-pattern.ts';

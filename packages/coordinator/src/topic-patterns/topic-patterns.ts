@@ -1,7 +1,7 @@
 /**
- * Finds the topics that match the subscription patterns (regular expressions) of consumer groups. Groups with the same
- * pattern share one list of topics. When a topic is created, its name is compared with each pattern. Existing topics
- * are not compared again.
+ * Finds the topics that match the subscription patterns (regular expressions) of consumer groups. The matches are
+ * cached per pattern, so groups with the same pattern share them. When a topic is created, only its name is tested
+ * against the cached patterns, without going through all topics again.
  */
 import { PatternError } from './pattern-error.ts';
 import { TopicPattern } from './topic-pattern.ts';

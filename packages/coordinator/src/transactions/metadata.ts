@@ -1,6 +1,6 @@
 /**
- * The state of a transactional id. The fields have the same names as in Kafka. Each record in the transaction log
- * contains the complete new state.
+ * The state that the transaction coordinator keeps for each transactional id, with the same field names as in Kafka.
+ * Each record in the transaction log contains the complete state after a change.
  */
 
 /**

@@ -1,11 +1,7 @@
 /**
- * The transaction coordinator stores the state of each transactional id in __transaction_state. The state contains the
- * current producer, the partitions of the transaction, and the outcome. Each id is stored in one partition of
- * __transaction_state. The leader of that partition is the coordinator for the id.
- *
- * A producer may start a transaction while its previous transaction is still ending. Kafka then refuses the producer's
- * request at once, with the error CONCURRENT_TRANSACTIONS. Odradek's coordinator lets the request wait, and returns
- * that error only after a timeout.
+ * The transaction coordinator stores the state of each transactional id: its current producer, the partitions in its
+ * transaction, and the transaction's outcome. Each id maps to one partition of __transaction_state, and the broker that
+ * leads this partition is the coordinator for the id.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';

@@ -1,9 +1,11 @@
 /**
- * One partition of __transaction_state that this broker leads. A `TransactionShard` holds the state of each
- * transactional id, according to the records below the high watermark. The shard also tracks the changes that are still
- * being written to the log. When the decision to commit or abort a transaction is in the log, the shard sends a commit
- * or abort marker to each partition of the transaction. Then the shard completes the transaction. If another broker
- * becomes the leader before the transaction is complete, the new leader completes it.
+ * A `TransactionShard` is the part of the transaction coordinator that manages one partition of __transaction_state,
+ * while this broker leads that partition. It holds the state of each transactional id as of the high watermark, and
+ * tracks the changes that are still being written.
+ *
+ * Once the decision to commit or abort a transaction is in the log, the shard sends a marker to each partition in the
+ * transaction, and then records the transaction as complete. If leadership moves to another broker before that, the new
+ * leader completes the transaction.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';

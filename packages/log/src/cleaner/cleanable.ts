@@ -1,7 +1,7 @@
 /**
- * Computes which part of a log the next compaction can clean, and how urgent the compaction is. Everything below the
- * first dirty offset is already clean. Three parts of the log have to wait for a later compaction: the active segment,
- * the records above the last stable offset, and the records that are younger than min.compaction.lag.ms.
+ * Computes which part of a log the next compaction can clean, and how urgent that compaction is. The cleanable part
+ * begins at the first dirty offset, below which the log is already compacted. It excludes the active segment, records
+ * above the last stable offset, and records younger than min.compaction.lag.ms.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * A map from each key to its last offset, for one round of compaction. When the map reaches `bytesMax`, the rest of the
- * log waits for the next round. The map stores complete keys, so that two keys are never confused. Kafka's map stores
- * only a 16-byte digest of each key.
+ * Maps each record key to its last offset in the log, for one round of compaction. The map has a memory limit. Once it
+ * is full, the rest of the log is left for the next round. Unlike Kafka's map, which stores a 16-byte digest of each
+ * key, this one stores complete keys, so two keys can never be confused.
  */
 /** The memory for one entry, without its key. */
 const ENTRY_BYTES = 24;

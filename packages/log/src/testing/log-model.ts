@@ -1,6 +1,6 @@
 /**
- * Runs operations on one log, and keeps a list of the records that the log must contain. After a crash or a clean stop,
- * `afterStop` checks the log.
+ * A model of a partition's log, for tests. The model runs operations on a real log and tracks which records that log
+ * must contain. After a crash or a clean shutdown, `afterStop` compares the log with the model.
  */
 import {
   BatchView,

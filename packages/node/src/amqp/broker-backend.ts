@@ -1,9 +1,10 @@
 /**
- * Connects a broker's AMQP server to the brokers of the cluster. Each connection to a broker acts for one logged-in
- * user, or for the AMQP server itself. The AMQP server has neither the user's password nor the user's keys, so it only
- * tells each broker the user's name. A remote broker trusts this name only after checking that the connection comes
- * from a broker of the cluster (listen-http.ts). If the cluster uses TLS, the connecting side must present a broker's
- * certificate to pass this check.
+ * Connects a broker's AMQP server to the brokers of the cluster, as a Kafka client. Each connection acts either for one
+ * logged-in AMQP user or for the AMQP server itself.
+ *
+ * The AMQP server does not have the user's password or keys, so it only passes on the user's name. A remote broker
+ * trusts that name only after checking that the connection comes from another broker of the cluster (listen-http.ts).
+ * With TLS, this check requires a broker's certificate.
  */
 import type { Backend, User } from '@odradek/amqp';
 import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';

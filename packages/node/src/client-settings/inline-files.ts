@@ -1,6 +1,7 @@
 /**
- * Replaces the names of keystore and truststore files in a client's settings with the certificates and keys in these
- * files. So the settings also work on another machine, for example in a broker that connects to another cluster.
+ * Makes a client's settings independent of local keystore and truststore files, by replacing each file name with the
+ * certificates and keys that the file contains. The settings can then be used on another machine, for example by a
+ * broker that connects to another cluster.
  */
 import { readClientSecurity } from './client-security.ts';
 import type { ClientSettings } from './settings.ts';

@@ -1,7 +1,7 @@
 /**
- * The version of the module `odradek/bus` that Node loads, for example when a server renders a web page. In a browser,
- * `openBus` connects a client to a broker that all tabs share. This broker can run only in a browser. So in Node,
- * `openBus` always rejects, and the error explains the reason.
+ * The stub that Node loads for `odradek/bus`, for example during server-side rendering. The real `openBus` connects to
+ * a broker that runs in the browser and is shared by all tabs. Node cannot run that broker, so here `openBus` always
+ * rejects with an error that explains why.
  */
 export { topic } from '@odradek/client';
 

@@ -1,6 +1,6 @@
 /**
- * A gateway forwards its clients' requests to a Kafka cluster. This file sends these requests to the cluster's brokers,
- * using Odradek's client.
+ * Connects a gateway to the Kafka cluster behind it. The gateway receives requests from its clients, and this file
+ * forwards them to the cluster's brokers through Odradek's client library.
  */
 import { PeerError, RequestNotSentError, type Upstream } from '@odradek/broker/gateway';
 import {

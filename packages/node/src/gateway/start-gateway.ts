@@ -1,6 +1,6 @@
 /**
- * Starts a gateway in Node, and opens the gateway's network listeners. A gateway accepts clients and forwards their
- * requests to a Kafka cluster. This module closes the listeners after the gateway has stopped.
+ * A gateway accepts client connections and forwards their requests to a Kafka cluster. This module starts a gateway in
+ * Node, opens its network listeners, and closes them once the gateway has stopped.
  */
 import { Gateway, type ClientLogin } from '@odradek/broker/gateway';
 import type { SaslOptions } from '@odradek/client';

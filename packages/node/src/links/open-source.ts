@@ -1,6 +1,6 @@
 /**
- * Connects a cluster link to its source. The source is the cluster from which the link copies topics. The settings of
- * the link contain the login for the source.
+ * A cluster link copies topics from another cluster, called its source. This file connects to the source, using the
+ * credentials in the link's settings.
  */
 import type { OpenLinkSource } from '@odradek/broker/links';
 import { Cluster } from '@odradek/client';

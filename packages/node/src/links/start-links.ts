@@ -1,6 +1,6 @@
 /**
- * A link copies topics from another cluster. This module enables links in a broker. The code for copying is loaded when
- * the first link runs. So brokers without links start faster.
+ * Adds support for links to a broker. A link copies topics from another cluster. The code that does the copying is
+ * loaded on first use, so that brokers without links start faster.
  */
 import type { Broker } from '@odradek/broker';
 import { LinkManager, type LinkRunner } from '@odradek/broker/links';

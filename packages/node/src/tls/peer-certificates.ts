@@ -1,7 +1,7 @@
 /**
- * Checks the TLS certificate of a client that wants to join the cluster as a broker. The certificate must have the same
- * subject as this broker's certificate, or belong to a super user. The check is strict, because a broker has access to
- * all records and all metadata. Brokers in web pages have no certificate and need a token instead.
+ * Checks the TLS certificate of a peer that wants to join the cluster as a broker. Brokers have access to all records
+ * and metadata, so the check is strict: the certificate must have the same subject as this broker's own, or belong to a
+ * super user. A broker that runs in a web page has no certificate and needs a token instead.
  */
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';

@@ -1,8 +1,10 @@
 /**
- * Determines how many random cases a unit test tries. By default a test tries only a few cases. The seed for these
- * cases comes from the environment variable COMMIT_SEED, which changes with each Git commit. To repeat the cases of an
- * earlier run, set TEST_SEED to the seed of that run. `npm run campaign` sets TEST_ROUNDS, so that the tests try more
- * cases (docs/testing.md).
+ * Decides how many random cases a unit test tries, and with which seeds. By default a test tries only a few cases.
+ * Environment variables control the choice (docs/testing.md):
+ *
+ * - COMMIT_SEED is the default seed. It changes with each Git commit.
+ * - TEST_SEED overrides that seed, to repeat the cases of an earlier run.
+ * - TEST_ROUNDS raises the number of cases. `npm run campaign` sets it.
  */
 const env = (): Readonly<Record<string, string | undefined>> =>
   typeof process === 'undefined' ? {} : process.env;

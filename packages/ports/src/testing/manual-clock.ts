@@ -1,7 +1,4 @@
-/**
- * A clock that stands still until a test calls `advance`. Time then moves from deadline to deadline, so timers that are
- * set by other timers fire too. A timer of 0 ms fires in a microtask, without a call to `advance`.
- */
+/** A fake clock for tests. Time stands still until the test calls `advance`. */
 import type { Clock, TimerHandle } from '../clock.ts';
 
 interface Timer {
@@ -25,6 +22,7 @@ export class ManualClock implements Clock {
     return this.#nowMs;
   }
 
+  /** A timer of 0 ms does not wait for `advance`: it fires in a microtask. */
   setTimeout(callback: () => void, delayMs: number): TimerHandle {
     const timer: Timer = { dueMs: this.#nowMs + delayMs, callback };
     this.#timers.add(timer);
@@ -36,7 +34,10 @@ export class ManualClock implements Clock {
     this.#timers.delete(handle as Timer);
   }
 
-  /** Fires the timers that are due within `byMs`, in the order of their deadlines. */
+  /**
+   * Fires the timers that are due within `byMs`, in the order of their deadlines. Time moves from one deadline to the
+   * next, so timers that are set by other timers fire too.
+   */
   advance(byMs: number): void {
     const endMs = this.#nowMs + byMs;
     for (let next = this.#next(); next !== undefined && next.dueMs <= endMs; next = this.#next()) {

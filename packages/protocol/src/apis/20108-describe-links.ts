@@ -1,8 +1,8 @@
 /**
  * Defines the request and response of DescribeLinks (API key 20108) in version 0, which is flexible.
  *
- * The response lists the broker's cluster links and their states. A link copies topics from another cluster. The
- * response contains no secrets, such as the password for the other cluster. Kafka has no such API.
+ * A cluster link copies topics from another cluster. The response lists the broker's links and their states, but omits
+ * secrets such as the password for the other cluster. Kafka has no such API.
  */
 import { array, errorCode, int64, string } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,8 +1,8 @@
 /**
  * Defines the request and response of InitializeShareGroupState (API key 83) in version 0, which is flexible.
  *
- * Brokers send this request to each other. The request tells a share coordinator to create the state that a share group
- * has for each listed partition (KIP-932).
+ * The request tells a share coordinator to create a share group's state for each listed partition (KIP-932). Only
+ * brokers send this request.
  */
 import { array, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

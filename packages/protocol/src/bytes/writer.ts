@@ -1,7 +1,6 @@
 /**
- * Writes the primitive types of Kafka's protocol into a list of byte arrays, called chunks. Small values are copied
- * into a shared buffer. A large byte array becomes a chunk of its own and is not copied. A chunk does not change after
- * `finish` has returned it.
+ * Encodes the primitive types of Kafka's protocol. The output is a list of byte arrays (chunks), so that a large byte
+ * array can become a chunk of its own without being copied. Small values are copied together into one buffer.
  */
 import type { Uuid } from '../ids.ts';
 import { STRING_BYTES_MAX } from './reader.ts';
@@ -45,7 +44,7 @@ export class Writer {
     return this.chunkedBytes + this.position - this.start;
   }
 
-  /** Returns all written bytes in order. The writer cannot be used afterwards. */
+  /** Returns all written bytes in order. Afterwards the chunks do not change, and the writer cannot be used. */
   finish(): Uint8Array[] {
     this.closeChunk();
     return this.chunks;

@@ -1,7 +1,7 @@
 /**
- * Calculates CRC-32C in plain JavaScript, eight bytes per step. This version is used for short inputs, and on hosts
- * that have neither a native module nor WebAssembly. The native module is five times as fast at 16 KiB, but slower
- * below 100 bytes (measured).
+ * Calculates CRC-32C in plain JavaScript, eight bytes per step. It needs no loading or compiling, and is the fallback
+ * on hosts that have neither a native module nor WebAssembly. In measurements, the native module is five times as fast
+ * for inputs of 16 KiB, but slower for inputs below 100 bytes.
  */
 import { slicingTables } from './crc32c.ts';
 import type { Crc32c } from './crc32c.ts';

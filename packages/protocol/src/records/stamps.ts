@@ -1,7 +1,7 @@
 /**
- * The broker assigns a base offset, a leader epoch and, if necessary, timestamps to a producer's batch. This module
- * writes these values into the batch. The checksum of a batch covers neither the base offset nor the leader epoch. So
- * the checksum is calculated again only when a timestamp changes.
+ * Writes into a producer's batch the values that the broker assigns: the base offset, the leader epoch and, if
+ * necessary, timestamps. Only a changed timestamp requires a new checksum, because the checksum does not cover the
+ * other two fields.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';

@@ -1,7 +1,7 @@
 /**
- * Formats and parses the four messages of SCRAM authentication (RFC 5802). The client and the server sign the exact
- * text of the first three messages. To check a signature, the server needs this text. So the functions that parse a
- * client's message also return the part of the message that is signed.
+ * Formats and parses the four messages of SCRAM authentication (RFC 5802). Both sides sign the exact text of the first
+ * three messages. The parsers for client messages therefore return the signed text along with the parsed fields, so
+ * that the server can verify the client's signature.
  */
 import { utf8Encode } from '../bytes/utf8.ts';
 import { base64ToBytes, bytesToBase64 } from './base64.ts';

@@ -1,6 +1,6 @@
 /**
- * Functions and types to declare messages of Kafka's protocol. Other packages import this module as
- * `@odradek/protocol/schema`, to declare the records that they store.
+ * Functions and types for declaring the schemas of Kafka protocol messages. Other packages import them from
+ * `@odradek/protocol/schema` to declare the schemas of the records that they store.
  */
 export * from './fields.ts';
 export {

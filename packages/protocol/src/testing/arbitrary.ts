@@ -1,7 +1,7 @@
 /**
- * Creates random message bodies for tests, based on the declarations of the messages. So new APIs and versions need no
- * test data of their own. If a version does not contain a field, the random body has the field's default value. The
- * decoder also fills in this default, so a test can compare the decoded body with the original.
+ * Generates random message bodies for tests from the message declarations, so new APIs and versions need no test data
+ * of their own. Fields that do not exist in the requested version get their default values, just as they do in the
+ * decoder. A body that is encoded and decoded again can therefore be compared with the original.
  */
 import { uuidFromBytes } from '../bytes/uuid.ts';
 import { defaultOf } from '../schema/defaults.ts';

@@ -1,7 +1,7 @@
 /**
- * Compares a follower's metadata log with the leader's (KIP-595). The follower's Fetch request contains the follower's
- * log end offset and the epoch of its last record. If the leader has a record with the same offset and epoch as that
- * last record, the two logs are equal up to that record.
+ * Determines whether a follower's metadata log matches the leader's (KIP-595). Each Fetch request identifies the
+ * follower's last record by the log end offset and the record's epoch. If the leader's log has the same epoch at that
+ * position, the two logs are identical up to there.
  */
 import { offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';

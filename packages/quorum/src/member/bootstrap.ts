@@ -1,8 +1,6 @@
 /**
- * Determines the initial set of voters of a new metadata quorum. Usually the configured voter with the lowest id
- * determines this set, after all other configured voters have reported that their logs are empty. There is one
- * exception. If voters are added to the configuration of a quorum that had only one voter, the original voter
- * determines the set of voters, even if its id is not the lowest.
+ * Establishes the initial voter set of a new metadata quorum from the voters listed in the configuration. Normally the
+ * voter with the lowest id does this, once all the others have reported that their logs are empty.
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import { alignmentOf } from './alignment.ts';

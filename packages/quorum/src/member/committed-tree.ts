@@ -1,7 +1,7 @@
 /**
- * Contains the committed metadata of the cluster. The metadata is a tree with ZooKeeper's data model. Callbacks can
- * watch the tree for changes. A callback is called only after a whole batch of the metadata log has been applied. So
- * the callbacks see the same states of the tree on every member of the metadata quorum.
+ * Holds the cluster's committed metadata, a tree with ZooKeeper's data model, and notifies listeners when it changes.
+ * Listeners are called only after a whole batch of the metadata log has been applied, so they see the same states of
+ * the tree on every member of the metadata quorum.
  */
 import type { Logger } from '@odradek/ports';
 import {

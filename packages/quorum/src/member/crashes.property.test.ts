@@ -1,7 +1,7 @@
 /**
- * Tests that a member of the quorum loses no acknowledged change in a power failure. The test repeats one scenario many
- * times. In each repetition, the power fails before a different disk operation. After the failure, the member starts
- * again. By default, only every sixth disk operation is used as a point of failure.
+ * Tests that a member of the metadata quorum loses no acknowledged change in a power failure. The test runs one
+ * scenario many times, each time cutting the power before a different disk operation and then restarting the member. By
+ * default, it tries only every sixth disk operation.
  */
 import { MemoryDisk, type MemoryOperation } from '@odradek/storage/memory';
 import { everyNth, seededRandom } from '@odradek/ports/testing';

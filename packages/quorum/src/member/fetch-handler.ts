@@ -1,6 +1,7 @@
 /**
- * Answers Fetch and FetchSnapshot requests for the metadata log. Most requests come from followers and observers, which
- * copy the log. Other requests ask only for the id and the high watermark of the leader (`probeOf`).
+ * Answers Fetch and FetchSnapshot requests for the metadata log. Followers and observers send them to replicate the
+ * log. A Fetch request can also be a probe, which asks only for the leader's id and high watermark (`probeOf` in
+ * fetch-messages.ts).
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
- * Starts the leader's work when this member of the metadata quorum is elected, and stops the work when the member no
- * longer leads. The work itself is in leadership.ts. This class also tells the other parts of the member about events,
- * such as a new high watermark.
+ * Creates a `Leadership` (leadership.ts) when this member of the metadata quorum is elected, and stops it when the
+ * member no longer leads. The `Leadership` does the leader's actual work. This class forwards its events, such as a new
+ * high watermark, to the rest of the member.
  */
 import type { LeaderEpoch, NodeId, Offset } from '@odradek/protocol';
 import { asError, QuorumError } from '../errors.ts';

@@ -1,8 +1,8 @@
 /**
- * Before the leader of the metadata quorum answers a linearizable read, it must confirm that it is still the leader
- * (Raft, section 6.4). After the read has begun, the leader sends BeginQuorumEpoch to all voters. A voter that knows a
- * newer epoch refuses BeginQuorumEpoch. If a majority of the voters accepts BeginQuorumEpoch, the sender was still the
- * leader when the read began.
+ * Confirms that this member still leads the metadata quorum, which it must do before answering a linearizable read
+ * (Raft, section 6.4). After the read has begun, the leader sends BeginQuorumEpoch to the other voters. Any voter that
+ * knows a newer epoch refuses the request. So if a majority accepts it, this member was still the leader when the read
+ * began.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type LeaderEpoch, type NodeId } from '@odradek/protocol';

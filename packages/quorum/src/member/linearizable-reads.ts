@@ -1,8 +1,8 @@
 /**
- * Lets a member of the metadata quorum wait until its copy of the metadata contains all changes that were committed
- * before the wait began. The member asks the leader for the high watermark (the read index). The leader answers only
- * after a majority of the voters has confirmed its leadership. Then the member waits until it has applied the metadata
- * log up to the read index.
+ * Makes reads of the metadata linearizable: before reading, a quorum member waits until its copy contains every change
+ * committed so far. The member asks the leader for its high watermark, which Raft calls the read index, and waits until
+ * it has applied the metadata log up to that offset. The leader answers only after a majority of the voters has
+ * confirmed that it still leads.
  */
 import { ErrorCode, offset, type Offset } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';

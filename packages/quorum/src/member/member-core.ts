@@ -1,8 +1,7 @@
 /**
- * A quorum member consists of several parts, which member-parts.ts creates and connects. The parts bootstrap the
- * quorum, hold elections, do the work of a leader or a follower, and serve read requests. This file contains the state
- * that all parts share. This state includes the log, the high watermark, the voters, and the state machine that tracks
- * the member's role, such as leader or follower.
+ * A member of the metadata quorum consists of several parts, which bootstrap the quorum, hold elections, act as leader
+ * or follower, and serve reads (member-parts.ts creates and connects them). `MemberCore` holds the state that they
+ * share, including the log, the high watermark, the voters, and the state machine for the member's role.
  */
 import type { ActorRefFrom } from 'xstate';
 import type { Clock, Logger } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Accepts proposals to change the cluster's metadata. Also opens and closes client sessions, which work like sessions
- * in ZooKeeper. Only the leader of the metadata quorum can accept a proposal, or open or close a session. Other members
- * refuse, and return the id of the leader.
+ * Handles the proposals that a member of the metadata quorum receives. A proposal asks to change the cluster's
+ * metadata, or to open or close a client session (as in ZooKeeper). Only the leader accepts proposals. Any other member
+ * rejects them and returns the leader's id.
  */
 import { asError, invariant } from '../errors.ts';
 import type { SessionEnd, SessionId } from '../tree/node.ts';

@@ -1,8 +1,6 @@
 /**
- * The interface through which a member of the metadata quorum sends requests to the other members. The broker
- * implements this interface. The requests and responses are those of Kafka's protocol. Each method returns a promise of
- * the response. If the promise rejects, no response has arrived, and it is unknown whether the other member has
- * processed the request. Implementations need no timeout, because `QuorumMember` already limits each wait.
+ * The interface through which a member of the metadata quorum sends Kafka protocol requests to the other members. The
+ * broker provides the implementation.
  */
 import type {
   BeginQuorumEpochRequest,
@@ -18,6 +16,10 @@ import type {
   VoteResponse,
 } from '@odradek/protocol';
 
+/**
+ * If a method rejects, no response has arrived, and it is unknown whether the other member has processed the request.
+ * Implementations need no timeout, because `QuorumMember` already limits how long it waits for each response.
+ */
 export interface QuorumPeers {
   vote(to: NodeId, request: VoteRequest): Promise<VoteResponse>;
   beginQuorumEpoch(to: NodeId, request: BeginQuorumEpochRequest): Promise<BeginQuorumEpochResponse>;

@@ -1,6 +1,6 @@
 /**
- * Each member of the metadata quorum runs a state machine. This file declares the types for the machine's data (its
- * context), for the machine's events, and for the names of the member's roles.
+ * Types for the state machine that each member of the metadata quorum runs: its context (data), its events, and the
+ * roles that a member can have.
  */
 import type { LeaderEpoch, NodeId, Offset, Uuid } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';

@@ -1,6 +1,6 @@
 /**
- * The states of a quorum member that leads, or that has given up the leadership in the current epoch.
- * quorum-member.machine.ts contains the whole state machine.
+ * The part of a quorum member's state machine (quorum-member.machine.ts) that covers being the leader and stepping
+ * down.
  */
 import { epochOf, failed, isOfThisEpoch, endEpoch } from './quorum-member.shared.ts';
 import { member } from './quorum-member.setup.ts';

@@ -1,6 +1,6 @@
 /**
- * A quorum member has a role, such as leader or follower. This file contains the guards, actions and transitions that
- * the states of several roles share.
+ * The state machine of a quorum member has states for each role, such as leader or follower. This file contains the
+ * guards, actions and transitions that several roles share.
  */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 import { asError } from '../errors.ts';

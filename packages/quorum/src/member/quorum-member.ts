@@ -1,7 +1,6 @@
 /**
- * The class for one member of the metadata quorum. The broker uses this class to change and read the cluster's
- * metadata. The metadata is a tree of nodes, like in ZooKeeper. The broker also passes the requests of other members to
- * this class.
+ * One member of the metadata quorum. Through this class, a broker reads and changes the cluster's metadata, which is a
+ * tree of nodes as in ZooKeeper. The class also handles the requests that the broker receives from other members.
  *
  * The parts of a member:
  *

@@ -1,7 +1,7 @@
 /**
- * Ends a client's session if nothing arrives from the client within the session timeout. As in ZooKeeper, the end of a
- * session deletes the session's ephemeral nodes from the metadata tree. Only the leader of the metadata quorum tracks
- * these timeouts. The leader proposes the end of a session, and the session ends when the proposal is committed.
+ * Tracks the timeouts of client sessions, and runs only on the leader of the metadata quorum. If a client is silent for
+ * longer than its timeout, the leader proposes to end the session. Once that proposal is committed, the session ends
+ * and, as in ZooKeeper, its ephemeral nodes are deleted from the metadata tree.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { SESSION_TICK_MS } from '../limits.ts';

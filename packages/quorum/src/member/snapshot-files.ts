@@ -1,7 +1,7 @@
 /**
- * Stores snapshots of the cluster's metadata (the metadata tree) on the disk. A quorum member keeps two snapshots, and
- * the member's log begins where the older snapshot ends. So if the newer snapshot is damaged, the older one and the log
- * still contain everything.
+ * Stores snapshots of the cluster's metadata on disk. A quorum member keeps its two latest snapshots, and all of the
+ * metadata log that follows the older one. If the newer snapshot is damaged, the member can therefore recover from the
+ * older one and the log.
  */
 import type { Crc32c, Logger, Volume } from '@odradek/ports';
 import { leaderEpoch, offset, type Offset } from '@odradek/protocol';

@@ -1,7 +1,6 @@
 /**
- * Contains the timeouts of a member of the metadata quorum. Members write to their disks before they answer, so a slow
- * disk delays their answers. If the disk of this member is slow, the disks of the others may be slow, too. So all
- * timeouts grow while this member's disk is slow. Callers must read the timeout again each time they start a timer.
+ * Computes the election, fetch and request timeouts of a member of the metadata quorum. The timeouts are extended while
+ * the member's disk is slow, so callers must read the current value each time they start a timer.
  */
 import {
   ELECTION_TIMEOUT_MS,
@@ -37,7 +36,8 @@ export class Timeouts {
 
   /**
    * A member writes to its disk before it responds. If the timeouts were shorter than such a write, the members would
-   * elect leaders again and again. A disk of normal speed does not change the timeouts.
+   * elect leaders again and again. This member's own write time serves as the estimate: if its disk is slow, the disks
+   * of the others may be slow, too. A disk of normal speed does not change the timeouts.
    */
   get #extensionMs(): number {
     if (this.voteWriteMs < SLOW_WRITE_MS) return 0;

@@ -1,7 +1,7 @@
 /**
- * Contains the set of voters in the metadata quorum, and the earlier versions of this set. A voter is identified by its
- * node id and the directory id of its storage (KIP-853). A node that has lost its storage has forgotten its votes, so
- * it counts as a new voter.
+ * Tracks which nodes are the voters of the metadata quorum, and how that set has changed over time. A voter is
+ * identified by its node id together with the directory id of its storage (KIP-853). A node that loses its storage
+ * forgets how it has voted, so it does not count as the same voter afterwards.
  */
 import { offset, type NodeId, type Offset, type Uuid } from '@odradek/protocol';
 

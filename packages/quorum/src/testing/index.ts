@@ -1,5 +1,5 @@
 /**
- * Exports a function for tests and simulations. The function checks whether a history of operations on the metadata
- * tree is linearizable. The metadata tree is the ZooKeeper-like tree that stores the cluster's metadata.
+ * The cluster's metadata is stored in a ZooKeeper-like tree. This module exports a function with which tests and
+ * simulations check that a history of operations on that tree is linearizable.
  */
 export { anomalyIn, type Observation } from './linearizability.ts';

@@ -1,6 +1,6 @@
 /**
- * Wraps the metadata log of a simulated quorum member, and keeps a list of the batches in this log. Each member has
- * such a list. After every event of the simulation, a checker compares these lists to verify the quorum's invariants.
+ * Wraps the metadata log of a simulated quorum member, and keeps a list of the batches in it. After every event of the
+ * simulation, a checker compares the lists of all members to verify the quorum's invariants.
  */
 import type { PartitionLog } from '@odradek/log';
 import { batchesIn, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Injects faults into a simulated metadata quorum. Each simulation uses only some kinds of faults, because one kind can
- * hide bugs that another kind would reveal.
+ * Injects faults, such as crashes and network partitions, into a simulated metadata quorum. Each simulation enables
+ * only a random subset of the fault types, because one type can hide bugs that another would reveal.
  */
 import type { SimulatedMember } from './simulated-member.ts';
 import type { SimulatedQuorum } from './simulated-quorum.ts';

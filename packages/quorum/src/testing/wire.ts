@@ -1,6 +1,6 @@
 /**
- * In tests, this module encodes and decodes all requests and responses that the members of the metadata quorum
- * exchange, as on a real connection. So a test fails if the encoding omits a field.
+ * A test helper that encodes and then decodes every request and response between members of the metadata quorum, as a
+ * real connection would. This makes a test fail if the encoding omits a field.
  */
 import {
   beginQuorumEpochRequest,

@@ -1,7 +1,7 @@
 /**
- * Defines the attributes that a ZooKeeper client can set on a node of the metadata tree: an ACL, and a rule for
- * deleting the node. The tree only stores the attributes. The code that serves ZooKeeper clients enforces the ACL and
- * the rule.
+ * Defines the attributes that a ZooKeeper client can set on a node of the metadata tree: an ACL, and whether the node
+ * is deleted automatically (container and TTL nodes). The tree only stores these attributes. They are enforced by the
+ * code that serves ZooKeeper clients.
  */
 import { decode, encode, message, Reader } from '@odradek/protocol';
 import { array, boolean, int32, int64, string } from '@odradek/protocol/schema';

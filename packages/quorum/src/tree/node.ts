@@ -1,7 +1,6 @@
 /**
- * Defines the nodes and sessions of the metadata tree. They are like ZooKeeper's nodes and sessions. Nodes and sessions
- * are immutable: a change creates a new object, so a caller may keep the old one. Callers must not change the bytes of
- * a node's value.
+ * Defines the nodes and sessions of the metadata tree, which are modelled on ZooKeeper's. Both are immutable: a change
+ * creates a new object, so a caller may keep the old one.
  */
 import type { Offset } from '@odradek/protocol';
 import type { NodeAttributes } from './attributes.ts';
@@ -11,6 +10,7 @@ export type SessionId = number & { readonly __brand: 'SessionId' };
 export const sessionId = (value: number): SessionId => value as SessionId;
 
 export interface TreeNode {
+  /** Callers must not change these bytes. */
   readonly value: Uint8Array;
   /** ZooKeeper's clients distinguish null from an empty value. `value` is empty in both cases. */
   readonly isValueNull: boolean;

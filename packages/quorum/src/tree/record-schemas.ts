@@ -1,4 +1,7 @@
-/** The fields of the records in the metadata log. A tagged field is stored only if it differs from its default. */
+/**
+ * Defines the fields of each type of record in the metadata log. Fields with a `tag` are Kafka's tagged fields: they
+ * are stored only if their value differs from the default.
+ */
 import { message } from '@odradek/protocol';
 import { boolean, bytes, int32, int64, int8, string } from '@odradek/protocol/schema';
 

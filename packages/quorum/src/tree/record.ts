@@ -1,13 +1,17 @@
 /**
- * Defines the records of the metadata log. They describe the metadata tree, which has nodes and sessions like
- * ZooKeeper's. A record contains the new state of one tree node or session. A request to change the tree can have
- * conditions, such as the expected version of a node. The record does not contain these conditions, because the leader
- * checks them before it writes the record. A multi-operation combines several operations into one atomic change. The
- * records of a multi-operation are in one batch, so either all or none of them survive a crash.
+ * Defines the records of the metadata log. The cluster's metadata follows ZooKeeper's data model: a tree of nodes, plus
+ * sessions. Each record describes a change to one node or one session.
  */
 import type { NodeAttributes } from './attributes.ts';
 import type { ImportedStat, SessionEnd, SessionId } from './node.ts';
 
+/**
+ * A record contains the new state of a node or session. It omits the conditions of the request, such as the expected
+ * version of a node, because the leader checks them before it writes the record.
+ *
+ * A multi-operation combines several operations into one atomic change. Its records are written in one batch, so either
+ * all or none of them survive a crash.
+ */
 export type TreeRecord =
   | {
       readonly type: 'nodeCreated';

@@ -1,4 +1,7 @@
-/** Writes and reads one node in a snapshot of the metadata tree. snapshot.ts describes the format. */
+/**
+ * The cluster's metadata is stored in a ZooKeeper-like tree. This file encodes and decodes a single node of that tree
+ * for a snapshot. snapshot.ts describes the format.
+ */
 import { offset, type Reader, type Writer } from '@odradek/protocol';
 import { decodeAttributes, DEFAULT_ATTRIBUTES, encodeAttributes } from './attributes.ts';
 import { sessionId, type TreeNode } from './node.ts';

@@ -1,7 +1,6 @@
 /**
- * Encodes and decodes snapshots of the metadata tree, which contains the state of the cluster. A snapshot replaces the
- * beginning of the metadata log. Equal trees have equal snapshots. So tests compare snapshots to check that the members
- * of the quorum have the same tree. A snapshot has the following format:
+ * Encodes and decodes snapshots of the metadata tree, which contains the state of the cluster. A snapshot holds the
+ * tree as of one offset of the metadata log, and replaces the records before that offset. The current format (2) is:
  *
  *   'ODTS', version byte
  *   nextOffset, epoch + 1                            first offset after the snapshot, and epoch of its last record
@@ -53,6 +52,7 @@ const NO_BYTES = new Uint8Array(0);
 
 /**
  * Equal trees have equal bytes, because sessions are sorted by id, and nodes are written depth first with sorted names.
+ * Tests rely on this: they compare snapshots to check that the members of the quorum have the same tree.
  */
 export function encodeSnapshot(
   tree: ReadonlyTree,

@@ -1,8 +1,6 @@
 /**
- * Tests the metadata tree with random operations. The test applies each operation to the tree and to a simple model,
- * and compares the two. The model is a Map from paths to nodes. A multi-operation is a list of operations that takes
- * effect completely or not at all. So the model copies the Map before a multi-operation, and restores the copy if a
- * part of the multi-operation fails.
+ * Tests the metadata tree with random operations. Each operation is applied both to the tree and to a simple model, a
+ * Map from paths to nodes, and the two are compared.
  */
 import fc from 'fast-check';
 import { runs } from '@odradek/ports/testing';
@@ -31,7 +29,10 @@ class Model {
   ]);
   sessions = new Set<number>();
 
-  /** Returns the code of the first refusal, or undefined. After a refusal nothing has changed. */
+  /**
+   * Applies a multi-operation: a list of operations that takes effect completely or not at all. The model copies its
+   * state first, and restores the copy if an operation is refused. Returns the code of the first refusal, or undefined.
+   */
   multi(
     ops: readonly (TreeOp | SessionOp)[],
     session: number | undefined,

@@ -1,6 +1,6 @@
 /**
- * Processes the Fetch responses that a follower receives from a leader. The records are appended to the replicas' logs.
- * If the log of a replica diverges from the leader's log, this module requests the truncation of the replica's log.
+ * Processes the Fetch responses that a follower receives from a leader. For each partition, it appends the fetched
+ * records to the local log, or requests a truncation if that log has diverged from the leader's.
  */
 import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
 import type { Truncation } from '../following.ts';

@@ -1,7 +1,7 @@
 /**
- * Keeps track of the partitions that a follower's `LeaderFetcher` may fetch now, and of the fetch position of each
- * partition. Most partitions are idle most of the time. Before each fetch request, the module therefore examines only
- * the partitions that may have changed.
+ * Tracks which partitions a follower can include in its next fetch request to a leader, and the fetch position of each.
+ * `LeaderFetcher` refreshes this set before every request. Since most partitions are idle most of the time, a refresh
+ * examines only those that may have changed.
  */
 import type { Uuid } from '@odradek/protocol';
 import { isThrottled, mayBeThrottled, type FetchedPartition } from './fetched-partition.ts';

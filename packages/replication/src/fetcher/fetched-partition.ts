@@ -1,6 +1,6 @@
 /**
- * Contains the state that a follower's `LeaderFetcher` keeps for each partition. For example, after an error the state
- * says how long the fetcher must wait before it fetches the partition again.
+ * The state that a follower keeps for each partition that it fetches from a leader, such as the back-off after an
+ * error. The fetching itself is done by `LeaderFetcher`.
  */
 import type { LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '../partition-replica.machine.ts';

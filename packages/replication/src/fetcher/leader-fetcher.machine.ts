@@ -1,6 +1,6 @@
 /**
- * The state machine of a `LeaderFetcher`. A `LeaderFetcher` copies partitions from one other broker. The main states
- * are idle, fetching, and backing off after a failure. leader-fetcher.ts sends the requests.
+ * The state machine of a `LeaderFetcher`, which replicates partitions from one leader broker. The main states are idle,
+ * fetching, and backing off after a failure. leader-fetcher.ts sends the fetch requests.
  */
 import { fromPromise, setup } from 'xstate';
 import type { NodeId } from '@odradek/protocol';

@@ -1,10 +1,9 @@
 /**
- * Limits the replication traffic of a reassignment (KIP-73). The limits are `leader.replication.throttled.rate` and
+ * Throttles the replication traffic of a reassignment (KIP-73). The limits are `leader.replication.throttled.rate` and
  * `follower.replication.throttled.rate`, in bytes per second.
  *
- * Each limit is a token bucket. A full bucket contains as many bytes as the limit allows in one second. A response may
- * take more bytes than the bucket contains. The level of the bucket is then negative, and the next fetch waits until
- * the level is above zero again.
+ * Each limit is enforced by a token bucket that holds up to one second's worth of bytes. A large fetch response may
+ * overdraw the bucket. The next fetch then waits until the bucket's level is above zero again.
  */
 import type { Clock } from '@odradek/ports';
 

@@ -1,7 +1,7 @@
 /**
- * Detects when two members of a consumer group or share group own the same partition or message at the same time. A
- * member that was removed from the group may believe for a while that it is still the owner. That is allowed as long as
- * the broker refuses the requests of this member. It is an error if the broker accepts new requests from both members.
+ * Detects a double claim: two members of a group own the same partition (consumer group) or the same message (share
+ * group) at the same time. A double claim alone is not an error, because a member that was removed from the group may
+ * not know it yet. It becomes an error if the broker goes on to accept new requests from both members.
  */
 import type { History, Rule } from './history.ts';
 

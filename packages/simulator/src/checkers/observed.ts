@@ -1,6 +1,6 @@
 /**
- * Receives the internal events of brokers, and passes these events to the simulator's checkers. The checkers test the
- * events against rules (docs/simulator.md).
+ * Passes the internal events of simulated brokers to the checkers, which report violations of the rules in
+ * docs/simulator.md.
  */
 import type { BrokerObserver, ReplicaFacts } from '@odradek/ports';
 import { QuorumRules } from './quorum-rules.ts';

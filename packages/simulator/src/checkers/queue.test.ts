@@ -1,7 +1,6 @@
 /**
- * Tests the simulator's check of queues. A queue is a topic that is consumed by a share group. The check must report
- * each lost message. The check must also report three kinds of wrong delivery: a message exceeds the delivery limit,
- * two members hold a message at the same time, or an accepted message is delivered again.
+ * Tests the simulator's checker for queues (topics that a share group consumes). The checker must report a message that
+ * is lost, exceeds the delivery limit, is held by two members at once, or is delivered again after it was accepted.
  */
 import { AcknowledgeType } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

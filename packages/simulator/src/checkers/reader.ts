@@ -1,6 +1,6 @@
 /**
- * Checks the records that one consumer receives during a simulation. After its first record, the consumer must receive
- * every later record once and in order.
+ * Checks that a consumer in a simulation receives the records of each partition in order, without gaps or duplicates.
+ * The consumer may start at any offset.
  */
 import type { History, PartitionHistory } from './history.ts';
 

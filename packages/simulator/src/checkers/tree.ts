@@ -1,7 +1,7 @@
 /**
- * Checks that operations on the coordination tree are linearizable: clients must get the same results as from a single
- * copy of the tree. The coordination tree is like ZooKeeper's tree. Each change of the tree has an offset in a log, and
- * the check uses these offsets as the order of the changes. Each operation is checked when it ends, so the simulation
+ * Checks that operations on the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes, are linearizable:
+ * clients must get the same results as from a single copy of the tree. Every write to the tree has an offset in a log,
+ * and these offsets give the order of the writes. Each operation is checked as soon as it completes, so the simulation
  * stops at the first error.
  */
 import type { History } from './history.ts';

@@ -1,7 +1,7 @@
 /**
- * Simulates the disk of a machine. The class MemoryDisk keeps the files in memory, and decides which unflushed bytes
- * survive a power cut. This module adds delays in virtual time. Flushing or replacing a file always takes time. Other
- * operations take time only while the simulation makes the disk slower than usual.
+ * Simulates the disk of a machine by adding delays, in virtual time, to a `MemoryDisk`. That class keeps the files in
+ * memory and decides which unflushed bytes survive a power cut. Flushing or replacing a file is always delayed, other
+ * operations only while the simulation slows the disk down.
  */
 import { MemoryDisk, type MemoryOperation, type MemoryVolume } from '@odradek/storage/memory';
 import type { SeededRandom } from '../seeded-random.ts';

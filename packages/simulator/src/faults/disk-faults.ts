@@ -1,6 +1,6 @@
 /**
- * Injects disk faults into a simulation: a disk is slow or full, fails an operation, or loses flushed bytes. A disk
- * loses flushed bytes only in a cluster in which other replicas still have the records.
+ * Injects disk faults into a simulation: a disk becomes slow or full, fails an operation, or loses data that was
+ * already flushed. Data loss is injected only if other replicas still have the records.
  */
 import type { BrokerNode } from '../nodes/broker-node.ts';
 import type { FaultContext, Undo } from './fault-context.ts';

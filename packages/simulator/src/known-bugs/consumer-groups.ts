@@ -1,7 +1,6 @@
 /**
- * Defines deliberate bugs that test the simulator. Tests insert these bugs into the code that implements consumer
- * groups, and the simulator must find each bug. The bugs concern groups in which the broker assigns the partitions
- * (KIP-848). known-bug.ts explains where the bugs come from.
+ * Defines deliberate bugs for consumer groups with broker-side assignment (KIP-848). Tests insert each bug into the
+ * group coordinator and check that the simulator finds it. known-bug.ts explains where such bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Defines the type of a known bug. A known bug is a bug that real brokers had, or that a specification warns of. Each
- * known bug is stored as edits that add the bug to Odradek's source code. Tests check that the simulator finds each
- * known bug. The edits are made only in memory, when the sources are bundled (scripts/known-bugs.mjs).
+ * Defines `KnownBug`: a bug that tests insert into Odradek on purpose, to check that the simulator finds it. Each one
+ * is a bug that real brokers have had, or that a specification warns of. It is stored as a list of edits to the source
+ * code, which are applied only in memory, when the sources are bundled (scripts/known-bugs.mjs).
  */
 import type { FaultKind } from '../faults/fault-kinds.ts';
 import type { ClusterShape } from '../simulation-options.ts';

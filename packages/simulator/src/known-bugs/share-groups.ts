@@ -1,6 +1,6 @@
 /**
- * Defines known bugs for share groups (Kafka's queues, KIP-932). Tests add these bugs to the code on purpose, and the
- * simulator must find each bug. known-bug.ts explains where the bugs come from.
+ * Bugs that tests deliberately insert into the code for share groups (Kafka's queues, KIP-932), to check that the
+ * simulator finds each of them. known-bug.ts explains where such bugs come from.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Adds a known bug (see known-bug.ts) on purpose, by editing the text of a source file. The simulator then runs the
- * changed source, and must find the bug.
+ * Applies text edits to source code in order to insert a deliberate bug (see known-bug.ts). The simulator then runs the
+ * edited code, and must find the bug.
  */
 import type { SourceEdit } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Simulates one end of a TCP connection. As with real TCP, the bytes arrive once and in order. A lost segment is sent
- * again after a timeout, and all later bytes wait.
+ * Simulates one end of a TCP connection. As with real TCP, the bytes arrive once and in order: a lost segment is
+ * retransmitted after a timeout, and delays all bytes that follow it.
  */
 import { TransportError, type Connection, type ConnectionHandler } from '@odradek/ports';
 import type { PlannedEvent, Process } from '../time/process.ts';

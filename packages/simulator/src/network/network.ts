@@ -1,6 +1,6 @@
 /**
- * Simulates the network: machines and the links between them. A link has one direction, and its own latency, jitter and
- * loss. Several faults may cut the same link. The link works again when all of these faults have ended.
+ * Simulates the network: machines and the links between them. Each link carries one direction of traffic, and has its
+ * own latency, jitter and loss rate. Injected faults can cut a link.
  */
 import {
   TransportError,
@@ -20,7 +20,7 @@ export interface Link {
   jitterMs: number;
   /** The probability that a transmission is lost. A retransmission may be lost again. */
   lossRate: number;
-  /** The number of faults that cut this link. */
+  /** The number of faults that cut this link. The link works again when all of them have ended. */
   cuts: number;
 }
 

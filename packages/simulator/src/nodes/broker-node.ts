@@ -1,7 +1,7 @@
 /**
- * Simulates a machine with a broker. The broker runs the same code as in production, on a simulated disk, network and
- * clock. The files on the disk survive a restart of the broker. The clock of the machine is slightly wrong, and a
- * restart does not correct it.
+ * Simulates a machine that runs a broker. The broker's code is the same as in production, but the disk, the network and
+ * the clock are simulated, and the clock is slightly skewed. Both the files on the disk and the clock skew persist when
+ * the broker restarts.
  */
 import { Broker, type ConfigEntry } from '@odradek/broker';
 import {

@@ -1,8 +1,7 @@
 /**
- * An interface to the microtask queue of Node or of a browser. Microtasks are the callbacks of settled promises. The
- * simulator's scheduler runs events in virtual time. After each event, the scheduler lets all microtasks run before it
- * starts the next event. So events and microtasks run in the same order in Node and in every browser, and a simulation
- * gives the same result.
+ * An interface to the queue of microtasks (promise callbacks) in Node or in a browser. The simulator runs events in
+ * virtual time, and uses this interface to drain the queue after each event. As a result, events and microtasks run in
+ * the same order in Node and in every browser, and a simulation gives the same result everywhere.
  */
 export interface MicrotaskQueue {
   /** Calls `task` when no microtask is left. */

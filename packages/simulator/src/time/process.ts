@@ -1,6 +1,6 @@
 /**
- * Simulates a process: one run of a program on a machine. When the process ends, the simulator drops the pending events
- * of the process: timers, incoming bytes and disk operations.
+ * Simulates a process: one run of a program on a machine. When a process ends, its pending events (timers, incoming
+ * bytes and disk operations) are dropped.
  */
 
 export interface PlannedEvent {

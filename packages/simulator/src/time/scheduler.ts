@@ -1,7 +1,7 @@
 /**
- * Runs the events of a simulation one after another, in virtual time. The time jumps from one event to the next, and
- * nothing waits for real time. So a simulated hour takes only as long as the computer needs to run the events of this
- * hour. Between two events, all callbacks of settled promises run (microtask-queue.ts).
+ * Runs the events of a simulation one after another, in virtual time. The clock jumps straight from one event to the
+ * next, so a simulated hour takes only as long as its events take to compute. All pending promise callbacks run before
+ * the next event starts (microtask-queue.ts).
  */
 import { EventQueue } from './event-queue.ts';
 import type { MicrotaskQueue } from './microtask-queue.ts';

@@ -1,4 +1,4 @@
-/** Creates the clients of one simulated cluster, and the objects that check the results of these clients. */
+/** Creates the clients of one simulated cluster, and the checkers that verify the clients' results. */
 import { GroupCheck } from '../checkers/group.ts';
 import type { History, PartitionHistory } from '../checkers/history.ts';
 import { OwnershipCheck } from '../checkers/ownership.ts';

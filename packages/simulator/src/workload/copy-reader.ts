@@ -1,7 +1,7 @@
 /**
- * Checks the work of the simulated application in copying-client.ts. That application uses transactions to copy the
- * records of a source topic to a target topic. This class reads the target topic from the beginning, with
- * read_committed. Each partition must contain exactly one copy of each record.
+ * A simulated client that checks the output of copying-client.ts, which uses transactions to copy every record of a
+ * source topic to each partition of a target topic. This client reads the target topic from the beginning, with
+ * read_committed, and expects exactly one copy of each record in each partition.
  */
 import { Consumer } from '@odradek/client';
 import { decodeValue } from '../checkers/history.ts';

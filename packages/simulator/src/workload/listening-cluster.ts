@@ -1,4 +1,7 @@
-/** Passes a client's requests and their responses to a callback, so that the simulator can check them. */
+/**
+ * A subclass of the client's `Cluster` that reports requests and their responses to a callback, so that the simulator
+ * can check them.
+ */
 import { Cluster, type ClientHost, type ClusterOptions } from '@odradek/client';
 
 /** Returns a function that gets the response, or undefined if the request has failed. */

@@ -1,6 +1,7 @@
 /**
- * Passes each ConsumerGroupHeartbeat request (KIP-848) to `OwnershipCheck` (checkers/ownership.ts). If the request
- * succeeds, the check also gets the assignment from the response.
+ * Reports consumer group heartbeats (KIP-848) to `OwnershipCheck` (checkers/ownership.ts), which verifies that a
+ * partition never belongs to two members at once. The check gets every ConsumerGroupHeartbeat request, and the
+ * assignment from every successful response.
  */
 import { ErrorCode, type ConsumerGroupHeartbeatResponse } from '@odradek/protocol';
 import type { GroupHeartbeat, OwnershipCheck } from '../checkers/ownership.ts';

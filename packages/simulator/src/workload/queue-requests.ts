@@ -1,6 +1,6 @@
 /**
- * A member of a share group sends ShareFetch and ShareAcknowledge requests. This module reports these requests and
- * their responses to `QueueCheck` (checkers/queue.ts), which checks that the group processes its messages correctly.
+ * Observes the ShareFetch and ShareAcknowledge requests of one share group member. Each request and its response are
+ * reported to `QueueCheck` (checkers/queue.ts), which verifies that the group processes its messages correctly.
  */
 import {
   ErrorCode,

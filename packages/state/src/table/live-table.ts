@@ -1,6 +1,6 @@
 /**
- * Keeps an in-memory table up to date with a topic. The table has one row for each record key. The row comes from the
- * latest record with that key. When the application changes a row, this module writes the change to the topic.
+ * Keeps an in-memory table up to date with a topic. The table has one row per key, taken from the latest record with
+ * that key. When the application changes a row, this module writes the change to the topic.
  */
 import type { Message, OutgoingMessage, Topic } from '@odradek/client';
 import { LayeredTopic } from '../layered-topic.ts';

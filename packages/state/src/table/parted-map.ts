@@ -1,8 +1,7 @@
 /**
- * Maps each key of a table to a row. A table is built from a topic, and a row is the latest value that the topic has
- * for one key. The rows are divided into parts. A snapshot of the table stores each part separately, so only the
- * changed parts have to be written again. A snapshot can store a part in a compact form, as columns (columns.ts). A
- * part that is loaded from such a snapshot keeps the compact form until one of its rows is needed as an object.
+ * The map that holds the rows of a table: the latest value for each key of a topic. The map is split into parts by the
+ * hash of the key. A snapshot of the table stores each part separately, so only the parts that have changed need to be
+ * written again.
  */
 import { ColumnRows, propertyOf, type Columns } from './columns.ts';
 
@@ -54,7 +53,10 @@ export class PartedMap<Value> {
     return this.#mapOf(index);
   }
 
-  /** Replaces a part. All keys must belong to it. */
+  /**
+   * Replaces a part. All keys must belong to it. A snapshot may have stored the part in a compact form, as columns
+   * (columns.ts). The part then stays in that form until one of its rows is needed as an object.
+   */
   loadPart(index: number, part: Columns | Iterable<readonly [string, Value]>): void {
     this.#parts[index] = Symbol.iterator in part ? new Map(part) : new ColumnRows(part);
   }

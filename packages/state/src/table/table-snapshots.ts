@@ -1,7 +1,7 @@
 /**
- * A table has one row for each key of a topic. When enough rows have changed, this module saves a snapshot of the rows
- * in the browser's storage. On the user's next visit, the web page loads the snapshot. From the topic, the page then
- * reads only the records that are newer than the snapshot.
+ * Saves and loads snapshots of a table, which has one row for each key of a topic. A snapshot is saved in the browser's
+ * storage whenever enough rows have changed. On the user's next visit, the web page loads it and reads only the newer
+ * records from the topic.
  */
 import { serdes } from '@odradek/client/serdes';
 import type { Snapshots } from '../snapshots.ts';

@@ -1,7 +1,6 @@
 /**
- * Keeps the contents of a topic in memory as a table. The table has one row for each record key, with the latest value
- * for that key. If the application has changed a row and the change is not sent yet, the table returns the changed row
- * instead of the value from the topic. This class does no I/O.
+ * Keeps the contents of a topic in memory as a table. Each row holds the latest value of one record key. Local changes
+ * that have not been sent to the topic yet take precedence over the topic's values. This class does no I/O.
  */
 import { PartedMap, sourceOf, type RowSource } from './parted-map.ts';
 

@@ -1,7 +1,6 @@
 /**
- * Finds the rows that the live queries of TanStack DB need. TanStack DB keeps the rows of a table in a collection. With
- * `syncMode: 'on-demand'`, the collection loads only the rows that the queries need. So a query does not have to wait
- * for all rows of a large table.
+ * With `syncMode: 'on-demand'`, a TanStack DB collection loads only the rows that its live queries need, so that a
+ * query does not have to wait for the whole of a large table. This file selects those rows.
  */
 import { makeComparator } from '@tanstack/db';
 import type { LoadSubsetOptions } from '@tanstack/db';

@@ -1,6 +1,6 @@
 /**
- * Connects a topic with a collection of TanStack DB. The latest record of each key becomes a row, and changes of rows
- * are written to the topic.
+ * Keeps a TanStack DB collection in sync with a topic. The latest record for each key becomes a row, and changes to the
+ * rows are written back to the topic.
  */
 import type { Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';

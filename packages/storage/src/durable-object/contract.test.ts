@@ -1,6 +1,6 @@
 /**
- * Tests that a broker can store its files in a Cloudflare Durable Object. This file runs the tests that every kind of
- * storage must pass. In place of a real Durable Object's storage, the file uses SQLite compiled to WebAssembly.
+ * Tests that a broker can store its files in a Cloudflare Durable Object, by running the contract tests that every kind
+ * of storage must pass. SQLite, compiled to WebAssembly, stands in for the storage of a real Durable Object.
  */
 import { volumeContract } from '@odradek/ports/testing';
 import initSqlJs from 'sql.js';

@@ -1,6 +1,4 @@
-/**
- * Implements a file that a broker has opened. The file's data is kept in the storage of a Cloudflare Durable Object.
- */
+/** Implements a broker's open file (`AppendFile`) on top of the storage of a Cloudflare Durable Object. */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import { closedError, countError, growthError } from '../volume-errors.ts';
 import type { FileTables } from './file-tables.ts';

@@ -1,6 +1,6 @@
 /**
- * Stores files in two SQL tables. One table has the size of each file. The other table has the bytes of all files, in
- * pieces of up to 1 MiB. Each change is one transaction.
+ * Stores files in the SQLite database of a Durable Object. One table holds the size of each file, and another holds the
+ * contents, in pieces of up to 1 MiB. Each change is one transaction.
  */
 import type { FileEntry } from '@odradek/ports';
 import type { DurableObjectStorageLike } from './sql-storage.ts';

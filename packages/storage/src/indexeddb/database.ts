@@ -1,7 +1,6 @@
 /**
- * Manages the connection to the IndexedDB database in which a broker stores its files. All changes of the database go
- * through this class. If another web page takes over the database, the previous owner can no longer change the database
- * (fencing).
+ * Manages the connection to the IndexedDB database in which a broker stores its files. All writes go through this
+ * class, which provides fencing: once another web page has taken over the database, writes by the previous owner fail.
  */
 import { VolumeError } from '@odradek/ports';
 import type { IDBPDatabase, StoreNames } from 'idb';

@@ -1,6 +1,6 @@
 /**
- * Converts errors of IndexedDB to `VolumeError`, the error class that every kind of storage uses. The message of the
- * `VolumeError` contains the original error and says what to do.
+ * Converts IndexedDB errors to `VolumeError`, the error class that all storage backends use. The new error's message
+ * quotes the original error and adds advice for the user.
  */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 

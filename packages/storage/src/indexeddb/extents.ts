@@ -1,9 +1,7 @@
 /**
- * Stores the bytes of all files in the IndexedDB object store `extents`. Each value in this store is a piece of a file,
- * and has the key [file name, position]. A file is divided into ranges of 1 MiB, called extents. An extent consists of
- * one or more values, and no value crosses the boundary between two extents. So the first value of an extent begins
- * exactly at the start of the extent. To read from a position in the file, the code calculates the start of the extent
- * that contains this position. The first value to load has the key [file name, start of the extent].
+ * Stores the contents of all files in the IndexedDB object store `extents`. A file is divided into ranges of 1 MiB,
+ * called extents. Each extent is stored as one or more IndexedDB values, with the key [file name, position in the
+ * file]. A value never crosses the boundary between two extents.
  */
 import { ignoreRejection, type ReadTransaction, type WriteTransaction } from './schema.ts';
 
@@ -68,7 +66,11 @@ export function deleteBytes(transaction: WriteTransaction, name: string): void {
   ignoreRejection(transaction.objectStore('extents').delete(extentKeys(name, 0)));
 }
 
-/** Returns the bytes [position, position + length), fewer at the end of the file. They belong to the caller. */
+/**
+ * Returns the bytes [position, position + length), fewer at the end of the file. They belong to the caller.
+ *
+ * Loading begins at the start of the extent that contains `position`, because a value always begins exactly there.
+ */
 export async function readBytes(
   transaction: ReadTransaction,
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Writes all files of a broker to IndexedDB, with one transaction at a time. While a transaction is running, new
- * appends are queued. The next transaction writes all queued appends together (group commit). A commit takes about a
+ * Writes a broker's files to IndexedDB, one transaction at a time. Appends that arrive during a transaction are queued,
+ * and the next transaction writes them together (group commit). This pays off because a commit takes about a
  * millisecond, almost regardless of its size.
  */
 import type { Database } from './database.ts';

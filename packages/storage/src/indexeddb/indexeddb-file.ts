@@ -1,6 +1,5 @@
 /**
- * An open file in an IndexedDB database. A caller may call `append` several times without waiting. If one of these
- * calls fails, all later calls to `append` and `sync` fail until the file is truncated. So the file never has a gap.
+ * Implements an open file for a broker that stores its files in the browser's IndexedDB.
  */
 import type { AppendFile, VolumeError } from '@odradek/ports';
 import { appendFailedError, closedError, countError, growthError } from '../volume-errors.ts';
@@ -46,6 +45,10 @@ export class IndexedDbFile implements AppendFile, WritableFile {
     return this.#sizeBytes;
   }
 
+  /**
+   * Several appends may be in flight at once. If one fails, all later calls to `append` and `sync` fail until the file
+   * is truncated, so that the file never has a gap.
+   */
   append(chunks: readonly Uint8Array[]): Promise<void> {
     const error = this.#closedError() ?? this.writeError(this.#epoch);
     if (error !== undefined) return Promise.reject(error);

@@ -1,8 +1,7 @@
 /**
- * The journal contains the most recent appends to a broker's files. The journal is stored in IndexedDB, and the broker
- * keeps a copy in memory. An append to the journal needs only one IndexedDB request. When the journal is full, one
- * transaction moves the journal's bytes to the object store `extents`, which contains the older bytes of the files
- * (extents.ts).
+ * Implements the journal for a broker's files in IndexedDB. Appended bytes are first written to the journal, which
+ * takes only one IndexedDB request per append, and are also kept in memory. When the journal is full, one transaction
+ * moves its contents to the object store `extents`, which holds the rest of each file (extents.ts).
  */
 import { appendBytes, concat } from './extents.ts';
 import { ignoreRejection, type WriteTransaction } from './schema.ts';

@@ -1,6 +1,6 @@
 /**
- * Creates IndexedDB databases for tests. A test can simulate a crash by taking the database's Web Lock away from the
- * current holder. A test can also make a write to the database fail.
+ * Creates IndexedDB databases for tests, with two ways to inject faults: a test can make a write fail, or simulate a
+ * crash of the page or worker that has the database open.
  */
 import type { VolumeSetup } from '@odradek/ports/testing';
 import { deleteDB } from 'idb';
@@ -15,6 +15,7 @@ export function databaseSetup(durability: 'strict' | 'relaxed'): VolumeSetup {
   let restore = (): void => {};
   return {
     open: () => openIndexedDbVolume({ name, durability, lockWaitMs: 1_500 }),
+    // Simulates a crash by taking the database's Web Lock away from its current holder.
     crash: () => stealLock(indexedDbLock(name)),
     failNext(operation, kind) {
       // A sync cannot fail by itself, because it only waits for earlier transactions.

@@ -1,7 +1,6 @@
 /**
- * An open file of a MemoryDisk. Calls of `append` and `truncate` take effect one after another, in the order in which
- * they were made. If an `append` fails, all later calls of `append` and `sync` fail until the file is truncated. As a
- * result, the file never has a gap, even if the caller does not wait for each `append` to finish.
+ * An open file on a `MemoryDisk`, which simulates a disk in memory. Calls of `append` and `truncate` take effect one at
+ * a time, in the order in which they were made.
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import { TaskQueues } from '../task-queues.ts';
@@ -58,6 +57,10 @@ export class MemoryFile implements AppendFile {
     return this.#sizeBytes;
   }
 
+  /**
+   * If an append fails, all later calls of `append` and `sync` fail until the file is truncated. This prevents a gap in
+   * the file, even if the caller does not wait for each append to finish.
+   */
   async append(chunks: readonly Uint8Array[]): Promise<void> {
     this.#assertOpen();
     this.#assertWritable(this.#epoch);

@@ -1,7 +1,7 @@
 /**
- * Implements `Volume` on a simulated disk in memory. `Volume` is the interface through which a broker accesses its
- * files. The file operations set no timers of their own, so a simulation can run them on a simulated clock. A test can
- * delay the operations with the disk's option `pace`, or block them with the disk's method `hold`.
+ * Implements `Volume`, the interface through which a broker accesses its files, on a simulated disk in memory
+ * (`MemoryDisk`). The file operations set no timers of their own, so they also work in virtual time. A test can delay
+ * them with the `pace` option of `MemoryDisk`, or block them with its `hold` method.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -1,6 +1,6 @@
 /**
- * Converts errors of the operating system, such as ENOSPC, to `VolumeError`. Every kind of storage uses this error
- * class. The message of a converted error includes advice on how to solve the problem.
+ * Converts operating system errors, such as ENOSPC, to `VolumeError`, the error class that all storage backends use.
+ * The message of each converted error includes advice on how to solve the problem.
  */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 import type { SystemError } from './io.ts';

@@ -1,8 +1,7 @@
 /**
- * Finds the process that has locked a folder, and checks whether that process still runs. Processes in other containers
- * and on other machines are not visible. If the process is not visible, this module watches the lock file for some
- * seconds. A running process renews its lock file each second, so a change of the file shows that the process still
- * runs.
+ * Finds the process that has locked a data folder, and checks whether it is still running. A process in another
+ * container or on another machine cannot be checked directly. In that case this module watches the lock file for a few
+ * seconds: a running owner renews the file every second, so any change shows that the owner is alive.
  */
 import { isErrorOf, type Io } from './io.ts';
 import { LEASE_MS } from './lease.ts';

@@ -1,7 +1,7 @@
 /**
- * Renews the lock on a data folder each second while this process uses the folder. Processes in other containers and on
- * other machines cannot see whether this process still runs. Such processes take the folder over if the lock was not
- * renewed for five seconds.
+ * Renews the lock on a data folder every second while this process uses the folder. A process in another container or
+ * on another machine cannot check directly whether this one is alive, so it relies on the renewals: it may take over
+ * the folder once the lock has not been renewed for five seconds.
  */
 import { VolumeError } from '@odradek/ports';
 import { isErrorOf, type Io } from './io.ts';

@@ -1,7 +1,7 @@
 /**
- * Finds out whether the process that wrote a lock file is still running. The operating system reuses process ids, so
- * another process may now have the same id. This module therefore also checks whether the process with this id started
- * before the lock file was written. A process that started later cannot have written the file.
+ * Finds out whether the process that wrote a lock file is still running. Looking up its process id is not enough,
+ * because the operating system reuses ids. So this module also checks the start time: a process that started after the
+ * lock file was written cannot be its owner.
  */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { uptime } from 'node:os';

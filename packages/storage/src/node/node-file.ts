@@ -1,7 +1,6 @@
 /**
- * `AppendFile` is the interface for a broker's open files. `NodeFile` implements this interface on a file system.
- * `NodeFile` uses `FileWriter` to combine small appends into larger writes, and `GroupSync` to combine simultaneous
- * sync requests into one sync.
+ * Implements `AppendFile`, the interface for a broker's open files, on Node's file system. Small appends are combined
+ * into larger writes (`FileWriter`), and concurrent sync requests share one sync (`GroupSync`).
  */
 import { VolumeError, type AppendFile, type BufferPool } from '@odradek/ports';
 import { closedError, countError, growthError, syncFailedError } from '../volume-errors.ts';

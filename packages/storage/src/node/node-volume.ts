@@ -1,7 +1,9 @@
 /**
- * Implements `Volume`, the interface for the files of a broker, in a folder of the file system. The name of a file is
- * its path below this folder. The volume does not list or open the lock file, temporary files ('~…') or files with
- * invalid names.
+ * Implements `Volume`, the interface through which a broker accesses its files, on top of a folder in the file system.
+ * A file's name is its path relative to this folder.
+ *
+ * The folder also holds a lock file, which marks it as in use, and may hold temporary files ('~…'). The volume neither
+ * lists nor opens these files, or any file with an invalid name.
  */
 import { join, resolve as resolvePath } from 'node:path';
 import {

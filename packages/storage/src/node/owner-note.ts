@@ -1,6 +1,6 @@
 /**
- * Reads and writes the file `~owner`, which describes the process that uses a data folder. The folder's lock file
- * contains only the id of that process. The file `~owner` names the machine and the container in which the id is valid.
+ * Reads and writes the file `~owner`, which describes the process that has locked a data folder. The lock file itself
+ * contains only a process id. `~owner` adds the machine and the container in which that process runs.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

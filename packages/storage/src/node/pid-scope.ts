@@ -1,7 +1,7 @@
 /**
- * Describes where a process id is valid: on one machine, until the machine restarts. On Linux, each container also has
- * its own process ids (PID namespace). So two brokers that share a folder may both have the process id 1, if they run
- * in different containers.
+ * A broker locks its data folder, and other brokers check by process id whether the lock's owner is still running. But
+ * a process id is valid only within a scope, which this file describes: one machine, until it restarts, and on Linux
+ * one PID namespace. For example, two brokers in different containers may share a folder and both have process id 1.
  */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, uptime } from 'node:os';

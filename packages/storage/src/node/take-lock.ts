@@ -1,7 +1,7 @@
 /**
- * Locks a folder by creating a lock file. Node offers no lock that the operating system releases when a process ends.
- * So a process can leave a stale lock file behind, and this module replaces such a file. If several processes try to
- * replace a lock file at the same time, only one succeeds.
+ * Locks a folder by creating a lock file. Node offers no lock that the operating system releases when a process ends,
+ * so a process can leave a stale lock file behind. This module detects a stale lock and takes it over. If several
+ * processes try that at the same time, only one succeeds.
  */
 import { join } from 'node:path';
 import { VolumeError } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Defines the binary format of the catalog (catalog.ts). The catalog lists the files that a broker keeps in the
- * browser's storage. The catalog consists of entries, each with a checksum.
+ * A broker in a browser keeps a list of its files, called the catalog (catalog.ts). This module defines the catalog's
+ * binary format: a sequence of entries, each with a checksum.
  */
 
 /** Where the bytes of a file are: in the data file with this number, or in the catalog itself. */

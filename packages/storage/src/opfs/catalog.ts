@@ -1,8 +1,8 @@
 /**
- * The catalog lists a broker's files in the browser's origin private file system (OPFS). The bytes of a small file are
- * in the catalog itself. The bytes of a large file are in a separate data file, and the catalog contains the number
- * that identifies this data file. OPFS does not promise atomic renames, so a rename cannot safely replace a file.
- * Instead, the code replaces a file by appending one entry to the catalog. Appending an entry is atomic.
+ * In a browser, a broker stores its files in the origin private file system (OPFS), and the catalog lists these files.
+ * The content of a small file can be stored in the catalog itself. Otherwise the content is in a numbered OPFS file,
+ * and the catalog holds the number. Appending one entry to the catalog replaces a file atomically, which a rename in
+ * OPFS is not guaranteed to do.
  */
 import { VolumeError } from '@odradek/ports';
 import {

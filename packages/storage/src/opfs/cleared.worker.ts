@@ -1,7 +1,7 @@
 /**
- * A test worker that uses its files after the browser's storage was cleared. First the worker opens and writes files.
- * Then the test's web page clears the storage and sends a message to the worker. The worker uses its files again, and
- * reports the result of each call.
+ * A worker for testing what happens to open files when the browser's storage is cleared. It writes some files, then
+ * waits for a message from the test page, which clears the storage in the meantime. It then tries further file
+ * operations and reports the result of each.
  */
 import { openOpfsVolume } from './index.ts';
 import { newFolderName } from './testing.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads and writes the data files of a broker's storage in the browser's origin private file system (OPFS). A data file
- * contains the bytes of one of the broker's files, and has a number as its name. The catalog (catalog.ts) maps the
- * names of the broker's files to these numbers.
+ * In the browser's origin private file system (OPFS), a broker's files are not stored under their own names. Their
+ * contents go into numbered data files, such as `7.data`, and a catalog (catalog.ts) maps each name to its number. This
+ * module creates, opens, reads and removes the data files.
  */
 import { isNamed, readUpTo, sizeOf, type Directory, type SyncHandle } from './handles.ts';
 import { openHandle } from './open-handle.ts';

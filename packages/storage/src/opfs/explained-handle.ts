@@ -1,7 +1,7 @@
 /**
- * Detects that the browser has closed a file in the origin private file system (OPFS). If the code reads or writes a
- * closed file, the browser throws an `InvalidStateError`. But WebKit throws the same error when it fails to read, write
- * or flush a file that is still open. So after this error, the code checks whether the file is still open.
+ * Wraps a file handle of the origin private file system (OPFS) to tell two failures apart. Browsers throw
+ * `InvalidStateError` when they have closed the file, but WebKit also throws it when a read, write or flush fails on an
+ * open file. After this error, the wrapper therefore checks whether the file is still open.
  */
 import { isNamed, type SyncHandle } from './handles.ts';
 

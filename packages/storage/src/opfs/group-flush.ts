@@ -1,9 +1,6 @@
 /**
- * Flushes a broker's files once for several waiting callers. Databases call this technique "group commit". The broker
- * runs in a worker, and its files are in the browser's origin private file system (OPFS). A flush blocks the worker, so
- * each flush should cover many appends. To collect appends, the worker sends a message to itself, and flushes only when
- * this message arrives. The worker handles all earlier messages first, so the flush also covers their appends. The
- * worker does not use a timer, because a timer could delay the flush by four milliseconds.
+ * Group commit for a broker's files in the browser's origin private file system (OPFS): sync requests are collected and
+ * then served together. A flush blocks the worker in which the broker runs, so each flush should cover many appends.
  */
 import type { VolumeError } from '@odradek/ports';
 
@@ -46,6 +43,11 @@ export class GroupFlush {
     };
   }
 
+  /**
+   * Schedules a flush by posting a message to this same worker. The worker handles all earlier messages first, so the
+   * flush also covers the appends that they cause. A timer is not used, because it could delay the flush by four
+   * milliseconds.
+   */
   request(file: Flushable): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ file, resolve, reject });

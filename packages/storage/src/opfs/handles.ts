@@ -1,8 +1,6 @@
 /**
- * Declares interfaces for the browser's origin private file system (OPFS). The interfaces cover only the part of the
- * API that Odradek uses. Tests have their own implementations of these interfaces. A `SyncHandle` reads and writes a
- * file synchronously, and is available only in dedicated workers. By default, a file can have only one such handle at a
- * time.
+ * Declares interfaces for the part of the browser's origin private file system (OPFS) that Odradek uses. Tests have
+ * their own implementations of these interfaces.
  */
 export interface Directory {
   getDirectoryHandle(name: string, options: { create: boolean }): Promise<Directory>;
@@ -30,6 +28,10 @@ export interface HandleOptions {
   readonly mode?: 'readwrite' | 'readwrite-unsafe';
 }
 
+/**
+ * Reads and writes a file synchronously. Available only in dedicated workers. By default, a file can have only one such
+ * handle at a time.
+ */
 export interface SyncHandle {
   read(bytes: Uint8Array, options: { at: number }): number;
   write(bytes: Uint8Array, options: { at: number }): number;

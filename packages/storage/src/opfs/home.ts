@@ -1,8 +1,8 @@
 /**
- * Finds the folder that contains a broker's files. This folder is called the broker's home. The broker runs in a web
- * worker. If this worker hangs, another worker can take over the files (ownership.ts). The old worker may still have
- * the files open, and the new worker cannot close them. So the new worker copies the files to a new home and uses the
- * copies.
+ * Manages a broker's home: the folder in the browser's origin private file system (OPFS) that currently holds its
+ * files. The home changes when the web worker that runs the broker hangs and another worker takes over (ownership.ts).
+ * The old worker may still have the files open, and the new one cannot close them, so it continues with copies in a new
+ * home.
  */
 import { isNamed, writeAll, type Directory } from './handles.ts';
 import { openHandle } from './open-handle.ts';

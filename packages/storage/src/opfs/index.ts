@@ -1,6 +1,6 @@
 /**
- * Opens a volume (the storage of a broker's files) in the browser's origin private file system (OPFS). Only one worker
- * can have a volume open. If this worker hangs, another worker can take over the volume.
+ * Opens a volume (the storage for a broker's files) in the browser's origin private file system (OPFS). Only one worker
+ * at a time can have a volume open, but if that worker hangs, another one can take the volume over.
  */
 import { VolumeError, type Volume } from '@odradek/ports';
 import { takeWebLock } from '../web-lock.ts';

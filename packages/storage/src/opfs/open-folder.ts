@@ -1,6 +1,6 @@
 /**
- * Opens the folder that contains a broker's files in the browser's origin private file system (OPFS). If a crash
- * interrupts a file operation, unused data files can remain in the folder. This module removes the unused files.
+ * Opens the folder that holds a broker's files in the browser's origin private file system (OPFS), and removes any
+ * unused files that a crash has left in it.
  */
 import type { Volume, VolumeTraits } from '@odradek/ports';
 import { Catalog } from './catalog.ts';

@@ -1,7 +1,6 @@
 /**
- * A file that a broker has opened in the browser's origin private file system (OPFS). The methods `append`, `truncate`
- * and `read` do their work synchronously, so they take effect in the order of the calls. The method `sync` waits for
- * the next turn of the event loop. One flush then serves all waiting calls of `sync` (group-flush.ts).
+ * A file that a broker has opened in the browser's origin private file system (OPFS). `append`, `truncate` and `read`
+ * return promises but do their work synchronously, so they take effect in the order in which they are called.
  */
 import { VolumeError, type AppendFile } from '@odradek/ports';
 import {
@@ -108,6 +107,7 @@ export class OpfsFile implements AppendFile, Flushable {
     this.#appendFailure = undefined;
   }
 
+  /** Waits for the next turn of the event loop, so that one flush can serve all pending calls (group-flush.ts). */
   async sync(): Promise<void> {
     this.#assertUsable(this.#writeError());
     return this.#host.syncs.request(this);

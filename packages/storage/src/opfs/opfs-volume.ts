@@ -1,8 +1,7 @@
 /**
- * Stores the files of a broker in the browser's origin private file system (OPFS). The broker's file names are not used
- * in OPFS. Instead, the bytes of each file are stored in a data file, which is an OPFS file with a number as its name.
- * The catalog (catalog.ts) maps the broker's file names to these numbers. Small files that are always replaced as a
- * whole are stored in the catalog itself.
+ * Stores a broker's files in the browser's origin private file system (OPFS). The file names that the broker uses exist
+ * only in a catalog (catalog.ts), which maps each name to a numbered "data file" in OPFS. Small files that are always
+ * replaced as a whole have no data file: their content is stored in the catalog itself.
  */
 import {
   SMALL_FILE_BYTES_MAX,

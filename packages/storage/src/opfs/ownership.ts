@@ -1,7 +1,7 @@
 /**
- * Uses fencing to ensure that only one worker owns a broker's files, even if the previous owner hangs. Each owner has a
- * number, and one shared file contains the number of the current owner. After a flush, a worker reads the shared file.
- * The worker reports the data as durable only if the number in that file is still the worker's own.
+ * Ensures that only one worker owns a broker's files, even if a previous owner hangs and later resumes. Each new owner
+ * writes a higher number (a fencing token) to a shared file. After every flush, a worker reads that file, and reports
+ * its data as durable only if the file still holds its own number.
  */
 import { readUpTo, writeAll, type Directory, type SyncHandle } from './handles.ts';
 import { openHandle } from './open-handle.ts';

@@ -1,7 +1,6 @@
 /**
- * Runs tests in a web worker. The worker uses vitest's own runner, so the test files use the normal `describe`, `it`
- * and `expect`. The worker sends the results to the page that started the worker. The page reports each result as a
- * test.
+ * Runs tests in a web worker with Vitest's own runner, so test files can use the normal `describe`, `it` and `expect`.
+ * The results are sent to the page that started the worker, which reports each one as a test of its own.
  */
 import { startTests } from 'vitest/internal/browser';
 

@@ -1,10 +1,7 @@
 /**
- * Checks regularly whether a broker's files in the browser's storage still exist. When the storage of an origin is
- * cleared, the browser deletes these files. Some browsers then close the open file handles. In other browsers, the file
- * handles continue to work, and everything that is written to them is lost.
- *
- * The check can also get an error although the files still exist, for example because the browser is busy. Such an
- * error does not mean that the files are lost, so the check is repeated.
+ * Checks periodically that a broker's files still exist, because the browser deletes them when the origin's storage is
+ * cleared. The broker might not notice otherwise: some browsers close the open file handles, but in others the handles
+ * keep working and everything written to them is lost.
  */
 import { FileClosed } from './explained-handle.ts';
 import { isNamed, sizeOf, type Directory, type SyncHandle } from './handles.ts';
@@ -60,6 +57,8 @@ export class StorageCheck {
       return undefined;
     } catch (error) {
       if (isNamed(error, 'NotFoundError')) return 'cleared';
+      // Other errors can occur while the files still exist, for example if the browser is busy. They do not count as a
+      // loss, so the check is repeated.
       return error instanceof FileClosed ? 'closedByBrowser' : undefined;
     }
   }

@@ -2,12 +2,11 @@
  * A connection over a MessagePort, for example between a page and the worker that runs its broker. A port lacks two
  * features of a network connection:
  *
- * - **Backpressure.** This module adds it. The receiver acknowledges the bytes that its handler has processed, and the
- *   sender limits the bytes in flight. Each message has at most 256 KiB, because larger messages are slow between two
- *   tabs and delay the messages behind them.
- * - **Failure detection.** Only some browsers fire the event `close` on a port when the other end is gone. In other
- *   browsers, the code that creates the connection must detect the failure and then call `destroy`. For example, it can
- *   wait for a Web Lock that the other end holds.
+ * - **Backpressure.** This module adds it: the receiver acknowledges the bytes that it has processed, and the sender
+ *   limits the bytes in flight.
+ * - **Failure detection.** Only some browsers fire a `close` event on a port when the other end is gone. In the others,
+ *   the code that creates the connection must detect the failure itself and call `destroy`. For example, it can wait
+ *   for a Web Lock that the other end holds.
  */
 import {
   TransportError,
@@ -42,6 +41,7 @@ export interface PortConnectionOptions {
  */
 type Message = ArrayBuffer | number | 'end' | 'gone';
 
+/** Larger messages are slow between two tabs, and delay the messages behind them. */
 const messageBytesMax = 256 * 1024;
 /** No further message is sent while this many bytes or more are not acknowledged. */
 const inFlightBytesMax = 512 * 1024;

@@ -1,8 +1,5 @@
 /**
- * A connection over a TCP socket (the interface `Connection`). The socket is paused until `start` is called. While the
- * connection closes, incoming bytes are read and dropped. If they were not read, the kernel would reset the connection,
- * and the other end would lose data that is still in flight. If the other end does not close within `closeGraceMs`, the
- * socket is destroyed.
+ * Implements the `Connection` interface over a TCP socket. The socket is paused until `start` is called.
  */
 import type { Socket } from 'node:net';
 import type { Connection, ConnectionHandler, PeerCertificate } from '@odradek/ports';
@@ -90,11 +87,16 @@ export class TcpConnection implements Connection {
     this.#inbox.resume();
   }
 
+  /**
+   * Closes the connection gracefully. If the other end does not close within `closeGraceMs`, the socket is destroyed.
+   */
   close(): void {
     if (this.#phase !== 'open') return;
     this.#phase = 'closing';
     this.#inbox.end();
     this.#socket.end();
+    // Incoming bytes are still read, and dropped. If they stayed unread, the kernel would reset the connection, and the
+    // other end would lose data that is still in flight.
     this.#socket.resume();
     this.#graceTimer = setTimeout(() => this.#socket.destroy(), this.#closeGraceMs);
     // `unref` is missing if a test runner replaces Node's timers with those of a page.

@@ -1,6 +1,6 @@
 /**
- * Listens for TCP connections, with or without TLS. Small responses are sent immediately (TCP_NODELAY). The kernel's
- * keep-alive detects connections whose other end is gone.
+ * Listens for TCP connections, with or without TLS. Accepted sockets use TCP_NODELAY, so that small responses are sent
+ * immediately, and TCP keep-alive, so that dead peers are detected.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers';

@@ -1,7 +1,4 @@
-/**
- * The TLS settings of a broker's listener. `replace` installs new certificates while the listener runs. Open
- * connections keep the old certificates, and new connections get the new ones.
- */
+/** Holds the TLS settings of a broker's listener. The certificates can be replaced while the listener is running. */
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import {
@@ -50,7 +47,10 @@ export class ServerTls {
     return this.#material;
   }
 
-  /** Throws if the material is not usable. Then the servers keep the previous one. */
+  /**
+   * Installs new certificates for new connections. Open connections keep the old certificates. Throws if `material` is
+   * not usable, in which case nothing changes.
+   */
   replace(material: TlsMaterial): void {
     createSecureContext(material);
     this.#material = material;

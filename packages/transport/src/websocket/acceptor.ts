@@ -1,7 +1,6 @@
 /**
- * Accepts WebSocket connections on the port of an HTTP server. The binary messages of these connections contain the
- * bytes of Kafka's protocol. The package `ws` is loaded only when the first client connects, so that the server starts
- * 10 ms earlier.
+ * Accepts WebSocket connections on the port of an HTTP server. These connections carry Kafka's protocol in binary
+ * messages.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -125,6 +124,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
       }
       socket.setKeepAlive(true, keepAliveAfterMs);
       upgrading++;
+      // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
       server ??= loadWebSocketServer(
         maxPayloadBytes,
         options.subprotocol ?? 'kafka',

@@ -1,6 +1,6 @@
 /**
- * Decides which web pages may use this server, based on the HTTP headers Origin and Host. Without this check, any
- * website that the user visits could read or change data on this server.
+ * Decides from the HTTP headers Origin and Host whether a web page may connect to the WebSocket server. Without this
+ * check, any website that a user visits could read or change the server's data.
  */
 export type CheckResult =
   | { readonly allowed: true }

@@ -1,6 +1,6 @@
 /**
- * Tests both ends of WebSocket connections. The client is tested with two WebSocket classes: the class of the package
- * `ws`, and a class with only the functions that browsers have.
+ * Tests the client side and the server side of WebSocket connections. The client side is tested with two WebSocket
+ * implementations: the one from the `ws` package, and one that is limited to the standard browser API.
  */
 import { createServer, type Server } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';

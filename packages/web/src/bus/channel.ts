@@ -1,7 +1,4 @@
-/**
- * A replacement for BroadcastChannel. Unlike BroadcastChannel, the replacement stores its messages. They are kept in a
- * topic on a broker, and all tabs share this broker.
- */
+/** A replacement for BroadcastChannel whose messages are stored in a topic, on a broker that all tabs share. */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';

@@ -1,8 +1,9 @@
 /**
- * Opens the bus of a web page. The bus consists of a broker that all tabs share, and a client of this broker. With the
- * option `upstream`, the bus also connects to a server. This module is the only part of the bus that a page loads
- * before rendering. The broker's worker and most of the client (tab-bus.ts) are loaded later, in parallel, when the
- * page calls `openBus`.
+ * Defines `openBus`, which gives a web page its bus: a client of a broker that runs in the browser and is shared by all
+ * tabs. With the `upstream` option, the bus also connects to a server.
+ *
+ * Most of the code is loaded lazily, so a page needs only this module before it renders. When the page calls `openBus`,
+ * the bulk of the client (tab-bus.ts) and the broker's worker are loaded in parallel.
  */
 import { Cluster } from '@odradek/client/cluster';
 import type { Credentials } from '../credentials/token-source.ts';

@@ -1,8 +1,7 @@
 /**
- * Odradek's durable replacement for BroadcastChannel (channel.ts) stores messages as JSON. `assertPlain` checks each
- * message first, and throws if JSON would silently change the message. For example, the message must not contain a map,
- * a date or a buffer, and its arrays must not contain `undefined`. The browser's BroadcastChannel, in contrast, accepts
- * all of these values.
+ * Throws if a message would be silently changed by conversion to JSON, for example because it contains a map, a date, a
+ * buffer, or an array with `undefined` in it. The browser's BroadcastChannel accepts all of these values, but Odradek's
+ * durable replacement for it (channel.ts) stores messages as JSON, and therefore checks them first.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

@@ -1,7 +1,6 @@
 /**
- * Elects one browser tab as the sender. Every tab can publish records, but only the sender passes the records to the
- * server (the option `upstream` of `openBus`). The elected tab holds a Web Lock. If this tab hangs, another tab steals
- * the lock.
+ * Elects the sender: the one browser tab that forwards the records published by all tabs to the server (the `upstream`
+ * option of `openBus`). The sender holds a Web Lock. If the sender hangs, another tab steals the lock.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { AuthenticationFailed } from '@odradek/client';

@@ -1,8 +1,7 @@
 /**
- * Defines `TabBus`, the client in one browser tab. All tabs share one local broker, and each tab uses this broker
- * through a `TabBus`. `TabBus` extends `Bus`, the general client class of packages/client. `TabBus` creates a topic
- * when the topic is first used. `TabBus` also adds methods such as `publish` and `flush`, which work with a remote
- * broker (the server).
+ * Defines `TabBus`, the client through which a browser tab uses the local broker that all tabs share. It extends `Bus`,
+ * the general client class of packages/client, in two ways: it creates topics on first use, and it adds methods such as
+ * `publish` and `flush` for sending records to a remote server.
  */
 import { Bus, toRecord } from '@odradek/client';
 import type {

@@ -1,7 +1,7 @@
 /**
- * Tests what a page learns about the state of the shared broker. All tabs share one broker, which runs in the worker of
- * one tab. When another tab starts a new broker to replace the old one, the old broker may still be stopping. The page
- * must not see the problems of the old broker.
+ * Tests what a page is told about the state of the broker that all tabs share. The broker runs in the worker of one
+ * tab, and another tab can start a replacement while the old broker is still stopping. In that case, the old broker's
+ * problems must not be reported to the page.
  */
 import type { BusStatus } from '@odradek/client';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Tests how long a page waits for the start of the broker that all tabs share. Also tests which error the page reports
- * if the broker does not start.
+ * In a browser, all tabs share one broker. These tests check how long a page waits for that broker to start, and which
+ * error the page reports if it does not start.
  */
 import { NoBrokerReachable } from '@odradek/client';
 import { ManualClock } from '@odradek/client/testing';

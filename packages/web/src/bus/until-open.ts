@@ -1,7 +1,7 @@
 /**
- * Repeats a tab's first requests until the broker answers. All tabs share this broker. The first requests can fail
- * because the broker is still starting. They can also fail because the tab that ran the broker was closed, and another
- * tab is restarting the broker.
+ * The tabs of a site share one broker, which runs in one of them. This module retries a tab's first requests until that
+ * broker answers. The broker may still be starting, or another tab may be restarting it because the tab that ran it was
+ * closed.
  */
 import { ClientError } from '@odradek/client/errors';
 import type { Clock, TimerHandle } from '@odradek/ports';

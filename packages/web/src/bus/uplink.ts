@@ -1,7 +1,7 @@
 /**
- * The connection of a page to the server. Only pages with the option `upstream` load this module. Every tab appends its
- * records to the outbox, a log in the browser. One of the tabs sends the records in the outbox to the server
- * (sender-election.ts).
+ * Connects a page to a remote server. Every tab appends the records that it publishes to the outbox, a log in the
+ * browser, and one elected tab (sender-election.ts) sends them from there to the server. This module is loaded only if
+ * the page passes the `upstream` option to `openBus`.
  */
 import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Waits until a mirror has caught up with the server. A mirror is a copy of one of the server's topics, stored in this
- * browser.
+ * A browser can keep a local copy (a mirror) of a topic that is stored on a server. `whenCopied` waits until this copy
+ * has caught up with the server.
  */
 import type { Cluster } from '@odradek/client';
 import type { Clock } from '@odradek/ports';

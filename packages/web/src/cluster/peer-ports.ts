@@ -1,8 +1,7 @@
 /**
- * Connects the brokers of a cluster that runs in a web page. Each broker has its own worker, and this module runs in
- * each of these workers. Each connection between two brokers is a pair of MessagePorts. The broker that opens the
- * connection creates both ports and keeps one. The page passes the second port to the other broker. A MessagePort does
- * not report that the broker at the other end has stopped. So the page tells the remaining brokers when a broker stops.
+ * Connects the brokers of a cluster that runs in a web page. Each broker has its own worker, which runs this module. To
+ * open a connection, a broker creates a pair of MessagePorts, keeps one, and asks the page to deliver the other to the
+ * target broker.
  */
 import { TransportError, type Clock, type Connection, type Dial } from '@odradek/ports';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';
@@ -39,7 +38,10 @@ export class PeerPorts {
     return this.#open.add(connectPort(port as unknown as MessagePortLike, own), address);
   }
 
-  /** Closes the connections to the member at this address, which has ended. */
+  /**
+   * Closes the connections to the broker at this address, which has stopped. A MessagePort does not report this, so the
+   * page tells the remaining brokers whenever a broker stops.
+   */
   ended(address: string): void {
     this.#open.end((other) => other === address);
   }

@@ -1,6 +1,6 @@
 /**
- * Browser tabs can share a cluster of brokers, which runs in a worker. This file defines the messages between the tabs
- * and that worker. The messages are sent over a BroadcastChannel.
+ * Defines the messages that browser tabs exchange, over a BroadcastChannel, with the worker that runs their shared
+ * cluster of brokers.
  */
 
 export type BrokerState =

@@ -1,6 +1,6 @@
 /**
- * A subclass of the client's `Cluster` that logs in with tokens. The application provides the tokens. Pages load this
- * module only if they pass the option `credentials`.
+ * A subclass of the client's `Cluster` that authenticates with OAuth tokens, which the application supplies through the
+ * `credentials` option. A web page loads this module only if it uses that option or mirrors topics (start-mirror.ts).
  */
 import { AuthenticationFailed, Cluster } from '@odradek/client';
 import type { ClientHost, ClusterOptions } from '@odradek/client';

@@ -1,4 +1,7 @@
-/** Connects to a cluster when the application passes the option `credentials` to `connect`. */
+/**
+ * Connects a web page to a cluster and logs in with a token. The public function `connect` uses this module when the
+ * application passes the option `credentials`, a function that supplies the tokens.
+ */
 import { Bus, ClientClosed } from '@odradek/client';
 import type { ClientHost, ConnectOptions } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

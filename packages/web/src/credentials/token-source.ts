@@ -1,6 +1,6 @@
 /**
  * Gets login tokens by calling `credentials`, a function that the application provides. Connections that open at about
- * the same time share a token. So the application's server does not get a request for each connection.
+ * the same time share a token, so that the application's server is not asked once for each connection.
  */
 import { AuthenticationFailed, ConnectionLost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * The entry point `odradek/bus` for browsers. `openBus` runs a broker in a worker. The package contains the bundled
- * program of this worker, so the application's bundler does not have to build the worker.
+ * The entry point `odradek/bus` for browsers. It exports `openBus`, which runs a broker in a web worker. The worker's
+ * script ships already bundled, so the application's bundler does not have to build it.
  */
 import { makeWorker } from '#worker-maker';
 import { openBus as openBusWith } from '../bus/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Every worker that the package `odradek` starts in a browser runs this file. Depending on the name of the worker, the
- * file imports either tab.worker.ts or broker.worker.ts. Both modules are bundled with this file, so the import needs
- * no download. If the worker had to wait for a download, it would miss the first message from the page.
+ * The entry point of every worker that the `odradek` package starts in a browser. Depending on the worker's name, it
+ * imports either tab.worker.ts or broker.worker.ts. Both are bundled with this file, because a worker that had to wait
+ * for a download would miss the first message from the page.
  */
 if (name === 'tab') void import('../worker/tab.worker.ts');
 else void import('../worker/broker.worker.ts');

@@ -1,7 +1,6 @@
 /**
- * Creates Web Workers for a web page that imports the package `odradek`. One module of that package contains the
- * worker's code as a string. So a bundler sees only an ordinary import, and does not have to create a separate file for
- * the worker.
+ * Creates Web Workers for a page that imports the `odradek` package. The package ships the workers' code as a string in
+ * an ordinary module, so the application's bundler does not have to emit a separate worker file.
  */
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
 import { loadProgram } from 'odradek:worker-program';

@@ -1,6 +1,6 @@
 /**
- * KafkaJS needs Node's globals `Buffer` and `process`, but a web page has neither. This file provides replacements. The
- * `inject` option of esbuild imports the replacements into KafkaJS's code. So the page itself gets no new globals.
+ * Provides replacements for Node's globals `Buffer` and `process`, which KafkaJS needs and a web page lacks. They are
+ * injected into KafkaJS's code at build time (esbuild's `inject` option), so the page itself gets no new globals.
  */
 export { PageBuffer as Buffer } from './buffer.ts';
 

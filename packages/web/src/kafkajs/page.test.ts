@@ -1,4 +1,7 @@
-/** KafkaJS needs `Buffer` and some of Node's modules. This file tests the code that replaces them in a web page. */
+/**
+ * Tests the polyfills that let KafkaJS run in a web page. They replace `Buffer` and the Node modules that KafkaJS
+ * needs.
+ */
 import { describe, expect, it } from 'vitest';
 import { PageBuffer } from './buffer.ts';
 import { EventEmitter, format, gzip, promisify, randomBytes, unzip } from './node-modules.ts';

@@ -1,6 +1,6 @@
 /**
- * Starts the mirror, which copies topics of a server to this browser. The broker in this browser starts first, and the
- * code of the mirror is loaded afterwards. So a page can read the existing copies at once, even if the page is offline.
+ * Starts the mirror, which copies topics from a server to the broker in this browser. The mirror's code is loaded only
+ * after that broker has started, so a page can immediately read what was copied earlier, even when it is offline.
  */
 import type { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

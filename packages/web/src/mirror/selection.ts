@@ -1,7 +1,8 @@
 /**
- * Decides which topics a browser copies from a server. A client may ask the broker in the browser for a selected topic
- * that has not been copied yet. In that case, the broker must not create an empty topic with the same name. So the
- * broker needs to know the selection even before the server is reachable.
+ * Decides which of a server's topics are copied (mirrored) to the broker in the browser.
+ *
+ * That broker must know the selection even before it can reach the server: if a client asks for a selected topic that
+ * has not been copied yet, the broker must not create an empty topic of that name.
  */
 import { topicSelector } from '@odradek/broker/topic-patterns';
 

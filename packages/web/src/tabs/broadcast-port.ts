@@ -1,6 +1,6 @@
 /**
- * Lets two tabs use a BroadcastChannel like a MessagePort. Only these two tabs know the name of the channel. Buffers
- * are copied, because a BroadcastChannel cannot transfer them.
+ * Wraps a BroadcastChannel so that two browser tabs can use it like a MessagePort. The channel is private to the two
+ * tabs because only they know its name. Buffers in messages are copied, since a BroadcastChannel cannot transfer them.
  */
 import type { MessagePortLike } from '@odradek/transport/message-port';
 

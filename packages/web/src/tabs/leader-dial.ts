@@ -1,8 +1,7 @@
 /**
- * Opens connections from a browser tab to the leader. The leader is the worker that runs one or more brokers for all
- * tabs. For each connection, the tab tells the leader the address of the broker to connect to. The tab closes all
- * connections when another worker becomes the leader, or when the leader stops sending heartbeats. The Kafka client in
- * the tab then opens new connections.
+ * Connects a browser tab to the brokers that all tabs share. These brokers (one or more) run in a single worker, called
+ * the leader, so for each connection the tab tells the leader the address of the broker it wants. When the leader
+ * changes or stops sending heartbeats, the tab closes all its connections, and its Kafka client reconnects.
  */
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';

@@ -2,14 +2,14 @@
  * Decides whether this tab's worker is the leader. Every tab has a worker, but only the leader runs the broker for all
  * tabs. The leader holds a Web Lock. The other workers wait for the lock, and listen for the heartbeats of the leader.
  *
- * - `waiting`: the worker is in the queue of the lock.
- * - `suspecting`: the leader has sent no heartbeats for some time. One of the waiting workers asks the leader for a
- *   heartbeat. If the leader does not answer, the worker that asked may take the lock away.
- * - `stealing`: the worker takes the lock away.
- * - `starting`: the worker holds the lock, and its broker starts.
- * - `leading`: the broker runs.
- * - `standingDown`: the lock was taken away, or the broker has failed. The worker stops its broker.
- * - `resting`: a pause after a failure, so that another worker can try.
+ * - `waiting`: the worker is queued for the lock.
+ * - `suspecting`: the leader has sent no heartbeats for some time, so one of the waiting workers asks it for one. If
+ *   there is no answer, that worker may steal the lock.
+ * - `stealing`: the worker is taking the lock from the silent leader.
+ * - `starting`: the worker holds the lock and is starting its broker.
+ * - `leading`: the worker's broker is running.
+ * - `standingDown`: the worker is stopping its broker, because the lock was stolen or the broker has failed.
+ * - `resting`: the worker pauses after a failure before it queues again, so that another worker can try to lead.
  * - `closed`
  */
 import { assign, fromCallback, fromPromise, setup } from 'xstate';

@@ -1,8 +1,8 @@
 /**
- * Lets a worker take part in the election of a leader. The leader is the worker that runs the broker for all tabs. A
- * worker must hold a Web Lock to be the leader. The state machine in leadership.machine.ts decides when this worker
- * tries to lead. This file contains the actions of the state machine: taking the lock, sending heartbeats, and starting
- * and stopping the broker.
+ * Each browser tab has a worker, and the workers elect a leader that runs the broker for all tabs. The leader is the
+ * worker that holds a Web Lock. A state machine (leadership.machine.ts) decides when this worker tries to become the
+ * leader, and this file implements its actions: taking the lock, sending heartbeats, and starting and stopping the
+ * broker.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';

@@ -1,8 +1,7 @@
 /**
- * A web page runs its broker in a worker. This file declares the worker's functions, which the page calls through the
- * RPC library Comlink. Kafka requests and responses do not go through Comlink. They use other MessagePorts, and their
- * buffers are transferred instead of copied. The worker's functions return failures as values, because Comlink would
- * drop some properties of a thrown error, for example `kind`.
+ * Declares the functions through which a web page controls the worker that runs its broker. The page calls them with
+ * the RPC library Comlink. Kafka requests and responses bypass Comlink: they use separate MessagePorts, and their
+ * buffers are transferred instead of copied.
  */
 import type { Endpoint } from '@odradek/ports';
 import type { Credentials } from '../credentials/token-source.ts';
@@ -17,7 +16,10 @@ export interface StartOptions extends Omit<
   readonly zstdWasm?: string;
 }
 
-/** An error as a value. */
+/**
+ * An error as a value. The worker's functions return failures instead of throwing them, because Comlink would drop some
+ * properties of a thrown error, for example `kind`.
+ */
 export interface Failure {
   readonly name: string;
   /** The kind of a VolumeError: 'full', 'locked', 'failed', 'closed', 'invalid'. */

@@ -1,5 +1,6 @@
 /**
- * The address at which clients find a broker that runs in a worker. Connections to this address do not use the network.
+ * Defines the address that clients use for a broker that runs in a web worker. Connections to this address go through a
+ * message port instead of the network.
  */
 import type { Dial } from '@odradek/ports';
 

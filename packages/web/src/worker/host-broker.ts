@@ -1,7 +1,7 @@
 /**
- * Runs a broker in this web worker. The broker keeps its data in the origin private file system (OPFS) or in IndexedDB.
- * Both kinds of storage belong to the page's origin. The broker is the same as on a server, but does not listen on a
- * port. Instead, the worker hands each incoming connection over to the broker.
+ * Runs a broker in the current web worker. It is the same broker as on a server, but instead of listening on a port, it
+ * gets its connections from the worker. It keeps its data in the storage of the page's origin, either in the origin
+ * private file system (OPFS) or in IndexedDB.
  */
 import { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

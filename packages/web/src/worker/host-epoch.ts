@@ -1,9 +1,9 @@
 /**
- * A broker in a browser gets a number, the epoch, at each start. The epoch is stored with the data of the broker. Each
- * start with the same data gets a higher epoch than all earlier starts. All tabs of a site share the broker, and the
- * worker of any tab can start the broker. The highest epoch identifies the worker that started the broker last. The
- * epoch also reveals a loss of data: if a tab has seen a higher epoch than the stored one, the broker's data must have
- * been deleted.
+ * Counts the starts of the broker that all tabs of a site share. The count, called the epoch, is stored with the
+ * broker's data and increases at every start. It serves two purposes:
+ *
+ * - The worker of any tab can start the broker. The highest epoch identifies the worker that did so last.
+ * - If a tab has seen a higher epoch than the stored one, the broker's data must have been deleted.
  */
 import type { Volume } from '@odradek/ports';
 

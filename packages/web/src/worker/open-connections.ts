@@ -1,6 +1,6 @@
 /**
- * Stores each open connection together with the broker or worker at its other end. In some browsers, a MessagePort does
- * not notice that its other end is gone. So when a broker or worker has ended, this class closes the connections to it.
+ * Tracks open connections to brokers or workers, so that they can be closed explicitly when the other end is gone. The
+ * connections run over MessagePorts, and in some browsers a port does not report that its other end is gone.
  */
 import type { Connection } from '@odradek/ports';
 

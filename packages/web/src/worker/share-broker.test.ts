@@ -1,6 +1,6 @@
 /**
- * Tests a broker that several tabs share. A single page simulates the tabs. For each simulated tab, the page creates a
- * worker and a client.
+ * Tests a broker that is shared by several browser tabs. The tests run in a single page, and simulate each tab with its
+ * own worker and client.
  */
 import { connect, type Bus } from '@odradek/client';
 import { afterEach, describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Runs one broker for all tabs of an origin. Every tab has a worker. One of these workers, the leading worker, runs the
- * broker. When the leading worker ends for any reason, another worker continues with the same data. If the worker of a
- * tab hangs, the tab ends the worker and starts another one.
+ * Runs one broker for all tabs of an origin. Every tab has a worker, and one of these workers, the leader, runs the
+ * broker. When the leader exits for any reason, another worker takes over with the same data. Each tab also watches its
+ * own worker, and replaces it if it hangs.
  */
 import type { ClientHost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';

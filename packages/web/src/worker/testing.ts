@@ -1,4 +1,4 @@
-/** For tests: bundles a file of this folder, and creates web workers that run the bundle. */
+/** A test helper that bundles a worker script from this folder and creates web workers that run it. */
 import { commands } from 'vitest/browser';
 
 declare module 'vitest/browser' {

@@ -1,6 +1,7 @@
 /**
- * Defines the messages between a broker's ZooKeeper server and the leader of the metadata quorum. One request contains
- * many calls. A call is one operation, such as the renewal of a session. The leader executes the calls in order.
+ * Defines the messages between a broker's ZooKeeper server and the leader of the metadata quorum. Each operation that
+ * the server forwards to the leader, such as the renewal of a session, is a "call". One request carries a batch of
+ * calls, which the leader executes in order.
  */
 import { fields, message, type Body } from '@odradek/protocol';
 

@@ -1,12 +1,7 @@
 /**
- * Odradek's brokers can act as ZooKeeper servers. The broker that leads the metadata quorum then has the role of
- * ZooKeeper's leader, and runs this code. The leader executes the calls that the brokers send to it. A call is one
- * operation, such as a write request or the renewal of a session (calls.ts).
- *
- * The leader remembers which connection owns each session. If a write request for a session comes from a connection
- * that does not own the session, the leader rejects the request. So a delayed write request from a client's old
- * connection cannot take effect after the write requests from the client's new connection. A new leader does not know
- * which connections own the sessions, so all clients have to connect again, as with Apache ZooKeeper.
+ * Odradek's brokers can act as ZooKeeper servers, and the broker that leads the metadata quorum then plays the role of
+ * ZooKeeper's leader. This file implements that role. It executes the operations that the brokers forward to the
+ * leader, such as writes and session renewals. These operations are known as calls (calls.ts).
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';
@@ -31,6 +26,10 @@ const uncommitted = (code: number, bytes?: Uint8Array): Executed => ({
 export class Leader {
   readonly #options: ZooKeeperOptions;
   readonly #writes: Writes;
+  /**
+   * The connection that owns each session, by session id. Writes from any other connection are rejected, so a delayed
+   * write from a client's old connection cannot take effect after the writes from its new one.
+   */
   readonly #owners = new Map<number, Owner>();
 
   constructor(options: ZooKeeperOptions, quotas: Quotas) {
@@ -38,6 +37,10 @@ export class Leader {
     this.#writes = new Writes(options, quotas);
   }
 
+  /**
+   * A new leader does not know which connections own the sessions, so all clients have to reconnect, as with Apache
+   * ZooKeeper.
+   */
   leaderChanged(): void {
     this.#owners.clear();
   }

@@ -1,6 +1,6 @@
 /**
- * Converts a write request from a ZooKeeper client into an operation on the metadata tree. This tree holds the metadata
- * of the cluster, and Odradek also stores the znodes there.
+ * Odradek stores znodes in its metadata tree, which also holds the cluster's metadata. This file converts a write
+ * request from a ZooKeeper client into an operation on that tree.
  */
 import type { TreeOp } from '@odradek/quorum';
 import { toStoredAcl } from '../access/acls.ts';

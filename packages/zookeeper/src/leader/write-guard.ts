@@ -1,7 +1,7 @@
 /**
  * Checks each operation in a ZooKeeper client's write request against the ACLs and quotas. The leader of the metadata
- * quorum runs these checks when it decides whether to accept the write. The checks are based on the metadata tree,
- * which stores the znodes. This tree contains all earlier writes, including writes that are not committed yet.
+ * quorum runs these checks before it accepts the write. They see the znodes as they are after all earlier writes,
+ * including those that are not committed yet.
  */
 import {
   NodePermission,

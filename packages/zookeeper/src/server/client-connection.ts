@@ -1,7 +1,7 @@
 /**
- * Reads the bytes of one connection from a ZooKeeper client. The client first sends either the handshake of a session,
- * or a monitoring command such as `ruok`. ZooKeeper calls these commands four-letter words. The requests after the
- * handshake go to the session (client-session.ts).
+ * Handles one connection from a ZooKeeper client. The client begins with either a session handshake or a monitoring
+ * command (a "four-letter word" such as `ruok`). After a handshake, its requests are passed to the session
+ * (client-session.ts).
  */
 import type { Connection, ConnectionHandler, TimerHandle } from '@odradek/ports';
 import { FrameReader, FrameTooLarge, MalformedFrame, utf8Encode } from '@odradek/protocol';

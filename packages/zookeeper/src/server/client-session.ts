@@ -1,6 +1,6 @@
 /**
- * Serves the requests of one ZooKeeper session on one connection. If the session moves to a new connection, a new
- * `ClientSession` serves the requests.
+ * Serves the requests of a ZooKeeper session while it uses one connection. If the client resumes the session on another
+ * connection, that connection gets its own `ClientSession`.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Session, TreeNode } from '@odradek/quorum';

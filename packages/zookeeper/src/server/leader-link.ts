@@ -1,8 +1,6 @@
 /**
- * Sends calls to the leader of the metadata quorum. A call is one operation, such as a client's write or the renewal of
- * a session. One request can contain many calls. The server that sends a call has its own copy of the coordination tree
- * (the tree of znodes). That server answers the client only after the call's changes are in this copy. So a client can
- * always read what it has written, and receives its watch events before the response.
+ * Forwards operations, such as a client's write or the renewal of a session, from a broker's ZooKeeper server to the
+ * leader of the metadata quorum. Each operation is a "call", and one request carries a batch of calls.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import type { Answer, Call, LeaderResponse } from '../leader/calls.ts';
@@ -59,6 +57,8 @@ export class LeaderLink {
     this.#inFlight += 1;
     try {
       const response = await ask(calls);
+      // Clients are answered only once this server's own copy of the znode tree contains the changes. So a client can
+      // always read its own writes, and receives its watch events before the response.
       await quorum.reach(response.nextOffset);
       ({ answers } = response);
     } catch (error) {

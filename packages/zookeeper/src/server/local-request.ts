@@ -1,6 +1,6 @@
 /**
- * Declares the types for ZooKeeper requests that a broker answers locally. The cluster stores its metadata in a tree of
- * ZooKeeper nodes (znodes). The broker answers these requests from its own copy of the tree.
+ * Declares the types for ZooKeeper requests that a broker answers locally, from its own copy of the metadata tree. That
+ * tree holds the znodes as well as the cluster's metadata.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';

@@ -1,4 +1,4 @@
-/** Collects the messages for one client (responses and watch notifications), and sends the messages together. */
+/** Buffers the responses and watch notifications for one ZooKeeper client, so that several can be sent in one write. */
 import type { Connection } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import { Code, Xid, type EventType } from '../wire/codes.ts';

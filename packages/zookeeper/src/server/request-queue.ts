@@ -1,8 +1,7 @@
 /**
- * Executes the requests of one ZooKeeper client in the order in which they arrive. The server forwards each write
- * request to the leader of the metadata quorum, without waiting for the responses to earlier write requests. A read
- * request waits for earlier write requests. A write request waits for earlier read requests, because these read
- * requests must not see the result of the write.
+ * Executes the requests of one ZooKeeper client in the order in which they arrive. Writes are pipelined: each is
+ * forwarded to the leader of the metadata quorum without waiting for the responses to earlier writes. A read waits for
+ * earlier writes. A write waits for earlier reads, which must not see its result.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';

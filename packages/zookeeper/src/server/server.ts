@@ -1,8 +1,7 @@
 /**
- * Each broker can run this server for ZooKeeper clients. The znodes are stored in the metadata tree, which also holds
- * the cluster's metadata. The server uses the broker's copy of this tree to answer read requests and to trigger
- * watches. If a request writes to the tree, or opens, renews or closes a session, the server forwards the request to
- * the broker that leads the metadata quorum. The ZooKeeper server of that broker handles the request.
+ * The server for ZooKeeper clients, which every broker can run. It stores znodes in the same tree as the cluster's
+ * metadata, and uses the broker's copy of that tree to answer reads and trigger watches. Writes, and requests that
+ * open, renew or close a session, are forwarded to the ZooKeeper server of the broker that leads the metadata quorum.
  */
 import type { Connection, TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';

@@ -1,12 +1,7 @@
 /**
- * Asks the leader of the metadata quorum to renew the session of a ZooKeeper client. Also tracks how long the session
- * is certain to exist.
- *
- * A renewal keeps the session alive for one session timeout. Whenever the client receives a response from this server,
- * the client assumes that its session stays alive for another two thirds of the timeout. The session must not expire
- * during that period. So the server responds to the client only during the first third of the timeout. The server
- * measures the timeout from the moment when it sent the last renewal that the leader has confirmed. With this rule, the
- * client notices a lost connection before the leader can give the client's locks to other clients.
+ * Keeps a ZooKeeper client's session alive by asking the leader of the metadata quorum to renew it. Each renewal lasts
+ * for one session timeout. This server responds to the client only while enough of that time is left (`mayRespond`), so
+ * that the client notices a lost connection before the leader can expire its session and give its locks to others.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';
@@ -54,7 +49,13 @@ export class SessionLease {
     this.#reportAfter(this.#options.timeoutMs * REPORT_DELAY);
   }
 
-  /** If the result is false, a renewal is on its way, and one of the three listeners is called later. */
+  /**
+   * After any response, the client assumes that its session will last for another two thirds of the timeout. To keep
+   * that true, the server may respond only during the first third, counted from when it sent the last renewal that the
+   * leader has confirmed.
+   *
+   * If the result is false, a renewal is on its way, and one of the three listeners is called later.
+   */
   mayRespond(nowMs: number): boolean {
     if (nowMs - this.#renewedAtMs < this.#options.timeoutMs / 3) return true;
     this.#renew();

@@ -1,7 +1,7 @@
 /**
- * Makes copies of small byte arrays, and puts many copies into one larger buffer. Allocating a separate buffer for each
- * copy would cost more than all other work for a request. Use a copy only for a short time, because the whole buffer
- * stays in memory as long as the copy is referenced.
+ * Copies small byte arrays into a larger shared buffer, because allocating a buffer for each copy would cost more than
+ * all the other work for a request. Do not keep a copy for long: as long as it is referenced, the whole shared buffer
+ * stays in memory.
  */
 const BUFFER_BYTES = 8 * 1024;
 const COPY_BYTES_MAX = 1024;

@@ -1,6 +1,6 @@
 /**
- * Settings for TLS. Without a prefix, they apply to all listeners that use TLS. With the prefix
- * `listener.name.<listener>.`, a setting applies only to the listener that the prefix names.
+ * Settings for TLS. A setting applies to all TLS listeners, or to a single listener if its key has the prefix
+ * `listener.name.<listener>.`.
  */
 import { mappingRulesProblem } from '../../security/certificate-principal.ts';
 import { list, listOf, password, string, word } from '../key.ts';

@@ -1,7 +1,7 @@
 /**
- * A share session (KIP-932) that the gateway opens at a partition leader for one member of a share group. The gateway
- * is a proxy between clients and a cluster. To the member, the gateway appears to be the leader of all partitions. So
- * the member opens only one session, at the gateway. The gateway has one session for this member at each real leader.
+ * A gateway is a proxy between clients and a cluster, and appears to its clients as the leader of all partitions. A
+ * member of a share group therefore opens only one share session (KIP-932), with the gateway. On the member's behalf,
+ * the gateway opens a session with each real leader. `LeaderSession` is one of these sessions.
  */
 import {
   shareAcknowledgeRequest,

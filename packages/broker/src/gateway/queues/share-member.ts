@@ -1,8 +1,7 @@
 /**
- * Represents one share group member in a gateway. A gateway forwards the requests of its clients to a Kafka cluster.
- * The member's partitions can have different leaders. The gateway sends a fetch to each of these leaders, and answers
- * the member as soon as one leader has records. The gateway keeps the responses of the other leaders for the next fetch
- * of the member.
+ * Represents one share group member in a gateway, a proxy between clients and a Kafka cluster. When the member fetches,
+ * the gateway sends a fetch to every broker that leads one of the member's partitions, and responds as soon as one of
+ * them returns records. The responses of the other brokers are kept for the member's next fetch.
  */
 import type { Clock } from '@odradek/ports';
 import {

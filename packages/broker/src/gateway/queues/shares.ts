@@ -1,6 +1,6 @@
 /**
- * Answers the ShareFetch and ShareAcknowledge requests that members of share groups send to a gateway. A gateway
- * forwards the requests of its clients to a Kafka cluster.
+ * A gateway forwards client requests to a Kafka cluster. This part of the gateway answers the ShareFetch and
+ * ShareAcknowledge requests of share group members.
  */
 import {
   ErrorCode,

@@ -1,4 +1,7 @@
-/** Sends the gateway's fetch requests to the partition leaders in the Kafka cluster behind the gateway. */
+/**
+ * A gateway forwards client requests to a Kafka cluster. This module fetches records for the gateway from the partition
+ * leaders of that cluster.
+ */
 import {
   ErrorCode,
   ZERO_UUID,

@@ -1,7 +1,6 @@
 /**
- * Limits the size of a gateway's record cache. A gateway is a proxy between Kafka clients and brokers, and keeps
- * records in memory for its clients. The records are stored in chunks (chunk.ts). When the limit is reached, the
- * gateway removes the chunk that was unused for the longest time.
+ * A gateway is a proxy between Kafka clients and a cluster. It caches fetched records in memory, in units called chunks
+ * (chunk.ts). This class limits the size of that cache by evicting the least recently used chunks.
  */
 import type { Chunk } from './chunk.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Tests how several clients of a gateway read the same partition. A gateway forwards the requests of its clients to a
- * Kafka cluster.
- */
+/** Tests several clients reading the same partition through a gateway, which is a proxy in front of a Kafka cluster. */
 import { ManualClock } from '@odradek/ports/testing';
 import {
   BatchView,

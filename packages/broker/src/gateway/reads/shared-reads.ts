@@ -1,7 +1,7 @@
 /**
- * The gateway is a proxy between Kafka clients and a cluster. When a client fetches from a partition through the
- * gateway, this class finds or creates the `SharedPartition` for that partition. All clients that read a partition with
- * the same isolation level use the same object.
+ * Holds the `SharedPartition` objects of a gateway, a proxy between Kafka clients and a cluster. There is one for each
+ * partition and isolation level, created on the first fetch. All clients that read through the same object share the
+ * records that it fetches from the cluster.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { unavailableRead } from '@odradek/replication';

@@ -1,8 +1,7 @@
 /**
- * A gateway forwards the requests of clients to a Kafka cluster. When these clients reach the end of a partition, this
- * module waits for new records on their behalf. If many clients wait for records from the same partition, the gateway
- * sends only one fetch request for this partition. One fetch request can cover several partitions that have the same
- * leader.
+ * A gateway is a proxy between Kafka clients and a cluster. When its clients reach the end of a partition, this module
+ * long-polls the partition's leader for new records on their behalf. All clients that wait for the same partition share
+ * one fetch request, which can also cover other partitions with the same leader.
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Uuid } from '@odradek/protocol';

@@ -1,8 +1,7 @@
 /**
- * Checks the rights of a client before a handler gets the request. For example, if a Produce request contains two
- * topics and the client may write to only one of them, the handler gets a request with only this topic. This class then
- * adds an error for the other topic to the response. Clients need no rights if the cluster has no ACLs and
- * `authorizer.class.name` is not set.
+ * Checks a client's access rights before its request reaches the handler. A request can be allowed in part. For
+ * example, if a Produce request names two topics and the client may write to only one, the handler sees only that
+ * topic, and this class adds an error for the other one to the response.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { ApiKey, ErrorCode, type CreateAclsRequest, type Message } from '@odradek/protocol';

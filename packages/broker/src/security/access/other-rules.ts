@@ -1,7 +1,7 @@
 /**
  * Two access rules that only a few APIs need. `idempotentWrites` decides who may use an idempotent producer.
- * `insideOfParts` filters the nested lists of a response, for example the topics of each transaction. It keeps only the
- * entries that the client may see.
+ * `insideOfParts` filters nested lists in a response. For example, if a response lists transactions and the topics of
+ * each, the rule removes the topics that the client may not see.
  */
 import { Operation, ResourceType } from '../acl.ts';
 import { refusedRequest } from './answers.ts';

@@ -1,8 +1,7 @@
 /**
- * Defines the interface `AccessRule`, and functions that combine such rules. A rule checks a request before the request
- * reaches the handler of the API. A request can have several parts, for example one for each topic. The rule gives the
- * handler only the parts for which the client has the rights, and answers the other parts with an error. The rules of
- * all APIs are in table.ts.
+ * Defines the interface `AccessRule`, and functions that combine such rules. A rule authorizes a request before the
+ * API's handler sees it. If the request has several parts, for example one per topic, the rule passes on only those
+ * that the client is authorized for, and answers the others with an error. table.ts lists the rules of all APIs.
  */
 import { ErrorCode, ZERO_UUID, type Message, type Uuid } from '@odradek/protocol';
 import type { Refusal } from '../../handlers/refusals.ts';

@@ -1,6 +1,6 @@
 /**
- * Contains access rules that many APIs share. Some rules check one access right for the whole request. Others check an
- * access right for each part of the request, such as a topic.
+ * Authorization rules that many APIs share. Some rules check the client's access once for the whole request. Others
+ * check it for each part of the request, such as each topic.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { CLOSE_CONNECTION } from '../../handlers/handler.ts';

@@ -1,6 +1,6 @@
 /**
- * The rights that a client needs for each API, as in Apache Kafka. If an API that the broker serves has no entry here,
- * the code does not compile. Names such as 'topicData' are field names of Kafka's requests and responses.
+ * The rights that a client needs for each API, as in Apache Kafka. The table must have an entry for every API that the
+ * broker serves, or the code does not compile.
  */
 import type { ServedApiName } from '../../handlers/index.ts';
 import { Operation, ResourceType } from '../acl.ts';
@@ -77,6 +77,7 @@ const coordinated: ResourceOf = (key, _call, { keyType }) => {
  */
 const node = ({ path }: { readonly path: string }) => ({ type: TOPIC, name: path });
 
+/** Strings such as 'topicData' are field names of Kafka's requests and responses. */
 export const accessTable = {
   Produce: inOrder(inTransaction(), onTopics(WRITE, ['topicData', 'responses'])),
   Fetch: inHandler(READ, TOPIC),

@@ -1,8 +1,6 @@
 /**
- * Reads the logins that clients send to a gateway. A gateway is a server that forwards requests to a Kafka cluster. The
- * gateway passes each login on to the cluster, which checks the password or the token. The gateway needs the password
- * or the token to log in to the cluster. So it cannot pass on SCRAM logins, in which the client never sends its
- * password.
+ * SASL authentication for a gateway, a server that forwards its clients' requests to a Kafka cluster. The gateway does
+ * not check a client's password or token itself. It logs in to the cluster with them, and the cluster decides.
  */
 import { base64ToBytes } from '@odradek/protocol/sasl';
 import { utf8Decode } from '@odradek/protocol';
@@ -20,6 +18,7 @@ export function passedOn(
   config: BrokerConfig,
   check: CheckLogin,
 ): () => SaslExchange {
+  // A SCRAM login cannot be passed on: the gateway would need the password, which a SCRAM client never sends.
   if (name !== 'PLAIN' && name !== 'OAUTHBEARER')
     throw new BrokerFailure(
       `a gateway cannot pass on logins with ${name}: set sasl.enabled.mechanisms to PLAIN or OAUTHBEARER`,

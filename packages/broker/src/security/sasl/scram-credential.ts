@@ -1,6 +1,6 @@
 /**
- * Defines the SCRAM credential (KIP-554). The broker uses a credential to check a user's password. The credential does
- * not contain the password itself.
+ * Defines the SCRAM credential (KIP-554), which lets the broker verify a user's password without storing the password
+ * itself.
  */
 import type { HashName } from '@odradek/ports';
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';

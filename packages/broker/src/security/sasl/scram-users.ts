@@ -1,8 +1,7 @@
 /**
- * The cluster's metadata contains the SCRAM credentials of the users. This module keeps these credentials in memory,
- * indexed by mechanism and user name. If a user does not exist, the login continues with an invented credential (a
- * decoy), and fails as if the password were wrong. So a client cannot find out which users exist. The salt of a decoy
- * depends on the user name, and is the same on all brokers.
+ * An in-memory index of the SCRAM credentials in the cluster's metadata, by mechanism and user name. It also provides
+ * decoys: made-up credentials for users that do not exist. A login with a decoy fails as if the password were wrong, so
+ * a client cannot find out which users exist.
  */
 import type { Cryptography } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';
@@ -51,7 +50,10 @@ export class ScramUsers {
     else users.set(user, credential);
   }
 
-  /** A credential that no password matches. Its salt length and iterations are those of an existing user, if any. */
+  /**
+   * A credential that no password matches. Its salt length and iterations are those of an existing user, if any. The
+   * salt depends on the user name, and is the same on all brokers.
+   */
   async decoy(
     cryptography: Cryptography,
     { name, hash }: ScramMechanism,

@@ -1,6 +1,6 @@
 /**
- * Simulates one process of a broker, from its start to its end. The broker opens its log, registers itself, and sends
- * heartbeats. The cluster has only one partition, and the broker is the leader or a follower of this partition.
+ * Simulates one run of a broker process, from start to exit, in a test cluster that has only one partition. The broker
+ * opens its log, registers itself, sends heartbeats, and acts as the partition's leader or as a follower.
  */
 import { PartitionLog, type LogConfig, type LogCorruptError, type LogEnd } from '@odradek/log';
 import { silentLogger } from '@odradek/ports';

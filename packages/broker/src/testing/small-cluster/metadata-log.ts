@@ -1,7 +1,7 @@
 /**
- * A substitute for the metadata quorum, for tests. The metadata is a tree, and each tree node has a version, as in
- * ZooKeeper. A proposed change is refused if a tree node does not have the version that the change expects. Otherwise
- * the change is committed immediately. All brokers see the commits in the same order.
+ * A substitute for the metadata quorum in tests. The metadata is a tree of versioned nodes, as in ZooKeeper. A proposed
+ * change is committed immediately if the nodes have the versions that it expects, and is refused otherwise. All brokers
+ * see the commits in the same order.
  */
 import { offset, type Offset } from '@odradek/protocol';
 import type { Proposal, TreeOp } from '@odradek/quorum';

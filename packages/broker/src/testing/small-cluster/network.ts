@@ -1,6 +1,6 @@
 /**
- * Simulates the network between brokers. This network delays, loses, duplicates and reorders messages. The network can
- * be cut in one direction or in both.
+ * Simulates an unreliable network between brokers: it delays, loses, duplicates and reorders messages. A test can also
+ * cut a connection, in one direction or in both.
  */
 import type { Random } from '@odradek/ports';
 import type { SimClock } from './sim-clock.ts';

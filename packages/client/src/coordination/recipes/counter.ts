@@ -1,7 +1,6 @@
 /**
- * Implements a counter that several processes can increase at the same time. A process reads the counter, adds a
- * number, and writes the sum. The write is refused if another process has changed the counter in the meantime. In that
- * case, the first process reads the counter again and retries with the new value.
+ * Implements a counter that several processes can increase at the same time. An update is a compare-and-set: a process
+ * reads the counter and writes the new value, and starts over if another process has changed the counter in between.
  */
 import { utf8Decode } from '@odradek/protocol';
 import { parentOf } from '../tree-path.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements groups of processes. Each process can find out which other processes are members of its group. These
- * groups are not consumer groups. Each member creates an ephemeral node in the coordination tree, a tree of nodes as in
- * ZooKeeper. The node has the member's name. The node is deleted when the member's session ends.
+ * Lets processes join a group and find out who its other members are. These groups are unrelated to consumer groups:
+ * they are stored in the coordination tree, Odradek's counterpart of ZooKeeper's tree of znodes. Each member creates an
+ * ephemeral node under its own name, which is deleted when the member's session ends.
  */
 import { asyncDispose } from '@odradek/ports';
 import { OutcomeUnknown } from '../tree-errors.ts';

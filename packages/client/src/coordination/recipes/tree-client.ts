@@ -1,7 +1,6 @@
 /**
- * Declares the interfaces for access to the coordination tree, which works like ZooKeeper's tree of znodes. The code
- * for locks, elections, memberships and counters uses these interfaces. A `TreeClient` belongs to a session, and can
- * create ephemeral nodes.
+ * Locks, elections, memberships and counters keep their state in the coordination tree, which works like ZooKeeper's
+ * tree of znodes. This file declares the interfaces through which they access the tree, along with helper functions.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { abandoned } from '../../retry.ts';
@@ -33,6 +32,7 @@ export interface TreeWriter extends TreeReader {
   write(ops: readonly TreeOp[]): Promise<Written>;
 }
 
+/** Belongs to a session, so it can also create ephemeral nodes. */
 export interface TreeClient extends TreeWriter {
   readonly sessionId: number;
   /** Whether the session is open, by this host's clock at the time of the call. */

@@ -1,10 +1,11 @@
 /**
- * Finds the group member that has the fewest or the most partitions, without a search through all members. Members with
- * the same number of partitions are in one set. Within a set, the member that was added first is found first. Each
- * member is identified by its index in the assignor's list of members.
+ * Lets an assignor find the group member with the fewest or the most partitions without scanning all members. A
+ * member's load is its number of partitions, and a level is the set of members with the same load. Members are
+ * identified by their index in the assignor's member list.
  */
 export class LoadLevels {
   readonly #loads: readonly number[];
+  /** The members by load. Within a level, the member that was added first is found first. */
   readonly #levels = new Map<number, Set<number>>();
   #lowest = Infinity;
   #highest = -Infinity;

@@ -1,13 +1,13 @@
 /**
- * Puts topics with the same subscribers into one pool. So an assignor looks at the subscribers once for each pool, and
- * not for each topic. A pool identifies each subscriber by the subscriber's index in the assignor's list of group
- * members.
+ * Groups topics into pools for partition assignment. Topics to which the same group members subscribe form one pool.
+ * This lets an assignor iterate over the subscribers once per pool instead of once per topic.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { AssignorInput, Targets } from './assignor.ts';
 
 /** The partitions of topics with the same subscribers, one topic after the other. */
 export interface Pool {
+  /** Indexes into the assignor's list of group members. */
   readonly subscribers: readonly number[];
   /** The owner of each partition, or FREE. */
   readonly owners: number[];

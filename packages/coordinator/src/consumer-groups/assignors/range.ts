@@ -1,7 +1,7 @@
 /**
- * Divides each topic into ranges of consecutive partitions, one for each subscribed member. The order of the members is
- * the same for every topic. So if two topics have the same number of partitions, a member gets the same partition
- * numbers of both topics. The member can then combine the records that have the same key in both topics.
+ * The range assignor: divides each topic into ranges of consecutive partitions, one for each subscribed member. Members
+ * get their ranges in the same order for every topic. So if two topics have the same subscribers and the same number of
+ * partitions, each member gets the same partition numbers in both, and can join their records by key.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { AssignedMember, AssignorInput, Targets } from './assignor.ts';

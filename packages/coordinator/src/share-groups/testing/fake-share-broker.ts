@@ -1,7 +1,7 @@
 /**
- * A simulated broker for tests of share groups. The broker has the log of one partition of __consumer_offsets. It also
- * has a share coordinator, which has a second log. A test can make the broker delay or refuse to append records. When
- * the broker restarts, it reads both logs again.
+ * A simulated broker for tests of share groups. It keeps two logs: one partition of __consumer_offsets, and the log of
+ * its share coordinator. Tests can delay or refuse appends. After a simulated restart, the broker loads its state from
+ * the two logs.
  */
 import { silentLogger } from '@odradek/ports';
 import { ErrorCode, Reader } from '@odradek/protocol';

@@ -1,7 +1,6 @@
 /**
- * In the tests of this file, the two ends of a connection have no fixed roles. For example, both ends send at the same
- * time. In the other tests of this folder, one end is the sender and the other end is the receiver. Each of those other
- * tests runs twice, once in each direction.
+ * The connection tests that only need to run once, for example because both ends send at the same time. The other
+ * tests in this folder make one end the sender and the other the receiver, so they run twice, once in each direction.
  */
 import { expect, it } from 'vitest';
 import type { Connection } from '../../transport.ts';

@@ -1,6 +1,6 @@
 /**
- * Helpers for the tests of connections. `Recorder` is a connection handler that keeps track of the calls to its
- * methods. `patternBytes` creates the bytes that the tests send.
+ * Helpers for testing connections. `Recorder` is a connection handler that records the callbacks it receives, and
+ * `patternBytes` generates test data to send.
  */
 import type { Connection, ConnectionHandler } from '../../transport.ts';
 

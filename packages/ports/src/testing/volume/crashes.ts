@@ -1,7 +1,6 @@
 /**
- * Tests that a volume (a store for files) keeps the right files and bytes when the machine crashes. The tests check
- * rules 2 and 3 in the comment on `VolumeTraits` (ports/src/volume.ts). If the test setup of a volume cannot simulate a
- * crash, the tests do nothing.
+ * Tests which files and bytes of a volume (a broker's file storage) survive a crash of the machine. The required
+ * behaviour is described by rules 2 and 3 in the comment on `VolumeTraits` (ports/src/volume.ts).
  */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../seeded-random.ts';
@@ -16,6 +15,7 @@ export function testCrashes(subject: VolumeSubject): void {
       history: (round: number) => Promise<void>,
       check: (round: number) => Promise<void>,
     ): Promise<void> => {
+      // The tests check nothing if a crash cannot be simulated for this volume, or if the volume is not durable.
       if (subject.host.crash === undefined || subject.volume.traits.durability === 'none') return;
       for (let round = 0; round < CRASH_ROUNDS; round++) {
         await history(round);

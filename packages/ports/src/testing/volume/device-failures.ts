@@ -1,7 +1,7 @@
 /**
- * Tests what a volume (a broker's file storage) does when no space is left, and when the disk refuses an operation.
- * Rules 4 to 6 in the comment on `VolumeTraits` (ports/src/volume.ts) say what must happen. If these failures cannot be
- * simulated for a volume, the tests check nothing.
+ * Tests how a volume (a broker's file storage) behaves when the disk is full or an operation on it fails. The required
+ * behaviour is in rules 4 to 6 of the comment on `VolumeTraits` (ports/src/volume.ts). For a volume that cannot
+ * simulate these failures, the tests pass without checking anything.
  */
 import { describe, expect, it } from 'vitest';
 import { refused, text, whole, type VolumeSubject } from './subject.ts';

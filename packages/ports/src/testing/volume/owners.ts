@@ -1,6 +1,6 @@
 /**
- * A volume is the storage of a broker. This file tests that only one owner at a time can open a volume. A closed volume
- * must refuse all operations.
+ * Tests the ownership of a volume, the storage that holds a broker's files. Only one owner at a time can have a volume
+ * open, and a closed volume must refuse all operations.
  */
 import { describe, expect, it } from 'vitest';
 import type { AppendFile } from '../../volume.ts';

@@ -1,6 +1,6 @@
 /**
- * Opens the volume (the file storage) that the tests in this folder check. This module also has helper functions that
- * create and compare the content of files.
+ * The tests in this folder check implementations of `Volume`, the interface for file storage. This module opens the
+ * volume under test, and has helpers that generate and compare file contents.
  */
 import { expect } from 'vitest';
 import type { AppendFile, Volume, VolumeErrorKind } from '../../volume.ts';

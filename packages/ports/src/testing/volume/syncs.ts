@@ -1,6 +1,6 @@
 /**
- * The `sync` method of a file returns a promise. These tests check when the promise settles. The tests in crashes.ts
- * check what data survives a crash that follows a `sync`.
+ * Tests when the promise returned by a file's `sync` method settles. For the data that must survive a crash after a
+ * `sync`, see the tests in crashes.ts.
  */
 import { describe, expect, it } from 'vitest';
 import { bytes, pattern, whole, type VolumeSubject } from './subject.ts';

@@ -1,6 +1,6 @@
 /**
- * A web worker for tests of the leader election among browser tabs. While this worker is the leader, it echoes each
- * message that a client sends. The reply starts with the worker's id.
+ * A web worker that acts as a candidate in tests of the leader election among browser tabs. While it is the leader, it
+ * echoes each message from a client, prefixed with its own id.
  */
 import { createBrowserClock } from '../../host.ts';
 import { hang } from '../../worker/hang-on-request.testing.ts';
