@@ -20,6 +20,7 @@ import { expectSameBytes } from '../support/replica-files.ts';
 import { VerifiableProducer } from '../support/verifiable-producer.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { writeToEach } from '../support/write-to-each.ts';
 
 const TOPIC = 'numbers';
 const LOG = join(`${TOPIC}-0`, '00000000000000000000.log');
@@ -111,7 +112,7 @@ describe('a broker in a cluster of three', () => {
     const admin = new Admin(cluster);
     await admin.createTopic({ name: TOPIC, partitions: 2, replicationFactor: 3 });
     await brokers.whenInSync(admin, TOPIC);
-    // A new replica is in the ISR from the start, possibly before it has created its files.
+    await writeToEach(cluster, TOPIC, 2);
     const moved = join(brokers.folderOf(3), `${TOPIC}-0`);
     await until(() => existsSync(moved) && existsSync(join(brokers.folderOf(3), `${TOPIC}-1`)));
     await brokers.kill(3);

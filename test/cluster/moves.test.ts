@@ -17,6 +17,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectWithin, isMeasured } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { WireClient } from '../support/wire-client.ts';
+import { writeToEach } from '../support/write-to-each.ts';
 
 const REASSIGN = {
   request: alterPartitionReassignmentsRequest,
@@ -182,9 +183,7 @@ describe('a throttled reassignment', () => {
       ['by-leader', 'by-follower'].map((topic) => ({ topic, partition: 0, replicas: [1, 2, 3] })),
     );
     const copiedBytes = (topic: string): number =>
-      existsSync(join(brokers.folderOf(3), `${topic}-0`))
-        ? replicaBytes(brokers.folderOf(3), topic, 0).length
-        : 0;
+      replicaBytes(brokers.folderOf(3), topic, 0).length;
     await until(() => copiedBytes('by-leader') > RATE && copiedBytes('by-follower') > RATE);
     const seconds = (performance.now() - startedMs) / 1000;
     for (const topic of ['by-leader', 'by-follower']) {
@@ -224,7 +223,7 @@ describe('a follower that was down', () => {
       await brokers.whenInSync(admin, 'deleted');
       await using producer = new VerifiableProducer(cluster, 'numbers', PARTITIONS);
       await producer.progress(100);
-      // A new replica is in the ISR from the start, possibly before it has created its files.
+      await writeToEach(cluster, 'deleted', PARTITIONS);
       await until(() => hasFilesOf(brokers.folderOf(3), 'deleted'));
       await brokers.kill(3);
       await producer.progress(1_000);

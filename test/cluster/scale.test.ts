@@ -3,8 +3,8 @@
  * first test measures how much memory each partition needs. The second test kills a broker, and measures how soon its
  * partitions have new leaders.
  */
-import { readdirSync } from 'node:fs';
 import { Admin, type Cluster } from '@odradek/client';
+import { describeActors } from '@odradek/client/actors';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
@@ -63,9 +63,14 @@ const metadataOfAllTopics = async () => {
   return answer;
 };
 
-/** The number of partitions for which the broker has files. */
-const keptBy = (nodeId: number): number =>
-  readdirSync(brokers.folderOf(nodeId)).filter((it) => it.startsWith('many-')).length;
+/** Whether the broker has this many replicas, and has opened the log of the last one. */
+const hasOpened = async (nodeId: number, replicas: number): Promise<boolean> => {
+  const kind = 'partitionReplica';
+  const name = `many-${TOPICS - 1}-${PARTITIONS / TOPICS - 1}`;
+  const { counts } = await describeActors(cluster, nodeId, { kind });
+  const [last] = (await describeActors(cluster, nodeId, { kind, name })).actors;
+  return counts.get(kind) === replicas && last?.state !== 'loading';
+};
 
 const memoryUsage = (): Promise<readonly MemoryUsage[]> =>
   Promise.all(brokers.nodeIds.map((it) => memoryAfterGc(brokers.broker(it))));
@@ -83,7 +88,7 @@ describe(`three brokers with ${PARTITIONS} partitions of three replicas`, () => 
       })),
     );
     // New replicas are in the ISR from the start, possibly before they exist.
-    await until(() => brokers.nodeIds.every((it) => keptBy(it) === PARTITIONS));
+    for (const it of brokers.nodeIds) await until(() => hasOpened(it, PARTITIONS + 10));
     await until(allInSync);
     const after = await memoryUsage();
     const bytesEach = after.map(

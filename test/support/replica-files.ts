@@ -1,5 +1,5 @@
 /** Reads the log files of replicas, and compares the replicas of different brokers byte for byte. */
-import { readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { until } from './until.ts';
@@ -7,6 +7,8 @@ import { until } from './until.ts';
 /** The bytes of all segments of a replica, in order. */
 export const replicaBytes = (folder: string, topic: string, partition: number): Buffer => {
   const directory = join(folder, `${topic}-${partition}`);
+  // A replica has no folder until its first write.
+  if (!existsSync(directory)) return Buffer.alloc(0);
   const segments = readdirSync(directory).filter((it) => it.endsWith('.log'));
   return Buffer.concat(segments.sort().map((it) => readFileSync(join(directory, it))));
 };

@@ -372,6 +372,7 @@ describe('the deletion of a topic', () => {
     const before = await startTestBroker({ logger });
     const client = before.connect();
     await createTopic(client, 'words', 3);
+    await produce(client, 'words', ['a'], { partition: 1 });
     before.disk.failNext('remove', 'failed', 0, 'words-1/');
     await remove(client, 'words');
     await settle();
