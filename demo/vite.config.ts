@@ -1,6 +1,6 @@
 /**
- * Configures how vite builds the demo. The build adds a Content-Security-Policy to the page. It also adds the list of
- * the page's files to the service worker.
+ * Configures how Vite builds the demo. The build adds a Content-Security-Policy to the page, and tells the demo's
+ * service worker which files to cache for offline use.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// Bundles the programs of the benchmark, and runs the benchmark. Each program runs in its own process. The programs are
-// bundled because a TypeScript loader would slow them down.
+// Builds and runs the benchmark, which consists of several programs that each run in their own process. The programs
+// are bundled first, because a TypeScript loader would slow them down.
 import { spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';

@@ -1,5 +1,5 @@
-// Bundles the command `odradek` into packages/cli/dist. The script warm-up.cjs then creates V8's code cache for the
-// bundle. With this cache, the command starts faster.
+// Bundles the command `odradek` into packages/cli/dist. Then runs warm-up.cjs to create a V8 code cache for the bundle,
+// which makes the command start faster.
 import { build } from 'esbuild';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

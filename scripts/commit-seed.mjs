@@ -1,5 +1,5 @@
-// Derives the random seed of a test run from the hash of the current git commit. So a commit has the same seed on every
-// machine. TEST_SEED overrides this seed.
+// Derives the random seed of a test run from the hash of the current git commit, so that the same commit is tested with
+// the same seed on every machine. Tests use this seed unless the environment variable TEST_SEED gives another.
 import { spawnSync } from 'node:child_process';
 import { root } from './tree.mjs';
 

@@ -1,5 +1,4 @@
-// Lists the output files (chunks) of an esbuild build. For each chunk, it returns the name, the code, the static
-// imports and, in `rendered`, the number of bytes that each source file contributes.
+// Lists the output files (chunks) of an esbuild build, each with its name, its code and its static imports.
 import { basename } from 'node:path';
 
 export function esbuildChunks({ outputFiles, metafile }) {
@@ -7,6 +6,7 @@ export function esbuildChunks({ outputFiles, metafile }) {
   return Object.entries(metafile.outputs).map(([path, { imports, inputs }]) => ({
     name: basename(path),
     code: Buffer.from(codeOf.get(basename(path))),
+    // The number of bytes that each source file contributes to the chunk.
     rendered: Object.fromEntries(
       Object.entries(inputs).map(([source, { bytesInOutput }]) => [source, bytesInOutput]),
     ),

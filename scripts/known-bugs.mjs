@@ -1,6 +1,6 @@
-// Loads Odradek's source code with deliberate bugs injected, to test whether the simulator finds them. They are
-// modelled on known bugs of real brokers (packages/simulator/src/known-bugs). The edits are applied in memory while
-// esbuild bundles the code, so the files on disk do not change.
+// Loads Odradek's source code with deliberate bugs injected, to test whether the simulator finds them. The bugs are
+// modelled on known bugs of real brokers (packages/simulator/src/known-bugs). They are injected in memory while esbuild
+// bundles the code, so the files on disk do not change.
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSources } from './generate/load.mjs';

@@ -1,10 +1,10 @@
-// Checks that the simulator finds known bugs. These bugs are modelled on bugs of real brokers. Usage:
+// Checks that the simulator finds bugs that are inserted on purpose. They are modelled on bugs of real brokers, and are
+// defined in packages/simulator/src/known-bugs. Usage:
 //
 // node scripts/mutants.mjs [--only a,b] [--part K] [--seeds N] [--seconds S] [--write]
 //
-// The bugs are defined in packages/simulator/src/known-bugs. The script adds one bug at a time to an in-memory copy of
-// the code. Then the script runs simulations with the seeds from 1 to N, until a simulation finds the bug. The exit
-// code is 1 if a bug was not found.
+// The script inserts one bug at a time into an in-memory copy of the code, and runs simulations with the seeds 1 to N
+// until one of them finds it. The exit code is 1 if any bug goes undetected.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

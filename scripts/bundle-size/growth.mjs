@@ -1,4 +1,4 @@
-// Finds JavaScript bundles that have grown too much.
+// Finds JavaScript bundles that exceed their size limit, or that have grown too much since their size was recorded.
 import { shownKiB } from './sizes.mjs';
 
 /** The allowed growth over the recorded size. */

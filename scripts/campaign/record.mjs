@@ -1,5 +1,5 @@
-// Writes campaign results to the file docs/campaign.jsonl. A campaign is a test or simulation that is repeated with new
-// seeds. Each repetition is called a turn. Each line of the file contains the totals of one campaign.
+// Keeps the total results of each campaign in docs/campaign.jsonl, one line per campaign. A campaign is a test or
+// simulation that is run again and again with new seeds, and each of these runs is called a turn.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';

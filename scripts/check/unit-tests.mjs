@@ -1,5 +1,5 @@
-// Runs the unit tests of some packages as fast as possible. Each process runs several test files, and loads the modules
-// only once. The folder .cache/vitest stores the transformed sources for the next run.
+// Runs the unit tests of the given packages with Vitest. To save time, each Vitest worker runs several test files
+// without reloading the modules, and transformed sources are cached in .cache/vitest for the next run.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';

@@ -1,6 +1,5 @@
-// The entry points of the package `odradek`. `NODE_ENTRIES` contains their source files for Node, and `PAGE_ENTRIES`
-// contains their source files for web pages. When a program imports an entry point, conditions in package.json select
-// the file for Node or the file for web pages.
+// Maps each entry point of the `odradek` package to its source file, once for Node (`NODE_ENTRIES`) and once for web
+// pages (`PAGE_ENTRIES`). When a program imports an entry point, the conditions in package.json choose between the two.
 export const NODE_ENTRIES = {
   index: 'packages/node/src/entries/index.ts',
   broker: 'packages/node/src/entries/broker.ts',

@@ -1,4 +1,4 @@
-/** Tests queues, topics and subscriptions with rhea, a client of AMQP 1.0. */
+/** Tests queues, topics and subscriptions with rhea, an AMQP 1.0 client library. */
 import { once } from 'node:events';
 import rhea from 'rhea';
 import { describe, expect, it } from 'vitest';

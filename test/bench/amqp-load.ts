@@ -1,6 +1,6 @@
 /**
- * Sends persistent messages through a durable queue with amqplib, and prints how many arrive in a second. The producer
- * waits for confirmations, and the consumer acknowledges each message.
+ * Measures AMQP throughput: sends persistent messages through a durable queue with amqplib, and prints the number of
+ * messages received per second. The producer uses publisher confirms, and the consumer acknowledges each message.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';

@@ -1,7 +1,7 @@
 /**
- * Compares the performance of two or more systems, for example Odradek and Apache Kafka. A comparison has several
- * rounds, and each round measures all systems, one after the other. The result for a system is the median of its
- * measurements. For each system except the first, the result also contains the median ratio to the first system.
+ * Compares the performance of two or more systems, for example Odradek and Apache Kafka. The systems, called sides, are
+ * measured in turn for several rounds. The result for each side is the median of its measurements. The first side is
+ * the baseline: for every other side, the result also gives the median ratio to that baseline.
  */
 import type { Core } from './processes.ts';
 import { median, round } from './statistics.ts';

@@ -1,6 +1,6 @@
 /**
- * The few requests of ZooKeeper's protocol that the benchmark sends. They are encoded here, so that the load generator
- * shares no code with the server that it measures.
+ * Encodes the few types of request that the ZooKeeper benchmark sends. The benchmark has its own encoder so that it
+ * shares no code with the server under test.
  */
 
 export const VALUE_BYTES = 100;

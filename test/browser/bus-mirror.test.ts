@@ -1,6 +1,6 @@
 /**
- * Tests mirrors. A mirror is a copy of a server's topic, and is stored in the browser. A page can read the mirror while
- * the server is down. The mirror is updated when the server is running again.
+ * Tests mirrors: copies of a server's topics that are stored in the browser. A page must be able to read a mirror while
+ * the server is down, and the mirror must catch up when the server is back.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

@@ -1,6 +1,6 @@
 /**
- * Tests a page that publishes records to a server. If the page publishes records while the server is down, the server
- * receives them after its restart.
+ * Tests publishing from two browser tabs to a broker on a server. Records that the tabs publish while the server is
+ * down must arrive after it restarts, once and in order.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

@@ -1,6 +1,7 @@
 /**
- * The environment in which a test suite runs in a real browser. Vitest's browser mode loads each test file of this
- * folder into a page. A page cannot start processes, so Vitest's process in Node starts the brokers.
+ * Lets test suites run in a real browser, by giving them a `TestEnvironment` that works in a web page. Vitest's browser
+ * mode loads each test file of this folder into a page. Because a page cannot start processes, it asks Vitest's Node
+ * process to start and stop the brokers.
  */
 import { createBrowserClientHost } from '@odradek/web';
 import { commands, server } from 'vitest/browser';

@@ -1,6 +1,6 @@
 /**
- * A client in a dedicated worker. The client sends one record and reads it back. Then the worker posts the record's
- * value to the page.
+ * A test script that runs Odradek's client in a dedicated web worker. It sends one record, reads it back, and posts the
+ * record's value to the page.
  */
 import { Bus, Cluster } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

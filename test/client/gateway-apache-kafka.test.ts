@@ -1,6 +1,6 @@
 /**
- * Runs the client's test suite through Odradek's gateway, which forwards the requests to a real Apache Kafka. Like
- * apache-kafka.test.ts, these tests need Java.
+ * Runs the test suite of Odradek's client against a real Apache Kafka, with Odradek's gateway as a proxy between them.
+ * These tests need Java, as do those in apache-kafka.test.ts.
  */
 import { describe, vi } from 'vitest';
 import { kafkaToCompare } from '../support/java.ts';

@@ -1,7 +1,4 @@
-/**
- * Lets the client's test suite run against a real Apache Kafka, over TCP. For tests that read transactional records,
- * this file writes the records with KafkaJS.
- */
+/** Lets the client's test suite run against a real Apache Kafka, over TCP. */
 import { createClientHost } from '@odradek/node';
 import { Kafka as KafkaJs, logLevel } from 'kafkajs';
 import type { ControlledBroker } from '../support/broker-control.ts';
@@ -39,6 +36,7 @@ export function kafkaEnvironment(kafka: Kafka): TestEnvironment {
       log: () => Promise.resolve(''),
     },
     isApacheKafka: true,
+    // Tests that read transactional records call this to write them. It uses KafkaJS as the producer.
     async writeTransactions(topic, values) {
       const client = new KafkaJs({ brokers: [bootstrap], logLevel: logLevel.NOTHING });
       const producer = client.producer({

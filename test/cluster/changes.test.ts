@@ -1,6 +1,6 @@
 /**
- * Tests what happens when a client asks a broker other than the controller to change the metadata. The broker forwards
- * the request to the controller, and answers the client only after the broker's own metadata contains the change.
+ * Tests metadata changes, such as creating a topic, that a client sends to a broker other than the controller. That
+ * broker must forward the request to the controller, and respond only after it has applied the change itself.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import { ErrorCode, utf8Encode } from '@odradek/protocol';

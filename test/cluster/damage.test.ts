@@ -1,7 +1,6 @@
 /**
- * Tests how a broker in a cluster repairs its files after a restart. The broker replaces or repairs damaged logs with
- * the help of the other brokers. If one of its replicas was reassigned while the broker was down, the broker deletes
- * the files of that replica.
+ * Tests how a broker in a cluster repairs its files after a restart. It must replace or repair damaged logs with the
+ * help of the other brokers, and delete the files of any replica that was moved away while the broker was down.
  */
 import {
   closeSync,

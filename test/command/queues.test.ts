@@ -1,6 +1,6 @@
 /**
- * Tests the commands for queues. A queue is a topic that a share group reads (KIP-932). Each command runs as a process
- * of its own.
+ * Tests the `odradek` commands that work with queues. A queue is a topic that is read through a share group (KIP-932).
+ * The tests run each command in a separate process.
  */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

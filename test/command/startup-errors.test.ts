@@ -1,6 +1,6 @@
 /**
- * Tests that the `odradek` command reports why a broker or a cluster cannot start. The causes are mistakes in the
- * configuration or in the environment.
+ * Tests the errors that the `odradek` command reports when a broker or a cluster cannot start because of a problem in
+ * its configuration or environment, such as a port that is in use.
  */
 import { symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Lists the controls of a page, such as buttons and input fields, and remembers which of them were used. The result
- * shows which controls the tests never use.
+ * Finds the controls of the web console, such as buttons and input fields, that the tests never use. To do so, it
+ * records which controls appear on a page and which of them are used.
  */
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

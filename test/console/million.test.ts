@@ -1,6 +1,6 @@
 /**
- * Tests the web console's message list with a large topic: 100,000 records in a normal run, and a million in a run that
- * also checks time limits (`npm run campaign -- --only timings`).
+ * Tests the web console's message list with a large topic. A normal run uses 100,000 records.
+ * `npm run campaign -- --only timings` uses a million records, and also enforces time limits.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Page } from 'playwright-core';

@@ -1,6 +1,6 @@
 /**
- * `Peer` acts as a client's connection to a broker. The broker runs in the same process, so no network is used. `Peer`
- * sends request frames to the broker, counts the responses and checks each response.
+ * `Peer` simulates a client's connection to a broker that runs in the same process, without a network. It sends request
+ * frames to the broker, and counts and checks the responses.
  */
 import type { Connection, ConnectionHandler } from '@odradek/ports';
 import { FrameReader, decodeResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Tests that the client for browsers also works on Cloudflare's runtime (workerd). Some globals that every page has,
- * such as `isSecureContext`, do not exist in workerd. Node lacks these globals too, so the test runs in Node.
+ * Tests that the browser client does not depend on globals that are missing in Cloudflare's runtime (workerd), such as
+ * `isSecureContext`. Node lacks the same globals, so it stands in for workerd in this test.
  */
 import { expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,7 +1,4 @@
-/**
- * Installs the package `odradek` in a new folder, as a user does. This file also has the functions that build the
- * package.
- */
+/** Helpers for tests that build the npm package `odradek` and install it in a temporary folder, as a user would. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,

@@ -1,4 +1,4 @@
-/** Tests the package `odradek` as a user gets it: `npm install` installs it in a new folder. */
+/** Installs the package `odradek` in a new folder with `npm install`, as a user would, and tests that installation. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, cpSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Computes expected results with Apache Kafka's own classes, for vectors.test.ts. The Java program golden/Vectors.java
- * reads each test case (vector-cases.ts) as a line of JSON, and prints the results for this case on one or more lines.
+ * Computes the expected results for vectors.test.ts with Apache Kafka's own classes, by running the Java program
+ * golden/Vectors.java. The program reads the test cases (vector-cases.ts), one line of JSON each, and prints one or
+ * more lines of results per case.
  */
 import { fileURLToPath } from 'node:url';
 import type { Kafka } from '../support/java.ts';

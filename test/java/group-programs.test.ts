@@ -1,6 +1,6 @@
 /**
- * Runs the programs that come with Apache Kafka as members of consumer groups (KIP-848) and share groups (KIP-932). The
- * same tests run with Odradek and with an Apache Kafka broker.
+ * Tests consumer groups (KIP-848) and share groups (KIP-932). The group members are Apache Kafka's own command-line
+ * tools, such as VerifiableConsumer. The same tests run against Odradek and against an Apache Kafka broker.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,7 @@
 /**
- * Tests that an application for KafkaJS (application.ts) gives the same results in several environments: with KafkaJS
- * itself, with Odradek's replacement `odradek/kafkajs`, with KafkaJS over WebSocket, and in a web page.
+ * Tests that an application written for KafkaJS (application.ts) gives the same results with KafkaJS and with Odradek's
+ * replacement, `odradek/kafkajs`. Both libraries are tested in Node and in a web page. In Node, KafkaJS is tested over
+ * both TCP and WebSocket.
  */
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';

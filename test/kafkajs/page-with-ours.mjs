@@ -1,6 +1,6 @@
 /**
- * Runs the test application (application.ts) in a page with `odradek/kafkajs`, which is Odradek's replacement for
- * KafkaJS. The application imports `kafkajs`, and the bundler redirects this import to the replacement (bundles.ts).
+ * Runs application.ts, a test application written for KafkaJS, in a web page. The bundler (bundles.ts) redirects the
+ * application's import of `kafkajs` to Odradek's replacement, `odradek/kafkajs`.
  */
 import { runOrderBook } from './application.ts';
 

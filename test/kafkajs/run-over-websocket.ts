@@ -1,4 +1,7 @@
-/** Runs the test application (application.ts) in Node, with the unmodified KafkaJS over WebSocket. */
+/**
+ * Runs the test application (application.ts) in Node. The application uses the original KafkaJS library and connects to
+ * the broker over WebSocket.
+ */
 import { webSocketSocketFactory } from '@odradek/node/kafkajs-socket';
 import { runOrderBook } from './application.ts';
 

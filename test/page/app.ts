@@ -1,4 +1,4 @@
-/** The interface of the test page in application.ts: the functions that tests call from outside the page. */
+/** Declares the functions that tests can call in a test page (application.ts). The page sends and reads records. */
 import type { CompressionName, Endpoint } from '@odradek/ports';
 
 export interface App {

@@ -1,6 +1,6 @@
 /**
- * The interface through which tests control a web page that uses the built bundle of the client. bundled-application.ts
- * implements the interface.
+ * Declares the functions that tests can call in a test page (bundled-application.ts). That page loads the client from
+ * its built bundle instead of from the source files.
  */
 import type { Endpoint } from '@odradek/ports';
 

@@ -1,6 +1,6 @@
 /**
- * Tests frozen tabs. Browsers freeze hidden tabs to save energy. All tabs of a site share one broker, and one tab runs
- * it. If the browser freezes the tab with the broker, another tab has to take over.
+ * All tabs of a site share one broker, which runs in one of them. Browsers freeze hidden tabs to save energy, so these
+ * tests check that another tab takes over when the tab that runs the broker is frozen.
  */
 import { describe, it } from 'vitest';
 import { storages } from '../support/storages.ts';

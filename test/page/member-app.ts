@@ -1,6 +1,6 @@
 /**
- * The interface through which tests control a web page that runs a broker. This broker joins a cluster whose other
- * brokers run on servers. member-application.ts implements the interface.
+ * A broker that runs in a web page can join a cluster of brokers that run on servers. Tests control such a page through
+ * the interface in this file, which member-application.ts implements.
  */
 export interface JoinOptions {
   /** Whether to connect to the servers with TLS. By default this depends on the page. */

@@ -1,6 +1,6 @@
 /**
- * Tests that the browser's storage keeps all synced data after a crash. While a worker writes, the test kills the
- * worker, the page or the whole browser.
+ * Tests that data synced to the browser's storage survives a crash. A web worker writes the data, and the test kills
+ * that worker, the page or the whole browser while the writes are in progress.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Tests logins with tokens from an identity provider (OAUTHBEARER), and re-authentication (KIP-368): the broker limits
- * the lifetime of a session, so a client must authenticate again before its session expires.
+ * Tests logins with tokens from an identity provider (OAUTHBEARER). Also tests re-authentication (KIP-368), in which a
+ * client must log in again before its SASL session reaches the broker's time limit.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

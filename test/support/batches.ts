@@ -1,4 +1,4 @@
-/** Encodes texts as record batches, and decodes batches again. Decoding also verifies the checksum of each batch. */
+/** Encodes strings as record batches, and decodes batches back to strings. Decoding verifies each batch's checksum. */
 import type { Crc32c } from '@odradek/ports';
 import { createNodeCrc32c } from '@odradek/node';
 import { batchesIn, buildBatch, isCrcValid, recordsIn } from '@odradek/protocol';

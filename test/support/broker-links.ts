@@ -1,6 +1,6 @@
 /**
- * Lets a test cut the network between the brokers of a cluster. The brokers connect through proxies. For each pair of
- * brokers, there is one proxy for each direction.
+ * Lets a test cut the network between the brokers of a cluster. Each broker reaches each of the others through a
+ * separate proxy, so every pair of brokers has two proxies, one per direction.
  */
 import type { Endpoint } from '@odradek/ports';
 import { CuttingProxy } from './cutting-proxy.ts';

@@ -1,4 +1,7 @@
-/** Lets Vitest run tests in a browser that Playwright cannot control, such as the system's Firefox and WebKit. */
+/**
+ * A Vitest browser provider for browsers that Playwright cannot control, such as the versions of Firefox and WebKit
+ * that are installed on the system.
+ */
 import { defineBrowserProvider } from '@vitest/browser';
 import type { BrowserProvider, BrowserProviderOption } from 'vitest/node';
 

@@ -1,11 +1,12 @@
 /**
- * At the end of the test run, prints a report about each failed test. At most FAILURES_SHOWN_MAX reports are printed. A
- * report contains the error, the seed, the last log lines of the brokers, and the command that repeats only this test.
- * The reports come last, because often only the end of a long output is kept.
+ * A Vitest reporter that describes each failed test: the error, the seed, the brokers' last log lines, and the command
+ * that reruns only that test. It prints these reports at the end of the run, because often only the end of a long
+ * output is kept.
  */
 import { relative } from 'node:path';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
 
+/** At most this many reports are printed. Further failures are only counted. */
 const FAILURES_SHOWN_MAX = 20;
 
 interface Failure {

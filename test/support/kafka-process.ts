@@ -1,4 +1,7 @@
-/** Starts a real Apache Kafka with a folder of its own. By default, this is one broker that is also the controller. */
+/**
+ * Starts a real Apache Kafka process in a temporary folder. By default, it is a single node that acts as both broker
+ * and controller.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Starts a broker that mirrors topics of another cluster, that is, keeps up-to-date copies of them. It runs in the
- * test's own process and stores its data in memory.
+ * Starts a broker that keeps up-to-date copies (mirrors) of another cluster's topics. The broker runs in the test's own
+ * process and stores its data in memory.
  */
 import { Mirror } from '@odradek/broker/mirror';
 import { Cluster } from '@odradek/client';

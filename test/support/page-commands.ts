@@ -1,6 +1,6 @@
 /**
- * Commands that let a test in a browser do work in Node, such as starting a broker. Any broker that a test leaves
- * running is killed at the end of the test run.
+ * Tests that run in a browser call these Vitest commands for work that needs Node, such as starting a broker. Any
+ * broker that a test leaves running is killed at the end of the test run.
  */
 import { build } from 'esbuild';
 import type { BrowserCommand } from 'vitest/node';

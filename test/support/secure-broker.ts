@@ -1,6 +1,6 @@
 /**
- * Starts a broker with TLS and SASL for tests. Its SASL_SSL listener accepts all mechanisms, and the user alice can log
- * in with each of them.
+ * Starts a broker with TLS and SASL for tests. The user alice can log in on its SASL_SSL listener with any of the
+ * mechanisms PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

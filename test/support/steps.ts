@@ -1,4 +1,7 @@
-/** Functions for steps that many tests need, such as creating a topic. They send their requests with `WireClient`. */
+/**
+ * Helpers for common test steps, such as creating a topic. They send their requests through `WireClient`, a minimal
+ * Kafka client for tests.
+ */
 import { ErrorCode, ZERO_UUID, errorInfo } from '@odradek/protocol';
 import { api } from './wire-api.ts';
 import type { WireClient } from './wire-client.ts';

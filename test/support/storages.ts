@@ -1,4 +1,7 @@
-/** The kinds of browser storage with which the tests run: OPFS, IndexedDB or both. vitest.config.ts chooses them. */
+/**
+ * Tells browser tests which kinds of storage to use: the origin private file system (OPFS), IndexedDB or both. The
+ * choice is made in vitest.config.ts.
+ */
 import { inject } from 'vitest';
 
 declare module 'vitest' {

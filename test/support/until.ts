@@ -1,4 +1,6 @@
-/** The maximum time that a test waits for a condition to become true. This time is long enough for a busy machine. */
+/** Lets a test wait for a condition to become true. */
+
+/** The default timeout. It is long enough for a busy machine. */
 export const WAIT_MS_MAX = 120_000;
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 100;

@@ -1,6 +1,6 @@
 /**
- * Runs the tests of transaction-tests.ts with an Odradek broker. `npm run campaign -- --only apache-kafka` also runs
- * them with a real Apache Kafka (docs/testing.md).
+ * Tests the transactions of Odradek's client against an Odradek broker. The test cases are in transaction-tests.ts. To
+ * run them against Apache Kafka as well, use `npm run campaign -- --only apache-kafka` (see docs/testing.md).
  */
 import { vi } from 'vitest';
 import { tcpEnvironment } from '../client/environments.ts';

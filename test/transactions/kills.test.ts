@@ -1,7 +1,7 @@
 /**
- * Kills brokers with kill -9 while transactions run. Each transaction must write to all of its partitions or to none of
- * them, even if the producer gets no response. At the same time, the test uses transactions to copy records from one
- * topic to another. Each record must be copied exactly once.
+ * Kills brokers with kill -9 while two transactional workloads run. In the first, each transaction writes to several
+ * partitions and must take effect in all of them or in none, even if the producer never learns the outcome. The second
+ * copies records from one topic to another, and must copy each record exactly once.
  */
 import { Admin, Bus, type Cluster } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';

@@ -1,4 +1,4 @@
-/** Starts three Odradek brokers that serve ZooKeeper's clients. */
+/** Starts three Odradek brokers that act as a ZooKeeper ensemble, so that ZooKeeper clients can connect to them. */
 import { ClusterProcesses } from '../support/cluster-processes.ts';
 import { freePort } from '../support/free-port.ts';
 import { MEMBER_IDS, served, type Ensemble, type Member } from './ensemble.ts';

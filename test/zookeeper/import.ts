@@ -1,6 +1,6 @@
 /**
- * Checks that `odradek tree import` copies the znodes of another server, which can be an Odradek broker or Apache
- * ZooKeeper.
+ * Helpers for testing `odradek tree import`, which copies znodes from a source server into Odradek. The source can be
+ * Apache ZooKeeper or another Odradek broker.
  */
 import { fileURLToPath } from 'node:url';
 import { create, Mode, remove, setAcl, setData, type TestClient } from '@odradek/zookeeper/testing';

@@ -3,8 +3,8 @@
  * client records when it acquires and releases the lock. The test checks, among other things, that two clients never
  * hold it at the same time.
  *
- * The test needs Python with pip. Run it with `npm run campaign -- --only zookeeper-locks`. Set TEST_ENSEMBLE=zookeeper
- * to run it against Apache ZooKeeper instead, which confirms that it expects no more than ZooKeeper guarantees.
+ * The test needs Python with pip. Run it with `npm run campaign -- --only zookeeper-locks`. To confirm that the test
+ * expects no more than ZooKeeper guarantees, set TEST_ENSEMBLE=zookeeper, which runs it against Apache ZooKeeper.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '@odradek/ports/testing';

@@ -1,7 +1,7 @@
 /**
- * Generates random requests from a seed, and lets two clients send them to a server. Returns all results and watch
- * events as text. The text leaves out zxids (ZooKeeper's transaction ids), times and session ids. So the text is the
- * same for all servers that behave in the same way.
+ * Helps to compare ZooKeeper servers. Two clients send random requests, generated from a seed, and all results and
+ * watch events are recorded in a transcript. Servers that behave alike produce the same transcript, because it leaves
+ * out zxids (ZooKeeper's transaction ids), timestamps and session ids.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { check, create, Mode, remove, setAcl, setData } from '@odradek/zookeeper/testing';

@@ -1,6 +1,6 @@
 /**
- * Lists the latest changes of the demo's board: new, edited, moved and deleted cards. The list also contains changes
- * that have not reached the brokers yet, and changes that the brokers have refused.
+ * The demo application is a board of cards. This module lists the cards that were recently added, edited, moved or
+ * deleted, including changes that have not reached the brokers yet or that the brokers refused.
  */
 import type { Message } from '@odradek/client';
 import { view } from '@odradek/state';

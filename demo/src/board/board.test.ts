@@ -1,4 +1,7 @@
-/** Tests the board of the demo, and the positions of its cards. */
+/**
+ * Tests the demo's board, on which users add, edit and move cards. Also tests how a card gets its position, the string
+ * by which the cards in a column are sorted.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Board, cardsIn } from './board.ts';

@@ -1,7 +1,7 @@
 /**
- * Contains the cards of the demo's board, and the functions that change them. The page shows a change at once, before
- * the brokers have stored it. Changes are stored as records in a topic. If two people change the text of the same card,
- * the record with the higher offset wins.
+ * The demo shows a shared board with cards in columns. This file holds the cards and the functions that change them.
+ * Each change appears on the page at once, and is then stored as a record in a topic. If two people edit the text of
+ * the same card, the record with the higher offset wins.
  */
 import type { StateBus } from '@odradek/state';
 import { topicCollection } from '@odradek/state/tanstack-db';

@@ -1,6 +1,6 @@
 /**
- * Stores the name that the demo shows for the person in this tab. Each tab has its own name, so one person can try the
- * demo as several people.
+ * Stores the user's display name in the demo. The name is stored per browser tab, so one person can open several tabs
+ * to act as several users.
  */
 import { NAME_LENGTH_MAX } from '../board/parts.ts';
 

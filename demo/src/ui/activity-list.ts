@@ -1,6 +1,6 @@
 /**
- * Shows the latest changes to the cards on the demo's board, and how far each change has progressed towards being
- * replicated by the brokers.
+ * Lists the latest changes to the cards on the demo's board. Each entry shows the progress of the change: pending, sent
+ * to the brokers, or replicated.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Shows the demo's buttons that simulate failures. The buttons stop the partition leader, disconnect the leader, or
- * take this tab offline. A second click on the same button undoes the action.
+ * Renders the demo's three buttons that simulate failures: killing the partition leader, disconnecting it from the
+ * network, and taking this tab offline. A second click on a button undoes its action.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Shows the whole page of the demo: the shared task board, the names of the board's users, the brokers, and the latest
- * changes.
+ * The top-level element of the demo page. It shows a shared task board, the people who are using it, the brokers, and
+ * the latest changes to the board.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

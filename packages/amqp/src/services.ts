@@ -1,4 +1,7 @@
-/** Creates the parts that all connections of an AMQP server share. */
+/**
+ * Creates the services that are shared by all connections of an AMQP server, such as the message router and the
+ * catalogs of queues and exchanges.
+ */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import { Dispatchers } from './queues/dispatchers.ts';
 import { Expiry } from './queues/expiry.ts';

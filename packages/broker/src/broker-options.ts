@@ -1,6 +1,6 @@
 /**
- * Defines the options that a broker receives from its host, the program that runs it. Also defines the error that a
- * broker reports when it cannot continue.
+ * Defines the options for creating a broker. They are supplied by the host, the program in which the broker runs. Also
+ * defines `BrokerFailure`, the error that a broker reports when it cannot continue.
  */
 import type {
   Clock,

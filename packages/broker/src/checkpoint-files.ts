@@ -1,7 +1,7 @@
 /**
- * Reads, writes and verifies Kafka's offset checkpoint files, for example `log-start-offset-checkpoint`. Kafka's format
- * for these files has no checksums, so a separate file contains the checksums. Without checksums, a disk error could
- * increase a log start offset, and the broker would delete valid records.
+ * Reads, writes and verifies Kafka's offset checkpoint files, for example `log-start-offset-checkpoint`. An undetected
+ * disk error in such a file could increase a log start offset, and the broker would then delete valid records. Kafka's
+ * format has no checksums, so Odradek keeps them in a separate file.
  */
 import {
   decodeOffsetCheckpoints,

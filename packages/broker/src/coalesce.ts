@@ -1,7 +1,6 @@
 /**
- * Combines concurrent calls of a task, so that the task never runs twice at the same time. If calls arrive while the
- * task is running, the task then runs once more for all of these calls. So each caller gets the result of a run that
- * began after the call.
+ * Wraps an async task so that its runs never overlap. All calls that arrive during a run share a single follow-up run,
+ * so every caller gets the result of a run that started after its call.
  */
 export const coalesce = (task: () => Promise<void>): (() => Promise<void>) => {
   let last: Promise<void> = Promise.resolve();

@@ -1,6 +1,6 @@
 /**
- * The periodic work of a broker: retention, compaction, checkpoints, and closing idle connections. A failure in one log
- * does not affect the other logs.
+ * Runs the periodic tasks of a broker: enforcing retention, compacting logs, writing checkpoints, and closing idle
+ * connections.
  */
 import type { PartitionLog } from '@odradek/log';
 import type { Clock, Logger } from '@odradek/ports';
@@ -92,8 +92,8 @@ const compactDirtiest = async (parts: Parts): Promise<void> => {
 };
 
 /**
- * Runs `task` for each log whose replica leads or follows, one after the other. A failure is ignored if the replica has
- * gone offline or was removed meanwhile.
+ * Runs `task` for each log whose replica leads or follows, one after the other. A failure in one log does not affect
+ * the others. It is reported, unless the replica has gone offline or was removed meanwhile.
  */
 const forEachLog = async (
   { replicas, logger }: Parts,

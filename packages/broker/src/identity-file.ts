@@ -1,7 +1,7 @@
 /**
  * Reads and writes meta.properties, which identifies the broker that owns a data folder. The format is Kafka's (version
- * 1), so that Kafka's tools can read the file. If the folder belongs to another broker, the start fails before any file
- * is changed.
+ * 1), so that Kafka's tools can read the file. A broker that finds another broker's id there refuses to start, and
+ * leaves the folder unchanged.
  */
 import type { Random, Volume } from '@odradek/ports';
 import {

@@ -1,6 +1,6 @@
 /**
- * Tests how a broker manages its replicas. The tests cover checkpoints, damaged logs, deleted topics and moved
- * partitions. Some deleted topics are created again, and some partitions are moved away from the broker and then back.
+ * Tests how a broker manages its replicas in unusual situations: for example, a log is damaged, a topic is deleted and
+ * created again (its old checkpoints must not be used), or a partition is moved to another broker and back.
  */
 import type { PartitionLog } from '@odradek/log';
 import { VolumeError, silentLogger } from '@odradek/ports';

@@ -1,5 +1,5 @@
 /**
- * Exports the function that gives a client access to Node's network and TLS. Only the commands that connect to a broker
- * as a client load this module.
+ * Re-exports `createSecureClientHost`, which lets Odradek's client library open connections in Node, with or without
+ * TLS. This module is imported dynamically, so only the commands that connect to a broker load it.
  */
 export { createSecureClientHost } from '@odradek/node';

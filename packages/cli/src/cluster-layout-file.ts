@@ -1,6 +1,6 @@
 /**
- * Reads and writes the file with the layout of a development cluster: the number of brokers, their ports and their
- * configuration. The file is in the cluster's data folder.
+ * Reads and writes cluster.properties, a file in the data folder of a development cluster. It records the cluster's
+ * layout: the number of brokers, their ports and their configuration.
  */
 import { join } from 'node:path';
 import { votersOf } from './cluster-layout.ts';

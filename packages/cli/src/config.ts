@@ -1,7 +1,5 @@
 /**
- * `odradek config` shows and changes the configuration of topics, brokers and groups. If the user names no topic,
- * broker or group, `odradek config print` shows the settings of the `odradek` command itself, such as the addresses of
- * the brokers.
+ * `odradek config` shows and changes the configuration of topics, brokers and groups.
  */
 import { Admin } from '@odradek/client';
 import type { ConfigChange, ConfigEntry, ConfigResource } from '@odradek/client';
@@ -50,6 +48,10 @@ const ORIGINS: Readonly<Record<ConfigEntry['source'], string>> = {
   unknown: 'unknown',
 };
 
+/**
+ * Prints the configuration of the selected topic, broker or group. If none is selected, prints the settings of the
+ * `odradek` command itself, such as the addresses of the brokers.
+ */
 export async function print(world: World, options: PrintConfigOptions): Promise<number> {
   const resource = resourceOf(options);
   const rows =

@@ -1,6 +1,6 @@
 /**
- * Examines the machine for `odradek doctor`: ports, folders, the speed of the disk, and the clock. The interface
- * `Machine` describes these checks. Tests use a fake `Machine` instead of the one in this module.
+ * Examines the computer on which `odradek doctor` runs: its ports, folders, disk speed and clock. The command accesses
+ * the computer through the interface `Machine`, so that tests can substitute a fake.
  */
 import { constants } from 'node:fs';
 import { access, open, readFile, rm, stat, statfs } from 'node:fs/promises';

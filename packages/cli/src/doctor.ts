@@ -1,6 +1,6 @@
 /**
- * `odradek doctor`: runs checks one after another, and suggests how to solve problems. The exit code is 1 if a check
- * fails.
+ * `odradek doctor`: checks the local setup and the connection to the brokers, and suggests how to fix the problems that
+ * it finds. The checks run one after another, and the exit code is 1 if any of them fails.
  */
 import type { ClientOptions } from './connect-options.ts';
 import { readAccess } from './connect.ts';

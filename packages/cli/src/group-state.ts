@@ -1,6 +1,6 @@
 /**
- * Fetches the description of a group and checks that the group has no members. The `odradek` command only deletes a
- * group or changes its offsets if the group is empty.
+ * Helpers for the commands that delete a group or reset its offsets. Both are allowed only if the group is empty, so
+ * the helpers fetch the group's description and check that it has no members.
  */
 import { BrokerError } from '@odradek/client';
 import type { Admin, GroupDescription } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Formats the bytes of a record as `hexdump -C` does. The first line contains the record's topic, partition, offset and
- * time.
+ * Formats a record as a hex dump. After a line with the topic, partition, offset and time, it shows the bytes of the
+ * headers, key and value in the style of `hexdump -C`.
  */
 import type { ReadRecord } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Gives the `odradek` command access to Node.js: streams, signals, files and other processes. */
+/**
+ * Implements `World` for Node.js. `World` is the interface through which the `odradek` command uses standard streams,
+ * signals, files and other processes.
+ */
 
 // This import is static, because esbuild would keep an import() of a built-in module in the bundle. In a script with a
 // code cache, such a call prints a warning.

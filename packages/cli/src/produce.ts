@@ -1,4 +1,4 @@
-/** `odradek produce`: sends the input as records, in large batches. */
+/** `odradek produce`: reads records from standard input and sends them to a topic in large batches. */
 import { Producer } from '@odradek/client';
 import type { Delivery, ProducerRecord } from '@odradek/client';
 import type { ConnectOptions } from './connect-options.ts';

@@ -1,6 +1,6 @@
 /**
- * Prints the records that match a filter, up to a maximum number. The writer combines many records into one write to
- * stdout.
+ * Prints records to stdout, combining many of them into each write. The caller can set a filter and limit the number of
+ * printed records.
  */
 import type { ReadRecord } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';

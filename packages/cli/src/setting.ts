@@ -1,6 +1,6 @@
 /**
- * The command `odradek` needs settings to connect to brokers. This file defines the types of these settings and of the
- * corresponding command-line options.
+ * Types for the settings with which the `odradek` command connects to brokers. `ConnectOptions` holds the command-line
+ * options. `Settings` holds the values in effect, which may also come from environment variables, a file or defaults.
  */
 export interface ConnectOptions {
   readonly brokers?: string;

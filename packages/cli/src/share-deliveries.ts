@@ -1,6 +1,6 @@
 /**
- * `odradek group describe --deliveries` lists the stored delivery state of a share group's records: "available" (will
- * be delivered again), "acknowledged" or "archived".
+ * Implements `odradek group describe --deliveries`, which lists the delivery states that a share group has stored for
+ * its records. A record is "available" if it will be delivered again, and otherwise "acknowledged" or "archived".
  */
 import type { Cluster, GroupDescription } from '@odradek/client';
 import { listStoredDeliveries } from '@odradek/client/share-state';

@@ -1,6 +1,6 @@
 /**
- * Provides the colours for output to a terminal. The colours are off if NO_COLOR (https://no-color.org), --no-color or
- * TERM=dumb is set.
+ * Provides the colours for terminal output. Colours are disabled by the option --no-color, by the environment variable
+ * NO_COLOR (https://no-color.org), or by TERM=dumb.
  */
 import pc from 'picocolors';
 import type { Output, World } from './world.ts';

@@ -1,6 +1,6 @@
 /**
- * Prints rows as a table or as JSON. A table has no borders, and at least two spaces separate its columns. So `grep`
- * and `awk` can process the table.
+ * Prints rows as a table or as JSON. To make tables easy to process with `grep` and `awk`, they have no borders, and
+ * their columns are separated by at least two spaces.
  */
 import stringWidth from 'string-width';
 import { printMessage } from './messages.ts';

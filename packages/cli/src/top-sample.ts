@@ -1,7 +1,7 @@
 /**
- * Reads the counters of a cluster for `odradek top`. The offsets, the sizes of topics and the lags of groups come from
- * Kafka's protocol. The numbers of requests, bytes and connections come from the HTTP endpoint /metrics, which not
- * every broker has.
+ * Reads the counters that `odradek top` shows for a cluster. Offsets, topic sizes and consumer group lag are requested
+ * over Kafka's protocol. Request, byte and connection counts come from the HTTP endpoint /metrics, which not every
+ * broker has.
  */
 import { Admin } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,4 +1,4 @@
-/** Tests `odradek up --brokers`, which starts a cluster for development. No real process is started. */
+/** Tests `odradek up --brokers`, which starts a cluster for development. The tests use fake broker processes. */
 import { describe, expect, it } from 'vitest';
 import type { UpOptions } from './up-options.ts';
 import { parseLayout } from './cluster-layout-file.ts';

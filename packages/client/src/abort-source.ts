@@ -1,4 +1,4 @@
-/** Defines a substitute for `AbortController`. It is for packages that must not use the globals of Node or browsers. */
+/** A substitute for `AbortController`, for packages that must not depend on Node or browser globals. */
 import type { AbortSignalLike } from '@odradek/ports';
 
 export class AbortSource implements AbortSignalLike {

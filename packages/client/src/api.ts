@@ -1,4 +1,7 @@
-/** Lists the Kafka APIs for producing and reading. Each entry states the highest version that the client uses. */
+/**
+ * Lists the Kafka APIs that the client needs for producing and fetching records. Each entry includes the highest API
+ * version that the client uses.
+ */
 import {
   apiVersionsRequest,
   apiVersionsResponse,

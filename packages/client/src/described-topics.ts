@@ -1,7 +1,7 @@
 /**
- * An application can describe a topic with `topic()`, giving settings such as the number of partitions. If such a topic
- * does not exist yet, this module creates it with those settings. Topics without settings are left to the broker, which
- * creates them with its defaults.
+ * Creates missing topics with the settings that the application has declared for them with `topic()`, such as the
+ * number of partitions. Topics that were declared without settings are left to the broker, which creates them with its
+ * defaults.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import { loadFunctions } from './admin/load-functions.ts';

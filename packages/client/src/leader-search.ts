@@ -1,6 +1,6 @@
 /**
- * Looks up the leaders of partitions in the background. If the Metadata request fails or a leader is still unknown, the
- * client pauses before the next lookup.
+ * Looks up partition leaders in the background, with Metadata requests. If a request fails or a leader is still
+ * unknown, the next lookup is delayed by a backoff.
  */
 import type { Cluster } from './cluster.ts';
 import { asError } from './errors.ts';

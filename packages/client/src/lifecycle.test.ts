@@ -1,6 +1,6 @@
 /**
- * Tests `Lifecycle`, which runs small state machines. Also tests the state machines of the cluster connection and of
- * the producer.
+ * Tests `Lifecycle`, the client's small runtime for state machines, and two machines that run on it. `clusterMachine`
+ * tracks whether the client can reach the cluster, and `producerMachine` tracks the state of a producer.
  */
 import { describe, expect, it } from 'vitest';
 import { clusterMachine } from './cluster.machine.ts';

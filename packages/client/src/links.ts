@@ -1,6 +1,7 @@
 /**
- * Creates, promotes, deletes and describes links. A link copies topics from one cluster to another. To promote a link
- * means to end the copying, and to open the copied topics for writers. Kafka has no such API.
+ * The client's API for links, a feature that Kafka does not have. A link copies topics from one cluster to another. It
+ * can be created, described, deleted and promoted. Promoting a link ends the copying and lets clients write to the
+ * copies.
  */
 import {
   LinkAction,

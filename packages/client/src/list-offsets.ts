@@ -1,4 +1,4 @@
-/** Looks up offsets in partitions by timestamp. The caller does not need a consumer. */
+/** Looks up the offsets of partitions by timestamp, without creating a consumer. */
 import type { Cluster } from './cluster.ts';
 import { lookUpOffsets } from './consumer/offset-lookup.ts';
 import { partitionKey } from './consumer/topic-partition.ts';

@@ -1,6 +1,6 @@
 /**
- * A minimal replacement for XState's `setup` function, supporting only `createMachine`. The original would add more
- * than a kilobyte to every web page that uses the client library.
+ * A minimal replacement for XState's `setup` function. It supports only `setup(...).createMachine(...)`. Importing
+ * `setup` from XState would add more than a kilobyte to every web page that uses the client library.
  */
 import { StateMachine } from 'xstate';
 import type { createMachine, setup as xstateSetup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * The client that a broker uses to read topics from another cluster, called the source. The broker keeps local copies
- * of these topics, called mirrors (`@odradek/broker/mirror`).
+ * A broker can keep a mirror: a local copy of a topic from another cluster (`@odradek/broker/mirror`). This file
+ * contains the client with which the broker reads from that source cluster.
  */
 import { ErrorCode, ZERO_UUID, fetchRequest, fetchResponse } from '@odradek/protocol';
 import type {

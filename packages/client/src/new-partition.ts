@@ -1,4 +1,7 @@
-/** Finds a partition that was added to its topic a moment ago. Some brokers may not know the partition yet. */
+/**
+ * Gets the metadata of a topic to which a partition may just have been added. Some brokers may not know the new
+ * partition yet, so the lookup is retried for a short time.
+ */
 import type { Cluster, TopicMetadata } from './cluster.ts';
 import { backoffMs, pause } from './retry.ts';
 

@@ -1,4 +1,4 @@
-/** Configuration of the group coordinator: Kafka's keys and defaults, and additional limits where Kafka has none. */
+/** The group coordinator's configuration: Kafka's keys and defaults, plus some limits that Kafka does not have. */
 import type { ConsumerGroupConfig } from './consumer-groups/consumer-group-config.ts';
 
 /** Kafka's configuration keys. */

@@ -1,6 +1,6 @@
 /**
- * Creates an XState actor for each classic group of a broker. To save memory, all actors share one state machine
- * definition (group.machine.ts), including its actions.
+ * Each classic group runs the state machine in group.machine.ts as an XState actor. This module creates those actors.
+ * To save memory, they all share one definition of the machine and its actions.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

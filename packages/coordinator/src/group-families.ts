@@ -1,7 +1,7 @@
 /**
- * Creates the group families for a partition of __consumer_offsets. A family is an object that manages all groups of
- * one type in that partition: either the consumer groups (KIP-848) or the share groups (KIP-932). `FamilyFactory` holds
- * what the families of all partitions have in common.
+ * A group family manages all groups of one type in one partition of __consumer_offsets: either the consumer groups
+ * (KIP-848) or the share groups (KIP-932). `FamilyFactory` creates the families for each partition, and holds the
+ * objects that are shared across partitions.
  */
 import type { Settled } from './append-queue.ts';
 import { ConsumerGroupActors } from './consumer-groups/consumer-group-actors.ts';

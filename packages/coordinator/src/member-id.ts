@@ -1,4 +1,4 @@
-/** Creates the id of a new member: a readable prefix and a random UUID (RFC 9562, version 4). */
+/** Creates the id of a new group member: a readable prefix followed by a random UUID (RFC 9562, version 4). */
 import type { Random } from '@odradek/ports';
 
 /** Client ids and instance ids can be long, and every request contains the member id. */

@@ -1,6 +1,6 @@
 /**
- * A roster holds the members of a classic group. During a rebalance, the roster removes the dynamic members that did
- * not rejoin, and chooses the group's leader and protocol.
+ * A roster holds the members of a group that uses the classic protocol (JoinGroup and SyncGroup). During a rebalance,
+ * it chooses the group's leader and assignment protocol, and removes the non-static members that did not rejoin.
  */
 import type { GroupMetadata, MemberMetadata } from './records/records.ts';
 import type { RosterFacts } from './group.machine.ts';

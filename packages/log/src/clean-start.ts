@@ -1,6 +1,5 @@
 /**
- * Opens a log after a clean stop. Only the end of the log is read, because the files of a cleanly closed log are
- * complete.
+ * Opens a log after a clean shutdown. In that case the log's files are complete, so only the end of the log is read.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Tests a new log that creates its folder only when it writes its first file. */
+/** Tests `DeferredFolder`, which delays creating the folder of a new log until the log writes its first file. */
 import { seededRandom } from '@odradek/ports/testing';
 import { createMemoryVolume, type MemoryVolume } from '@odradek/storage/memory';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Delays the creation of a new log's folder until the log writes its first file. Creating a folder with the file
- * partition.metadata takes two flushes, which is most of the cost of creating a partition.
+ * Delays creating the folder of a new log until the log writes its first file. Creating the folder and writing
+ * partition.metadata into it takes two flushes, which would otherwise be most of the cost of creating a partition.
  */
 import type { AppendFile, FileEntry, Volume, VolumeTraits } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';

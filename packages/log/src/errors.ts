@@ -1,6 +1,6 @@
 /**
- * The errors of this package. If a file is damaged or a topic id is wrong, the error message says what an operator can
- * do.
+ * The error classes of this package. The errors for a damaged file and for a wrong topic id tell the operator how to
+ * fix the problem.
  */
 
 export interface LogEnd {

@@ -1,4 +1,7 @@
-/** Reads the last bytes of a small file, also on a volume that can only read whole files. */
+/**
+ * Reads the last bytes of a small file from a `Volume`, the broker's file storage. If the volume has no `readEnd`
+ * method, this function reads the whole file and returns its end.
+ */
 import type { Volume } from '@odradek/ports';
 
 export async function readEnd(

@@ -1,7 +1,6 @@
 /**
- * Checks that the files in the folder of a partition have the same bytes as in Kafka 4.2. The test data is simple, so
- * that the expected bytes can be calculated by hand. Each batch has 72 bytes and contains one record, whose value has
- * four characters. A full segment has five batches, and the index interval is 100 bytes.
+ * Checks that the files in a partition's folder match those of Kafka 4.2 byte for byte. The test data is simple, so
+ * that the expected bytes can be calculated by hand.
  */
 import { describe, expect, it } from 'vitest';
 import { BatchView, leaderEpoch, offset, setBaseOffset, setLeaderEpoch } from '@odradek/protocol';
@@ -19,6 +18,7 @@ const segment = (base: number, suffix: string): string =>
 describe('the folder of a partition', () => {
   it('has the same content as in Kafka', async () => {
     const volume = createMemoryVolume({ random: seededRandom(1) });
+    // Each batch has 72 bytes and contains one record with a four-character value. A full segment has five batches.
     const log = await openLog(volume, {
       random: seededRandom(1),
       config: { segmentBytes: 5 * 72, indexIntervalBytes: 100 },

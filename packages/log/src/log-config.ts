@@ -1,6 +1,6 @@
 /**
- * Kafka's topic-level settings that affect a log. The fields have Kafka's names in camelCase. If a name contains a
- * unit, such as `Ms` or `Bytes`, the unit comes last.
+ * Kafka's topic-level settings that affect a log. Each field is named after its setting, in camelCase: segment.bytes
+ * becomes `segmentBytes`.
  */
 import type { CompressionName } from '@odradek/ports';
 
@@ -9,6 +9,7 @@ export type TimestampType = 'CreateTime' | 'LogAppendTime';
 /** 'producer': batches keep the codec that the producer used. */
 export type TopicCompression = 'producer' | 'uncompressed' | CompressionName;
 
+/** If a field's name contains a unit, such as `Ms` or `Bytes`, the unit comes last. */
 export interface LogConfig {
   /** segment.bytes: maximum segment size. It is also the maximum size of one append. */
   readonly segmentBytes: number;

@@ -1,7 +1,6 @@
 /**
  * Finds the largest timestamp of a sealed segment (one that no longer grows). A lookup by time needs this timestamp to
- * decide whether it can skip the segment. Because a segment's indexes can be megabytes in size, this module first tries
- * their last entries, and loads the whole indexes only if that is not enough.
+ * decide whether it can skip the segment.
  */
 import { readEnd } from './file-end.ts';
 import { areConsistent, indexesOf } from './indexes.ts';
@@ -16,7 +15,11 @@ import type { TimestampOffset } from './time-index.ts';
 /** The record with the largest timestamp is almost always among the batches that these index entries cover. */
 const LAST_ENTRIES = 64;
 
-/** Returns the largest timestamp, with the last offset of the first batch that has it. */
+/**
+ * Returns the largest timestamp, with the last offset of the first batch that has it. A segment's indexes can be
+ * megabytes in size, so this function first reads only their last entries. It loads the whole indexes only if those
+ * entries are not enough.
+ */
 export async function maxTimestampOf(log: LogContents, segment: Segment): Promise<TimestampOffset> {
   if (segment.maxTimestamp !== undefined) return segment.maxTimestamp;
   const { file } = segment;

@@ -1,8 +1,7 @@
 /**
- * The offset index of a segment (`.index`) maps offsets to positions in the segment file. The index is sparse, with
- * about one entry for every index.interval.bytes. A reader looks up the last entry before the requested offset. This
- * entry gives a position in the segment file. From there, the reader scans the batches until it reaches the requested
- * offset. The index is derived from the log and can be rebuilt.
+ * The offset index of a segment (`.index`) maps offsets to byte positions in the segment file. It is sparse, with about
+ * one entry for every index.interval.bytes. To find an offset, a reader looks up the nearest earlier entry and scans
+ * the batches from that entry's position. The index is derived from the log and can be rebuilt.
  */
 import { offset, position } from '@odradek/protocol';
 import type { Offset, Position } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Opens a log: recovers the files, and then creates the writer and the background tasks. */
+/**
+ * Opens a partition's log: recovers its state from the files on disk, then sets up the `Writer`, which writes new
+ * batches to disk, and the queues for background tasks.
+ */
 import { FullVolumeRetry } from '@odradek/ports';
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -1,4 +1,7 @@
-/** Tests which logs are flushed when they are opened after the process was killed. */
+/**
+ * Tests the recovery of a log after its process was killed. Recovery must flush any records beyond the recovery point,
+ * and must skip the flush if there are none.
+ */
 import { seededRandom } from '@odradek/ports/testing';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,4 @@
-/**
- * Tests how a log deletes old segments and handles DeleteRecords. Also tests the limits at which a log starts a new
- * segment.
- */
+/** Tests how a log deletes old segments, how it handles DeleteRecords, and when it rolls a new segment. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '@odradek/ports/testing';
 import { createMemoryVolume } from '@odradek/storage/memory';

@@ -1,6 +1,6 @@
 /**
- * Reads the bytes of a segment. The newest bytes of a log are still in memory (tail.ts), and the others are read from
- * disk.
+ * Reads a range of bytes from a log segment. The most recently appended bytes are read from memory (tail.ts), and older
+ * bytes from disk.
  */
 import type { LogContents } from './log-state.ts';
 import type { ReadBytes } from './scan.ts';

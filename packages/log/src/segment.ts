@@ -1,7 +1,7 @@
 /**
- * One segment of a log: a file with consecutive batches, and the indexes of this file. Only the last segment, the
- * active segment, grows. Its newest batches may still be in memory and not yet in the file (tail.ts, writer.ts). The
- * size and the indexes of the segment include these batches.
+ * One segment of a log: a file of consecutive batches, together with its indexes. Only the log's last segment, the
+ * active one, grows. A newly appended batch is included in the segment's size and indexes at once, even while it is
+ * still in memory (tail.ts) and waiting to be written to the file (writer.ts).
  */
 import type { BatchView, Offset } from '@odradek/protocol';
 import { NEVER, maxSegmentMs } from './log-config.ts';

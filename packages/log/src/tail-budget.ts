@@ -1,7 +1,7 @@
 /**
- * Each log keeps its newest batches in chunks of memory (tail.ts). This file limits the total size of these chunks
- * across all logs. When the limit is reached, the oldest chunks are dropped from memory, whichever log they belong to.
- * The logs that receive the most data create the most new chunks, so these logs get most of the memory.
+ * Limits the total memory that logs use to cache their newest batches. Each log allocates this memory in chunks
+ * (tail.ts). When the limit is reached, the oldest chunks are evicted, whichever log they belong to, so the busiest
+ * logs end up with most of the memory.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { FREE_BYTES_MAX, REUSED_BYTES_MIN, TAIL_AGE_MS_MAX } from './limits.ts';

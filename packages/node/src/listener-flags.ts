@@ -1,11 +1,10 @@
 /**
- * Applies command-line flags to the configured listeners:
+ * Applies command-line flags to the configured listeners, without changing their names or advertised addresses:
  *
  * - --host and --port apply to the PLAINTEXT listeners (Kafka's protocol over TCP).
  * - --host, --http-port and --no-http apply to the WS listeners (HTTP and WebSocket).
  *
- * If there is no PLAINTEXT listener, its flags apply to the TCP listeners with TLS or SASL instead, and likewise for
- * WS. Listener names and advertised addresses do not change.
+ * If one of these two transports has only listeners with TLS or SASL, the flags apply to those listeners instead.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

@@ -1,4 +1,7 @@
-/** Exports the interfaces between the packages and their host, which is Node or a browser. */
+/**
+ * Exports the interfaces through which Odradek's other packages use the platform they run on (Node or a browser), for
+ * example its clock, storage and network.
+ */
 export * from './async-dispose.ts';
 export * from './buffer-pool.ts';
 export * from './checksum.ts';

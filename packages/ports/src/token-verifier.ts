@@ -1,4 +1,7 @@
-/** The settings with which a broker checks the signed tokens (JWT, RFC 7519) of the SASL mechanism OAUTHBEARER. */
+/**
+ * With the SASL mechanism OAUTHBEARER, a client logs in with a signed token (JWT, RFC 7519). These settings tell the
+ * broker how to verify the token.
+ */
 export interface TokenChecks {
   /** The address of the keys that may sign tokens (JWKS, RFC 7517): https:, http: or file:. */
   readonly jwksUrl: string;

@@ -1,6 +1,6 @@
 /**
- * Contains a general message for each Kafka error code. These messages are logged or shown to users. If a response has
- * a field for an error message, the request handler writes a more specific message.
+ * Provides a generic message for each Kafka error code, to be logged or shown to users. For responses that have a field
+ * for an error message, the broker's request handlers write their own, more specific messages.
  */
 import { ErrorCode, errorName, isRetriableCode } from './error-codes.ts';
 import type { ErrorName } from './error-codes.ts';

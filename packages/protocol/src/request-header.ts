@@ -1,7 +1,4 @@
-/**
- * Decodes request headers (headers.ts describes their fields). The first fields are readable even if the API or its
- * version is unknown, which lets the broker answer such a request with an error.
- */
+/** Decodes the header of a Kafka request. The header's fields are described in headers.ts. */
 import { ApiKey } from './api-key.ts';
 import { MalformedFrame } from './bytes/malformed-frame.ts';
 import { Reader, SLOTS_PER_BYTE } from './bytes/reader.ts';
@@ -69,7 +66,7 @@ export function requestHeaderVersion(apiKey: number, apiVersion: number): 1 | 2 
 
 /**
  * The first three fields are the same in all versions of all APIs. They are available even if the rest of the header
- * is not readable, so that the broker can respond to an unknown version.
+ * is not readable, so that the broker can respond with an error if it does not know the API or its version.
  */
 export class RequestHeader {
   readonly apiKey: number;

@@ -1,7 +1,7 @@
 /**
- * Defines the errors that the metadata quorum throws. Kafka's protocol has no error codes for them, and each error
- * message says what to do. A refused metadata change is not one of these errors: the quorum returns it as a `TreeError`
- * value instead of throwing.
+ * Defines the errors that the metadata quorum throws, for example when the disk fails. They have no Kafka error codes,
+ * and their messages say what to do. When the quorum merely refuses a metadata change, it does not throw but returns a
+ * `TreeError`.
  */
 export type QuorumErrorKind =
   /**

@@ -1,6 +1,6 @@
 /**
- * Defines the limits and timeouts of the metadata quorum, and the limits of the ZooKeeper-like tree in which the quorum
- * stores the cluster's metadata.
+ * The metadata quorum stores the cluster's metadata in a ZooKeeper-like tree. This file defines the limits of that
+ * tree, and the quorum's own limits and timeouts.
  */
 
 /**

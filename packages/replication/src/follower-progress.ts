@@ -1,7 +1,7 @@
 /**
- * Contains what a leader knows about a follower: the follower's fetch offset, and when the follower last caught up
- * (KIP-16). These values are reset for each leader epoch. So a fetch request from an earlier epoch cannot advance the
- * high watermark.
+ * Holds what a partition's leader knows about one follower: its fetch offset, and when it last caught up (KIP-16). The
+ * leader resets these values in each new leader epoch, so that a fetch from an earlier epoch cannot advance the high
+ * watermark.
  */
 import type { NodeId, Offset } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
  * The state machine for the lifecycle and the role of one partition replica. First the replica opens its log. Then, in
- * each leader epoch, the replica is the leader or a follower, as the cluster's metadata specifies. Records are appended
- * and read in partition-replica.ts, without the state machine.
+ * each leader epoch, it is the leader or a follower, as the cluster's metadata specifies. Appends and reads do not go
+ * through this machine: partition-replica.ts handles them directly.
  */
 import { VolumeError } from '@odradek/ports';
 import { assign, fromPromise, setup } from 'xstate';

@@ -1,6 +1,7 @@
 /**
- * Creates random numbers that depend only on a seed and a name. Each part of the simulation has a generator with its
- * own name. If a change makes one part use more numbers, the other parts still get the same numbers as before.
+ * A random number generator whose output depends only on a seed and a name. Each part of the simulation has its own
+ * generator, with a different name. So if a code change makes one part draw more numbers, the other parts still get the
+ * same numbers as before.
  */
 import type { Random } from '@odradek/ports';
 

@@ -1,6 +1,6 @@
 /**
- * Builds the parts of a simulation: the network, the brokers, the clients of each cluster, and the fault injectors. The
- * simulation's seed determines the random choices.
+ * Builds the system that a simulation runs: a network, one or more clusters of brokers, their clients, and the fault
+ * injectors. All random choices are derived from the simulation's seed.
  */
 import { History } from './checkers/history.ts';
 import { ObservedRules } from './checkers/observed.ts';

@@ -1,6 +1,6 @@
 /**
- * Decodes a record with the key decoder and the value decoder of its topic. A decoder may be asynchronous, for example
- * if it validates against a schema. Only in that case is the result a promise.
+ * Decodes a record with the key decoder and the value decoder of its topic. The result is a promise only if one of the
+ * decoders is asynchronous, for example because it validates against a schema.
  */
 import type { Message, Topic } from '@odradek/client';
 

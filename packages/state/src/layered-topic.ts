@@ -1,8 +1,10 @@
 /**
- * Gives an application a topic in two layers: the records that the topic contains, and on top of them the application's
- * own changes that have not reached the topic yet. In a web page, both layers are stored in the browser, so reading
- * also works offline. The records come from a local copy of the topic. The changes wait in the outbox, a log that all
- * tabs share, until the server has them.
+ * Presents a topic to an application in two layers: the records that are already in the topic, and on top of them the
+ * application's own changes that have not reached it yet.
+ *
+ * In a web page, both layers are stored in the browser, so reading also works offline. The records come from a local
+ * copy of the server's topic. The changes are kept in the outbox (a log that all tabs share) until the server has
+ * received them.
  */
 import type {
   ConsumerRecord,

@@ -1,6 +1,6 @@
 /**
- * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. This file declares the
- * part of a bus that is needed by tables and views, which compute their state from the records of a topic.
+ * Declares the subset of a bus that tables and views need to compute their state from the records of a topic. A bus is
+ * an application's connection to its topics, as returned by `openBus` or `connect`.
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';

@@ -1,4 +1,7 @@
-/** Defines limits for the buffers of unsent bytes. All kinds of connections use these limits. */
+/**
+ * Limits for a connection's send buffer, which holds the bytes that have not been sent yet. The limits are the same for
+ * all kinds of connections.
+ */
 
 /** The high-water mark of unsent bytes: `send` returns false from here on. `onDrain` is called at half of it. */
 export const sendHighWaterBytes = 1024 * 1024;

@@ -1,4 +1,7 @@
-/** Tests that SocketWriter passes data to its socket at the right time, and calls `onDrain` at the right time. */
+/**
+ * Tests the timing of `SocketWriter`, which batches writes to a socket: when it sends a batch, and when it calls
+ * `onDrain` to signal that the caller may write again.
+ */
 import { Duplex } from 'node:stream';
 import { expect, it } from 'vitest';
 import { SocketWriter, type FlushTime } from './socket-writer.ts';

@@ -1,5 +1,6 @@
 /**
- * The kinds of browser storage that the tests use in this run: OPFS, IndexedDB or both. vitest.config.ts selects them.
+ * Tells the tests which kinds of browser storage to use: OPFS, IndexedDB or both. The choice is made in
+ * vitest.config.ts.
  */
 import { inject } from 'vitest';
 import { server } from 'vitest/browser';

@@ -1,6 +1,6 @@
 /**
- * Tests the bus, the client object that `connect` returns: typed topics, iterators, concurrent handlers, batches and
- * status reports. Also checks that a single call to `close` closes all parts of the bus.
+ * Tests `Bus`, the client object that `connect` returns. The tests cover typed topics, iterators, concurrent handlers,
+ * batches and status reports, and check that one call to `close` closes every part of the bus.
  */
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
 import { Bus, SchemaMismatch, connect, serdes, topic } from '@odradek/client';

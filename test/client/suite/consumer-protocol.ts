@@ -1,6 +1,6 @@
 /**
- * Tests of consumer groups with the new protocol (KIP-848), in which the broker assigns the partitions. The broker's
- * heartbeat interval is short, so that a rebalance takes little time.
+ * Tests consumer groups that use the new rebalance protocol (KIP-848), in which the broker assigns the partitions. To
+ * keep rebalances quick, the test broker sets a short heartbeat interval for group members.
  */
 import { describe, expect, it } from 'vitest';
 import { Consumer } from '@odradek/client';

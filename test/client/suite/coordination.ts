@@ -1,6 +1,7 @@
 /**
- * Tests Odradek's coordination tree. Like ZooKeeper, the tree has nodes, sessions and watches. This file also tests the
- * locks and elections that are built on the tree. Apache Kafka has no such tree.
+ * Tests the coordination tree, Odradek's ZooKeeper-like store with nodes, sessions and watches. Also tests the locks
+ * and elections that are built on the tree. Apache Kafka has no such tree, so against Kafka the only test is that the
+ * client reports the API as unsupported.
  */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Bus } from '@odradek/client';

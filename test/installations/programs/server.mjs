@@ -1,5 +1,5 @@
-// Tests the package in Node, Bun and Deno. The program starts a broker within its own process, connects a client to the
-// broker, and prints whether the broker and the client work.
+// Checks that the installed `odradek` package works in Node, Bun and Deno. This program starts a broker in-process,
+// connects a client to it, and prints whether each of them works.
 import { connect } from 'odradek';
 import { startBroker } from 'odradek/broker';
 import { Kafka } from 'odradek/kafkajs';

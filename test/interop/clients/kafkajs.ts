@@ -1,4 +1,4 @@
-/** Writes and reads the records of the interoperability tests with KafkaJS 2.2.4. */
+/** The adapter through which the interoperability tests use KafkaJS 2.2.4 to write and read records. */
 import library, { CompressionTypes, Kafka, logLevel, type IHeaders } from 'kafkajs';
 // @ts-expect-error the package has no types
 import { compress, uncompress } from 'snappyjs';

@@ -1,4 +1,7 @@
-/** Uses the producer and the consumer of @odradek/client to write and read the records of a test. */
+/**
+ * The adapter through which the interoperability tests write and read records with Odradek's own client
+ * (@odradek/client).
+ */
 import { Cluster, Consumer, Producer } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import type { Sample } from '../record-cases.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends the same requests to Odradek and to Apache Kafka, and compares the responses. The requests are about records,
- * transactions and offsets. Most of the requests are invalid in some way.
+ * Tests that Odradek and Apache Kafka give the same responses to requests about records, transactions and offsets. Most
+ * of the requests are invalid in some way.
  */
 import { buildBatch, utf8Encode } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Tests the producer, the admin client, and the errors of both. The tests run with KafkaJS and with its replacement
- * `odradek/kafkajs`.
+ * Tests the producer, the admin client and the errors that they report. The tests run against both KafkaJS and
+ * `odradek/kafkajs`, Odradek's replacement for it.
  */
 import type * as theirs from 'kafkajs';
 import { describe, expect, it } from 'vitest';

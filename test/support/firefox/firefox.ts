@@ -1,6 +1,6 @@
 /**
- * Starts a headless Firefox that keeps its user profile on the disk. A test can kill the browser. The next start with
- * the same profile finds the stored data.
+ * Starts a headless Firefox that keeps its user profile on disk. A test can therefore kill the browser, restart it with
+ * the same profile, and find the data that was stored before.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';

@@ -1,8 +1,7 @@
 /**
- * Prepares the test suite of Apache Curator, a Java client library for ZooKeeper, to run against ZooKeeper and against
- * Odradek. This module downloads Curator's jars, compiles our own classes in `java/`, and lists the tests. The tests
- * themselves are unchanged, but our classes come first on the class path and so replace Curator's classes of the same
- * name.
+ * Prepares the test suite of Apache Curator, a Java client library for ZooKeeper, to run against both ZooKeeper and
+ * Odradek. This module downloads Curator's jars, compiles our own classes in `java/`, and lists the tests, which run
+ * unchanged.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -45,7 +44,10 @@ export const prepareSuite = async (): Promise<Suite> => {
   return { versions, tests: names.trim().split('\n').sort(), classPaths: { zookeeper, odradek } };
 };
 
-/** Compiles a folder of sources, unless that has been done. Returns the class path with these classes in front. */
+/**
+ * Compiles a folder of sources, unless that has been done. Returns the class path with these classes in front, so that
+ * they replace Curator's classes of the same name.
+ */
 const compileInFront = (folder: string, classPath: string): string => {
   const sources = join(SOURCES, 'java', folder);
   const files = readdirSync(sources).map((it) => join(sources, it));

@@ -1,6 +1,6 @@
 /**
- * Counts the results of the test suite of kazoo, a ZooKeeper client for Python. Also compares Odradek's results with
- * Apache ZooKeeper's.
+ * Summarises a run of the test suite of kazoo, a ZooKeeper client for Python. To compare Odradek with Apache ZooKeeper,
+ * it takes the tests that pass with ZooKeeper and counts how many of them also pass with Odradek.
  */
 
 export interface TestResult {

@@ -1,6 +1,6 @@
 /**
- * The server's internal message type. AMQP 1.0 messages, AMQP 0-9-1 messages and Kafka records are converted to it. The
- * names of the fields are those of AMQP 1.0.
+ * Defines how the AMQP server represents a message internally, whether it comes from AMQP 1.0, from AMQP 0-9-1 or from
+ * a Kafka record. The fields are named as in AMQP 1.0.
  */
 import type { Shape } from '../values/json-form.ts';
 import { numberIn, type Table, type Value } from '../values/value.ts';

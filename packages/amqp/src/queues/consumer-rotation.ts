@@ -1,7 +1,6 @@
 /**
- * Chooses the consumer of each message. The consumers take turns. A consumer is skipped if it has no credit, or if its
- * selector (a filter) does not match the message. The credit is the number of messages that the server may still send
- * to the consumer.
+ * Distributes messages among AMQP consumers in round-robin order. A consumer is skipped if its selector (a message
+ * filter) does not match, or if it has run out of credit, which is the number of messages that it is ready to receive.
  */
 import type { Message } from '../message/message.ts';
 import type { Receiver } from './delivery.ts';

@@ -1,6 +1,6 @@
 /**
- * A dispatcher reads the messages of one queue or subscription from a Kafka topic, and distributes them round-robin
- * among the consumers on this AMQP server.
+ * The AMQP server stores messages in Kafka topics. A dispatcher reads the messages of one AMQP queue or subscription,
+ * and distributes them round-robin among the consumers that are connected to this server.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';

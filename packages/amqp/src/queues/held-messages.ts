@@ -1,6 +1,6 @@
 /**
- * Converts Kafka records to the messages that dispatcher.ts delivers to AMQP consumers. It also tracks the number and
- * total size of the unacknowledged messages, so that the dispatcher can keep both within limits.
+ * Converts Kafka records to the messages that a dispatcher (dispatcher.ts) delivers to AMQP consumers. Also tracks the
+ * number and total size of the unacknowledged messages, so that the dispatcher can limit how many it holds in memory.
  */
 import { HELD_BYTES_MAX } from '../limits.ts';
 import { fromRecord } from '../message/from-record.ts';

@@ -1,6 +1,6 @@
 /**
- * Types for the definitions of the queues, exchanges, bindings and subscriptions that AMQP clients have declared.
- * definition-log.ts stores each definition as a JSON record in a compacted topic.
+ * Types that describe the queues, exchanges, bindings and subscriptions declared by AMQP clients. definition-log.ts
+ * stores each of these definitions as a JSON record in a compacted topic.
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { ByteReader } from '../values/bytes.ts';

@@ -1,4 +1,7 @@
-/** Writes the messages that AMQP clients publish to Kafka topics, using the permissions of the publishing user. */
+/**
+ * Routes a message published by an AMQP client to the matching queues. Each queue is stored in a Kafka topic, and the
+ * message is written to that topic with the permissions of the user who published it.
+ */
 import { ErrorCode, utf8Decode } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';
 import { EXCHANGE, ROUTING_KEY, changed, type Message } from '../message/message.ts';

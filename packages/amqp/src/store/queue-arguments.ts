@@ -1,4 +1,4 @@
-/** Reads the arguments with which RabbitMQ's clients declare a queue. */
+/** Parses the arguments that a RabbitMQ client can pass when it declares a queue, such as `x-message-ttl`. */
 import { AmqpError } from '../errors.ts';
 import { long, numberIn, textIn, type Table, type Value } from '../values/value.ts';
 import type { QueueSettings } from './definitions.ts';

@@ -1,4 +1,7 @@
-/** Runs the methods of AMQP 0-9-1 that declare, bind and delete exchanges and queues. */
+/**
+ * Handles the AMQP 0-9-1 commands ("methods" in AMQP terms) with which clients declare, bind and delete exchanges and
+ * queues.
+ */
 import { AmqpError } from '../errors.ts';
 import { declareQueue, deleteQueue } from '../queues/queue-commands.ts';
 import type { ChannelContext } from './channel-context.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads and writes the strings and field tables of AMQP 0-9-1. This file uses RabbitMQ's type codes for fields, as all
- * clients do.
+ * Reads and writes the strings and field tables of AMQP 0-9-1. Each value in a field table starts with a type code.
+ * This file uses RabbitMQ's type codes, as all AMQP 0-9-1 clients do.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';

@@ -1,4 +1,6 @@
-/** Sends messages to the client on one AMQP 0-9-1 channel, and keeps them until the client acknowledges them. */
+/**
+ * Delivers messages to the client on one AMQP 0-9-1 channel, and tracks each delivery until the client acknowledges it.
+ */
 import { AmqpError } from '../errors.ts';
 import { EXCHANGE, ROUTING_KEY } from '../message/message.ts';
 import type { Delivery, Outcome } from '../queues/delivery.ts';

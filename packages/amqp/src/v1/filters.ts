@@ -1,6 +1,6 @@
 /**
- * Reads the filters that a client sets on the source of an AMQP 1.0 link: a JMS selector, and the start position in a
- * topic.
+ * Parses the filters that an AMQP 1.0 client can set when it attaches a link to receive messages. Two filters are
+ * supported: a JMS selector, and the position at which to start reading a topic.
  */
 import { AmqpError } from '../errors.ts';
 import { isTyped, mapOf, numberIn, symbol, tableIn, textIn, type Value } from '../values/value.ts';

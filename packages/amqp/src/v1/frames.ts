@@ -1,7 +1,6 @@
 /**
- * Reads and writes the frames of AMQP 1.0. The body of a frame is a composite: a descriptor and a list of fields. The
- * descriptor names the type of the composite. The table below lists the fields of each type in the order that the
- * standard defines.
+ * Reads and writes the frames of AMQP 1.0. The body of a frame is what AMQP calls a composite: a list of fields,
+ * preceded by a descriptor that identifies the type, such as `open` or `transfer`.
  */
 import { uint32At, type Input } from '../connection/input.ts';
 import { malformed, type AmqpError, type AmqpErrorKind } from '../errors.ts';
@@ -23,6 +22,7 @@ import { writeValue } from '../values/write-value.ts';
 export const AMQP_HEADER = Uint8Array.of(0x41, 0x4d, 0x51, 0x50, 0, 1, 0, 0);
 export const SASL_HEADER = Uint8Array.of(0x41, 0x4d, 0x51, 0x50, 3, 1, 0, 0);
 
+/** For each type of composite: its descriptor code, and its fields in the order that the standard defines. */
 const COMPOSITES = {
   open: [
     0x10,

@@ -1,4 +1,7 @@
-/** Exchanges the protocol headers of AMQP 1.0, and logs the client in with SASL (part 5 of the standard). */
+/**
+ * The server's side of the handshake that starts an AMQP 1.0 connection. The server exchanges protocol headers with the
+ * client, and authenticates the client with SASL (part 5 of the AMQP standard).
+ */
 import type { Input } from '../connection/input.ts';
 import type { LoginExchange } from '../connection/logins.ts';
 import type { Peer } from '../connection/peer.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds or creates the queue or topic that the address of an AMQP 1.0 link refers to. In AMQP 1.0, the term for a queue
- * or a topic is "node".
+ * Finds or creates the queue or topic to which an AMQP 1.0 link attaches. AMQP calls queues and topics "nodes", and a
+ * link identifies its node by an address.
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** Decodes a message of AMQP 1.0. Delivery annotations are dropped, because they must not be passed on to consumers. */
+/** Decodes an AMQP 1.0 message. */
 import { utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';
 import {
@@ -18,7 +18,10 @@ import { Section, isBodySection, isList, sectionOf } from './sections.ts';
 const HEADER_NAMES = Object.keys(HEADER_FIELDS) as Field[];
 const PROPERTY_NAMES = Object.keys(PROPERTY_FIELDS) as Field[];
 
-/** @throws AmqpError 'malformed' */
+/**
+ * Drops the message's delivery annotations, because they must not be passed on to consumers.
+ * @throws AmqpError 'malformed'
+ */
 export function readMessage(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes);
   const fields = new Map<Field, Value>();

@@ -1,6 +1,6 @@
 /**
- * Implements one AMQP 1.0 session. The session handles its frames in order, and attaches and detaches links. In AMQP, a
- * link carries messages in one direction, from a sender to a receiver.
+ * Implements an AMQP 1.0 session, which groups links. A link carries messages in one direction, from a sender to a
+ * receiver. The session handles incoming frames in order, and attaches and detaches its links.
  */
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';

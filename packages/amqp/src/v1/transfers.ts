@@ -1,7 +1,6 @@
 /**
- * Sends messages to the client in one AMQP 1.0 session, and keeps each message until the client settles it (for
- * example, accepts or rejects it). A large message needs several frames. The client limits how many frames the server
- * may send (AMQP's incoming window). So the server may have to pause partway through a message.
+ * Sends messages to the client in one AMQP 1.0 session, and tracks each message until the client settles it (for
+ * example, accepts or rejects it).
  */
 import type { Socket } from '../connection/socket.ts';
 import type { Message } from '../message/message.ts';
@@ -115,6 +114,10 @@ export class Transfers {
     }
   }
 
+  /**
+   * A large message is split into several frames, and the client limits how many frames the server may send (AMQP's
+   * incoming window). Sending may therefore pause partway through a message.
+   */
   #sendFrames(): void {
     for (
       let unsent = this.#unsent;

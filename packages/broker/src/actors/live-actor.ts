@@ -1,6 +1,6 @@
 /**
- * Describes a running state machine (XState actor) for DescribeActors, a request that Odradek adds to Kafka's protocol.
- * The broker keeps no list of its state machines. It finds the running ones when a client sends this request.
+ * Types for reporting the state machines (XState actors) that are running in a broker. Clients ask for this report with
+ * DescribeActors, a request that Odradek adds to Kafka's protocol.
  */
 import type { AnyActorRef } from 'xstate';
 
@@ -10,5 +10,8 @@ export interface LiveActor {
   readonly actor: AnyActorRef;
 }
 
-/** The keys are the ids of the state machines, which are also the names of their pages in docs/machines. */
+/**
+ * The broker keeps no list of its actors. Instead, each function here finds the running actors of one state machine on
+ * request. The keys are the ids of the state machines, which are also the names of their pages in docs/machines.
+ */
 export type LiveActors = Readonly<Record<string, () => Iterable<LiveActor>>>;

@@ -1,6 +1,6 @@
 /**
- * Tests that a broken connection alone does not make the controller fence a broker. In a cluster of three brokers, the
- * test cuts each connection between them once, while all three keep running.
+ * Tests that the controller does not fence a running broker just because a connection breaks. The test starts a cluster
+ * of three brokers and cuts the connections between them, one at a time.
  */
 import { nodeId } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Tests that a replica returns to the ISR after its disk was full. */
+/** Tests that a replica that went offline because of a full disk rejoins the ISR once it has recovered. */
 import { describeQuorumRequest, describeQuorumResponse } from '@odradek/protocol';
 import { offlineOf } from '@odradek/replication';
 import { MemoryDisk } from '@odradek/storage/memory';

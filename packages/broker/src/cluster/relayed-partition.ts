@@ -1,6 +1,6 @@
 /**
- * Serves fetches for a partition when clients cannot reach its leader, for example because the leader runs in a browser
- * tab (relay.ts). Clients fetch from this broker instead, and it fetches the records from the leader. While a client
+ * Lets this broker act as a proxy for a partition leader that clients cannot reach, such as a leader in a browser tab
+ * (relay.ts). Clients send their fetch requests to this broker, which gets the records from the leader. While a client
  * waits for new records, this broker keeps polling the leader.
  */
 import { ErrorCode, offset, producerId, type NodeId, type Uuid } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Checks whether this node can reach a majority of the voters in the metadata quorum, and builds the text for log
- * messages about failed connections to them.
+ * Checks whether this node can reach a majority of the voters in the metadata quorum. Also describes failed connections
+ * to voters, for use in log messages.
  */
 import { nodeId, type NodeId } from '@odradek/protocol';
 import type { Voter } from '../config/voters.ts';

@@ -1,4 +1,4 @@
-/** Checks whether the values of different configuration keys fit together. */
+/** Checks that a broker's configuration values are consistent with each other. */
 import type { BrokerConfig } from './broker-keys.ts';
 import { groupProblems } from './group-checks.ts';
 import {

@@ -1,7 +1,7 @@
 /**
- * Describes settings for the responses of DescribeConfigs and CreateTopics. A description contains the setting's value
- * as text, the source of that value, and what Kafka calls synonyms: all values that are configured for the setting, and
- * its default, in order of precedence.
+ * Builds the descriptions of settings that DescribeConfigs and CreateTopics return. A description contains the
+ * setting's value as text, the source of that value, and a list that Kafka calls synonyms. The list contains all values
+ * configured for the setting, followed by the default, in order of precedence.
  */
 import { brokerKeys, isBrokerKey } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

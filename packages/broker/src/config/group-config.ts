@@ -1,4 +1,4 @@
-/** Determines the configuration of a group. Keys that are not set for the group get the broker's values. */
+/** Computes the effective configuration of a group: the group's own settings override the broker's defaults. */
 import type { BrokerConfig } from './broker-keys.ts';
 import { groupConfigKeys, groupRow, isGroupKey } from './group-keys.ts';
 import type { GroupKey, GroupSettings } from './group-keys.ts';

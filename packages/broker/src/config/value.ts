@@ -1,8 +1,6 @@
 /**
- * Converts configuration values to text and back, by the rules of Kafka's ConfigDef. Spaces around a value are ignored,
- * booleans are case-insensitive, and commas separate list entries. Kafka writes "no limit" as Long.MAX_VALUE, which a
- * JavaScript number cannot hold exactly. So every value of type `long` above 2^53 - 1 is read as the constant
- * UNLIMITED, and UNLIMITED is written as Long.MAX_VALUE.
+ * Parses and formats configuration values by the rules of Kafka's ConfigDef: spaces around a value are ignored,
+ * booleans are case-insensitive, and commas separate list entries.
  */
 import { INT_MAX, UNLIMITED } from './key.ts';
 import type { ConfigKey, ConfigType, ConfigValue } from './key.ts';
@@ -55,6 +53,10 @@ function parseInteger(text: string, minimum: number, maximum: number, name: stri
     : { ok: false, reason: `is not a ${name}` };
 }
 
+/**
+ * Kafka writes "no limit" as Long.MAX_VALUE, which a JavaScript number cannot hold exactly. So every value above
+ * 2^53 - 1 is read as UNLIMITED, and `formatValue` writes UNLIMITED as Long.MAX_VALUE.
+ */
 function parseLong(text: string): ParsedValue {
   if (!/^[+-]?\d{1,20}$/.test(text)) return { ok: false, reason: 'is not a 64-bit integer' };
   const exact = BigInt(text.replace('+', ''));

@@ -1,7 +1,6 @@
 /**
- * Tracks the long polls of one connection. A long poll is a request that waits at the broker, such as a Fetch that
- * waits for new records. This module tells each long poll when to stop waiting, and lets a long poll send its response
- * in several parts.
+ * Tracks the long polls of one connection: requests that wait at the broker, such as a Fetch when there are no new
+ * records. This module tells these requests when to stop waiting, and lets them send their responses in several parts.
  */
 import type { PartSender } from '../handlers/handler.ts';
 import type { PendingRequest, ResponseQueue } from './response-queue.ts';

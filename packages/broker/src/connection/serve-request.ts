@@ -1,6 +1,6 @@
 /**
- * Passes a request from a client to the handler for the request's API. If another broker, such as the controller, is
- * responsible for the request, the request is forwarded to that broker.
+ * Dispatches a client's request to the handler for its API, or forwards it if another broker (such as the controller)
+ * is responsible for it.
  */
 import type { Handler, RequestContext } from '../handlers/handler.ts';
 import type { BrokerServices } from '../services.ts';

@@ -1,7 +1,7 @@
 /**
- * Decides whether the leader of a partition may change the ISR (AlterPartition, KIP-497). The request must contain the
- * current leader epoch and partition epoch. Every broker in the new ISR must be up. The broker epochs in the request
- * must match the current epochs of these brokers (KIP-903).
+ * Decides whether the leader of a partition may change the ISR (AlterPartition, KIP-497). The request must carry the
+ * partition's current leader epoch and partition epoch. Every broker in the new ISR must be up, and if the request
+ * gives a broker epoch for it, that epoch must be current too (KIP-903).
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * Decides how a request changes the ACLs in the cluster's metadata. All ACLs of one request are added or deleted
- * together, in one atomic change.
+ * Computes the metadata change for a request that creates or deletes ACLs. The change is atomic: the ACLs of one
+ * request are all created or deleted together.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
- * Decides which of the requested changes to users' SCRAM credentials are applied (KIP-554). If a request contains more
- * than one change for the same user, all changes for that user are refused.
+ * Validates the requested changes to users' SCRAM credentials (KIP-554), and converts the valid ones into operations on
+ * the cluster's metadata.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { bytesToBase64 } from '@odradek/protocol/sasl';
@@ -59,6 +59,7 @@ export const decideScramChanges = (
     if (!tree.has(path)) folders.set(path, { op: 'create', path, value: encodeNode(value) });
   };
   const results = [...byUser].map(([user, [change, ...more]]): ScramResult => {
+    // If the request contains more than one change for a user, all changes for that user are refused.
     const problem =
       more.length > 0
         ? refuse(ErrorCode.DUPLICATE_RESOURCE, 'the request changes the user more than once')

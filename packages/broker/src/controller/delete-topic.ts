@@ -1,7 +1,7 @@
 /**
- * Builds the operations that delete a topic from the cluster's metadata. For each broker that hosts replicas of the
- * topic, the operations also add a removal note to the metadata (removal-notes.ts), which tells that broker which
- * partitions to delete from its disk.
+ * Builds the metadata changes that delete a topic. They remove the topic from the cluster's metadata, and add a removal
+ * note (removal-notes.ts) for each broker that hosts one of its replicas. The note tells the broker which partitions to
+ * delete from its disk.
  */
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

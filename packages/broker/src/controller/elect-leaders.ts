@@ -1,6 +1,6 @@
 /**
- * Elects new leaders of partitions at the request of an operator (ElectLeaders, KIP-460). The broker also uses these
- * elections to move the leadership of a partition back to the preferred replica (leader-balance.ts).
+ * Elects partition leaders when an operator sends an ElectLeaders request (KIP-460). The same code is used for
+ * automatic leader balancing, which moves leadership back to the preferred replicas (leader-balance.ts).
  */
 import { ErrorCode, type ElectLeadersRequest } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

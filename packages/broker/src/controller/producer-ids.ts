@@ -1,7 +1,6 @@
 /**
- * Supplies this broker with producer ids. They come from a block that the controller has allocated. When the block is
- * used up, the broker requests the next block. If several callers need an id at that time, the broker sends only one
- * request, and all of them wait for the response.
+ * Supplies this broker with producer ids. The controller allocates them in blocks, and the broker requests the next
+ * block when it has used up the current one.
  */
 import type { Random } from '@odradek/ports';
 import { producerId, type ProducerId } from '@odradek/protocol';
@@ -29,6 +28,7 @@ export class ProducerIds {
   readonly #controller: Pick<ControllerApi, 'allocateProducerIds'>;
   #next = 0;
   #end = 0;
+  /** The in-flight request for the next block. All callers that need an id in the meantime wait for this request. */
   #refill: Promise<Decision<number>> | undefined;
 
   constructor(controller: Pick<ControllerApi, 'allocateProducerIds'>) {

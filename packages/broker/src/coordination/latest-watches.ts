@@ -1,8 +1,8 @@
 /**
- * WatchTree is a long-polling request for changes in the ZooKeeper-like coordination tree (docs/coordination.md). Each
- * request lists all the nodes that the client watches, so the client adds or removes a watch by sending a new request.
- * This module then makes the previous request on that connection return with the changes found so far. As a result,
- * each connection has at most one waiting WatchTree request.
+ * Ensures that each connection has at most one waiting WatchTree request. WatchTree is a long poll for changes in the
+ * ZooKeeper-like coordination tree (docs/coordination.md). A request lists all the nodes that the client watches, so
+ * the client adds or removes a watch by sending a new request. When the new request arrives, the previous one returns
+ * with the changes found so far.
  */
 import type { WaitLimits } from './tree-waits.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Holds a client's watches on the coordination tree, which applications use as they would use ZooKeeper
- * (docs/coordination.md), and checks whether a change in the tree matches one of them. The watched paths are kept in
- * hash sets, so the check is fast even with many watches.
+ * Holds a client's watches on the ZooKeeper-like coordination tree (docs/coordination.md), and checks whether a change
+ * in the tree matches one of them. The watched paths are kept in hash sets, so the check is fast even with many
+ * watches.
  */
 import { TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 

@@ -1,8 +1,8 @@
 /**
- * Answers WriteTree, the request that changes the coordination tree. This is the subtree of the cluster's metadata that
- * applications use as they would use ZooKeeper (docs/coordination.md). The code runs on the leader of the metadata
- * quorum: it checks the storage limits for applications (limits.ts), translates the requested operations into
- * operations on the whole metadata tree, and proposes them to the quorum.
+ * Handles WriteTree requests on the leader of the metadata quorum. The cluster's metadata is a tree, and applications
+ * can store their own data in one subtree of it, as they would in ZooKeeper (docs/coordination.md). WriteTree changes
+ * this subtree, the "coordination tree". The handler checks the storage limits (limits.ts), translates the requested
+ * operations into operations on the whole tree, and proposes them to the quorum.
  */
 import {
   ErrorCode,

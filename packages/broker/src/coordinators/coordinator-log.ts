@@ -1,7 +1,8 @@
 /**
- * Connects a coordinator with the partitions that store its state, for example those of __consumer_offsets. The
- * coordinator appends records as one batch and waits until they are committed. When this broker becomes the leader of a
- * partition, the coordinator replays the partition from its start.
+ * Writes and loads a coordinator's state, which is stored in an internal topic such as __consumer_offsets. Each write
+ * appends one batch of records to a partition and waits until the batch is committed. When this broker becomes the
+ * leader of one of the topic's partitions, the coordinator loads the state by replaying that partition from the
+ * beginning.
  */
 import type { ProducerIdentity, TransactionMarker } from '@odradek/coordinator';
 import type { PartitionLog, ReadResult } from '@odradek/log';

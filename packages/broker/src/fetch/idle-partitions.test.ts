@@ -1,4 +1,7 @@
-/** Tests that the fetches of a follower skip idle partitions, and that the follower still misses nothing. */
+/**
+ * Tests that a leader skips idle partitions when it serves a follower's fetches, and that the follower still receives
+ * every change.
+ */
 import { ErrorCode, leaderEpoch, nodeId, offset } from '@odradek/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { ASSIGNMENT, LAG_MS, WAIT_MS, fetchedLeader } from '../testing/fetched-leader.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the partitions of a fetch request once, in order and within the request's size limits. Waiting for new records
- * is left to gather.ts, which then reads the partitions again.
+ * Makes one pass over the partitions of a fetch request, reading them in order and within the request's size limits. If
+ * the request has to wait for new records, gather.ts does the waiting and then starts another pass.
  */
 import { ErrorCode, offset, type NodeId } from '@odradek/protocol';
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';

@@ -1,7 +1,7 @@
 /**
  * A gateway forwards its clients' requests to a Kafka cluster. This module determines which API versions and features
- * the gateway offers. For the APIs that it forwards, these are the ones that both the gateway and every broker of the
- * cluster support.
+ * the gateway offers. A feature, or a version of a forwarded API, is offered only if both the gateway and every broker
+ * of the cluster support it.
  */
 import {
   ApiKey,

@@ -1,8 +1,6 @@
 /**
- * A gateway forwards the requests of its clients to a Kafka cluster. This module routes the requests that must go to
- * partition leaders. If the partitions in a request have different leaders, `Relay` (cluster/relay.ts) splits the
- * request and merges the responses. Brokers use the same class to forward requests to a leader that runs in a browser
- * tab.
+ * A gateway is a proxy between Kafka clients and a cluster. This module forwards the requests that must go to partition
+ * leaders, such as Produce. A request whose partitions have different leaders is split, and the responses are merged.
  */
 import { ApiKey, ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import { Relay, copiedRecords } from '../cluster/relay.ts';
@@ -71,6 +69,7 @@ export class Leaders {
       }
     };
     const peers = { ask: ask as Peers['ask'] };
+    // `Relay` does the splitting and merging. Brokers also use it, to reach a leader that runs in a browser tab.
     const relay = new Relay({ nodeId, image: cluster.image, peers });
     this.#relays.set(connectionName, relay);
     return relay;

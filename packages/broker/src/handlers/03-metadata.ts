@@ -1,7 +1,7 @@
 /**
- * Metadata: returns the brokers of the cluster and the partitions of the requested topics. The brokers' addresses are
- * those for the listener to which the client is connected. A requested topic that does not exist is created, if both
- * the request and the broker's configuration allow it.
+ * Metadata: returns the brokers of the cluster and the partitions of the requested topics. For each broker, it returns
+ * the address of the listener that the client is using. Missing topics are created automatically if both the request
+ * and the broker's configuration allow it.
  */
 import {
   ErrorCode,

@@ -1,6 +1,6 @@
 /**
- * CreateTopics: creates each topic completely or not at all. The response is sent only when clients can write to the
- * new topics.
+ * CreateTopics: creates topics, each one atomically. Before it responds, the broker waits (up to the request's timeout)
+ * for its own replicas of the new topics to start, so that clients can use them at once.
  */
 import {
   ErrorCode,

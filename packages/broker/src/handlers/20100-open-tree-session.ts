@@ -1,6 +1,7 @@
 /**
- * OpenTreeSession: opens a session on the coordination tree, Odradek's ZooKeeper-like tree of nodes for applications
- * (docs/coordination.md). An application's ephemeral nodes exist until its session ends. Kafka does not have this API.
+ * OpenTreeSession, an API that Kafka does not have. Odradek offers applications a ZooKeeper-like tree of nodes, called
+ * the coordination tree (docs/coordination.md). This request opens a session on that tree. As in ZooKeeper, ephemeral
+ * nodes exist until their session ends.
  */
 import { openTreeSessionRequest, openTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * RenewTreeSession, an API specific to Odradek: keeps an application's session alive by restarting its timeout. The
- * session belongs to the coordination tree, Odradek's ZooKeeper-like service (docs/coordination.md).
+ * RenewTreeSession is an API of Odradek's own ZooKeeper-like service, the coordination tree (docs/coordination.md). An
+ * application sends this request to keep its session alive: each request restarts the session timeout.
  */
 import { renewTreeSessionRequest, renewTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,7 @@
 /**
- * DescribeActors: returns the running state machines (XState actors) of this broker and their states. On request, the
- * response also contains the structure of one state machine. Kafka does not have this API.
+ * DescribeActors: an API for inspecting a broker, which Kafka does not have. The main parts of a broker run as XState
+ * state machines (actors), and the response reports the current state of each. A client can also ask for the structure
+ * of one state machine.
  */
 import { describeActorsRequest, describeActorsResponse } from '@odradek/protocol';
 import { describeActors as answer } from '../actors/describe-actors.ts';

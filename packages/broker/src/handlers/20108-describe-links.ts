@@ -1,7 +1,6 @@
 /**
- * DescribeLinks, an API of Odradek: returns the links of this broker and their states. A link copies topics between
- * clusters. The response contains the names of a link's settings, but not their values, because the values can contain
- * passwords.
+ * DescribeLinks: returns the links known to this broker and the state of each. A link copies topics from one cluster to
+ * another. This API is specific to Odradek.
  */
 import { ErrorCode, describeLinksRequest, describeLinksResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';
@@ -24,6 +23,7 @@ export const describeLinks = handler({
           addresses: link.addresses,
           topicPatterns: link.topics,
           groupPatterns: link.groups,
+          // The values of the settings are left out, because they can contain passwords.
           settingNames: Object.keys(link.settings),
           state,
           reason: reason ?? null,

@@ -1,6 +1,6 @@
 /**
- * InitProducerId: gives an idempotent producer its producer id. A transactional producer gets the producer id that
- * belongs to its transactional id, and a new producer epoch. The new epoch fences the previous producer.
+ * InitProducerId: assigns a producer id to an idempotent or transactional producer. A transactional producer gets the
+ * id that belongs to its transactional id, with a new epoch that fences any earlier instance of the producer.
  */
 import { ErrorCode, initProducerIdRequest, initProducerIdResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

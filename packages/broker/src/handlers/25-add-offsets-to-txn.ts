@@ -1,6 +1,6 @@
 /**
- * AddOffsetsToTxn: adds the offsets of a consumer group to a producer's transaction. The broker finds the partition of
- * __consumer_offsets that stores the offsets of the group. The broker then adds this partition to the transaction.
+ * AddOffsetsToTxn: prepares a producer's transaction for committing the offsets of a consumer group. The offsets are
+ * stored in one partition of __consumer_offsets, so the handler adds that partition to the transaction.
  */
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '@odradek/protocol';
 import { OFFSETS_TOPIC } from '../internal-topics.ts';

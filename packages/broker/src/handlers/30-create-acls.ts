@@ -1,6 +1,6 @@
 /**
- * CreateAcls: creates all valid ACLs of the request in one atomic change. If an ACL already exists, the response
- * contains no error for it.
+ * CreateAcls: creates all valid ACLs in the request in one atomic change. Creating an ACL that already exists is not an
+ * error.
  */
 import { ErrorCode, createAclsRequest, createAclsResponse } from '@odradek/protocol';
 import { parseAcl } from './acl-messages.ts';

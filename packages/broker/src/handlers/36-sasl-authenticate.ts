@@ -1,6 +1,6 @@
 /**
- * Answers SaslAuthenticate on listeners without SASL. As in Kafka, the answer is the error ILLEGAL_SASL_STATE. On
- * listeners with SASL, security/sasl/sasl-session.ts answers the request, so this handler is not called.
+ * SaslAuthenticate: on a listener without SASL, rejects the request with ILLEGAL_SASL_STATE, as Kafka does. On a
+ * listener with SASL, the request goes to security/sasl/sasl-session.ts instead of this handler.
  */
 import { ErrorCode, saslAuthenticateRequest, saslAuthenticateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

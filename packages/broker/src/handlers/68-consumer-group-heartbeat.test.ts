@@ -1,6 +1,6 @@
 /**
- * Tests consumer groups whose partitions the broker assigns (KIP-848). The tests start a broker and send requests to
- * it. The package `coordinator` has more tests, which run the coordinator without a broker.
+ * Tests consumer groups in which the broker assigns the partitions (KIP-848), by sending requests to a running broker.
+ * The package `coordinator` has further tests, which run the group coordinator on its own.
  */
 import {
   consumerGroupDescribeRequest,

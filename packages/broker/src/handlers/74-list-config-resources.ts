@@ -1,7 +1,4 @@
-/**
- * ListConfigResources: lists the topics, brokers and groups that have a configuration. Version 0 lists only client
- * metrics, which Odradek does not support. So the response to version 0 is always empty.
- */
+/** ListConfigResources: lists the resources that have a configuration (topics, brokers and groups). */
 import {
   ErrorCode,
   listConfigResourcesRequest,
@@ -18,6 +15,7 @@ export const listConfigResources = handler({
   notes:
     'Returns topics, brokers and groups with a configuration. Client metrics and broker loggers are not supported.',
   handle(broker, request, context) {
+    // Version 0 lists only client metrics, which Odradek does not support. So its response is always empty.
     const isAsked = (type: number): boolean =>
       context.apiVersion >= 1 &&
       (request.resourceTypes.length === 0 || request.resourceTypes.includes(type));

@@ -1,4 +1,7 @@
-/** ShareGroupHeartbeat: a member of a share group joins, renews its session, gets its partitions, or leaves (KIP-932). */
+/**
+ * ShareGroupHeartbeat: a member sends this request to join or leave a share group, to renew its session, and to get its
+ * assigned partitions (KIP-932).
+ */
 import {
   ErrorCode,
   shareGroupHeartbeatRequest,

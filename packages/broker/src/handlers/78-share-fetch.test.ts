@@ -1,7 +1,4 @@
-/**
- * Tests how the members of a share group (KIP-932) fetch and acknowledge records. Odradek also calls such a group a
- * queue.
- */
+/** Tests how the members of a share group (KIP-932), also called a queue, fetch and acknowledge records. */
 import { ManualClock } from '@odradek/ports/testing';
 import { AcknowledgeType, ErrorCode, ZERO_UUID, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * ShareAcknowledge: a member of a share group acknowledges records without fetching more. The response is sent when the
- * acknowledgements are stored.
+ * ShareAcknowledge: a member of a share group acknowledges records without fetching more. The broker responds after it
+ * has stored the acknowledgements.
  */
 import {
   AcknowledgeType,

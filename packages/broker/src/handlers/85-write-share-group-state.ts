@@ -1,6 +1,6 @@
 /**
- * WriteShareGroupState: a partition leader asks the share coordinator to store the delivery states of records for one
- * share group, for example whether each record is available or acknowledged.
+ * WriteShareGroupState: stores how far a share group has progressed through a partition, for example which records are
+ * acknowledged and which are still available. The partition's leader sends this request to the share coordinator.
  */
 import { writeShareGroupStateRequest, writeShareGroupStateResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupStateSummary: returns the offsets from which a share group reads. Group coordinators send this
- * request.
+ * ReadShareGroupStateSummary: a group coordinator sends this request to the share coordinator to learn the offsets from
+ * which a share group reads.
  */
 import {
   readShareGroupStateSummaryRequest,

@@ -1,6 +1,6 @@
 /**
- * Tests Odradek's extension of Fetch in which the broker answers one request with several responses, called parts. The
- * client receives new records without sending another request.
+ * Tests an extension that Odradek adds to Fetch: the broker can answer one request with several responses, called
+ * parts. This way, a client keeps receiving new records without sending further requests.
  */
 import {
   ErrorCode,

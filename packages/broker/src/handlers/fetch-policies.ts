@@ -1,6 +1,6 @@
 /**
- * Makes three decisions for Fetch requests: which replica serves a consumer, which partitions the broker reads for a
- * follower, and how fast followers may fetch.
+ * Policies for Fetch requests: directing a consumer to a replica in its rack, skipping idle partitions in a follower's
+ * fetch, and throttling replication.
  */
 import { offset, type NodeId } from '@odradek/protocol';
 import { replicaSelectorOf } from '../config/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds the replica of a partition on this broker, by topic name or topic id. If there is none, returns the error code
- * for the client.
+ * Finds this broker's replica of a partition. The topic can be given by name or by id. If the broker has no such
+ * replica, the result is the error code to send to the client.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import type { PartitionAssignment, PartitionReplica } from '@odradek/replication';

@@ -1,4 +1,4 @@
-/** Checks the batches of a produce request before the append, as Kafka does. */
+/** Validates the batches of a produce request before they are appended to the log, as Kafka does. */
 import { ErrorCode } from '@odradek/protocol';
 import { producerErrorOf, type Refusals } from '../transactions/transaction-gate.ts';
 import type { FoundPartition } from './partitions.ts';

@@ -1,4 +1,4 @@
-/** Tests the requests of share groups. Also tests that a group's members and offsets survive a crash of the broker. */
+/** Tests the share group APIs, and checks that a group's members and offsets survive a broker crash. */
 import {
   ErrorCode,
   alterShareGroupOffsetsRequest,

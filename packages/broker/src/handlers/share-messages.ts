@@ -1,6 +1,6 @@
 /**
- * Functions that the handlers of ShareFetch and ShareAcknowledge both use. The functions check the group id and member
- * id of a request, and build parts of the response.
+ * Helpers for the ShareFetch and ShareAcknowledge handlers. They validate a request's group id and member id, and build
+ * parts of the response.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import type { BrokerServices } from '../services.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds items that occur more than once in a request, such as two topics with the same name. Like Kafka, the broker
- * refuses these items and processes the others. The returned list `duplicates` contains only one item for each repeated
+ * Splits the items of a request, such as topics, into those with a unique name and those with a repeated name. Like
+ * Kafka, the broker processes the former and refuses the latter. `duplicates` contains only one item for each repeated
  * name, so that the response has one error per name.
  */
 export const splitDuplicates = <T>(

@@ -1,4 +1,4 @@
-/** Divides the topics in a request into two lists: those that the client may use, and those that are refused. */
+/** Splits the topics in a request into those that the client is authorized to use and those that it is not. */
 import { ErrorCode } from '@odradek/protocol';
 import { ResourceType, type Operation } from '../security/acl.ts';
 import type { BrokerServices } from '../services.ts';

@@ -1,4 +1,4 @@
-/** Replaces an error code that is too new for the client with the older code for the same problem. */
+/** Translates the error code PRODUCER_FENCED for clients that are too old to know it. */
 import { ErrorCode } from '@odradek/protocol';
 
 /**

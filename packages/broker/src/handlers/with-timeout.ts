@@ -1,6 +1,6 @@
 /**
- * Waits until a requested change of the metadata is committed, or until the client's timeout ends. After a timeout, the
- * change may still be committed.
+ * Waits for a metadata change to be committed, up to the timeout in the client's request. A change that has timed out
+ * may still be committed later.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Opens a log with the options that are the same for all logs of the broker. */
+/** Opens the log of one partition, and supplies it with the broker's settings and shared resources. */
 import { PartitionLog, type LogOptions } from '@odradek/log';
 import { observerOfLog } from '@odradek/ports';
 import { metadataLogConfig } from '../log-config.ts';

@@ -1,7 +1,7 @@
 /**
- * Stops a broker, either in a controlled shutdown (`shutDown`) or after a failure. After a failure, `giveUp` first
- * closes all connections, and `abandon` then closes the rest of the broker. All three functions also work on a broker
- * that has not finished starting: they skip the components that do not exist yet.
+ * Stops a broker. A normal stop uses `shutDown`. A stop after a failure has two steps: `giveUp` closes all connections,
+ * and then `abandon` closes everything else. All three functions also work on a broker that has not finished starting:
+ * they skip the components that do not exist yet.
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from '../clean-shutdown.ts';

@@ -1,4 +1,7 @@
-/** Tests how a link, which copies topics from another cluster (the source), detects that it has copied all records. */
+/**
+ * A link copies topics from another cluster, called the source. This file tests how a link detects that it has copied
+ * all records.
+ */
 import type { Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { testClock } from '../testing/test-broker.ts';

@@ -1,6 +1,6 @@
 /**
- * A link copies topics from another cluster, the source. Before the link ends, this module waits until the copies have
- * caught up with the source and producers have stopped writing there.
+ * A cluster link copies topics from a source cluster to this cluster. This module waits until a link can end without
+ * leaving records behind: the copies must have caught up, and producers must have stopped writing to the source.
  */
 import type { Clock } from '@odradek/ports';
 import type { BrokerServices } from '../services.ts';

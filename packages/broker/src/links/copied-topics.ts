@@ -1,10 +1,11 @@
 /**
- * A link copies topics between two clusters (docs/links.md). This module checks whether one of this cluster's links
- * imports a given topic, even if the local copy does not exist yet.
+ * A link copies topics from one cluster to another (docs/links.md). This module checks whether any link copies a given
+ * topic into this cluster.
  */
 import type { LinkNode } from '../metadata/nodes.ts';
 import { topicSelector } from './topic-patterns.ts';
 
+/** Only the topic's name is matched, so the result can be true before the local copy exists. */
 export const isCopiedByLink = (topic: string, links: ReadonlyMap<string, LinkNode>): boolean =>
   [...links.values()].some(
     (link) =>

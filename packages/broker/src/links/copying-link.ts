@@ -1,7 +1,7 @@
 /**
- * A link is a part of the broker that copies topics between two clusters. This file implements the inbound direction,
- * from another cluster to this broker. The class `Mirror` copies the records, and every few seconds the link also
- * copies the offsets that consumer groups have committed in the other cluster.
+ * A cluster link copies topics from one cluster to another. This file implements inbound links, which copy from a
+ * remote cluster to this broker. Such a link uses `Mirror` to copy the records, and every few seconds it also copies
+ * the committed offsets of the remote cluster's consumer groups.
  */
 import { isPattern, nameSelector, topicSelector } from './topic-patterns.ts';
 import { Mirror } from '../mirror/mirror.ts';

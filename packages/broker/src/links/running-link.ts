@@ -1,4 +1,7 @@
-/** The interface of a running link. A link is a part of the broker that copies topics from or to another cluster. */
+/**
+ * A link copies topics between this broker's cluster and another one. This file defines the interface through which the
+ * broker reads the state of a running link, lets it finish, or stops it.
+ */
 
 export interface LinkSnapshot {
   /**

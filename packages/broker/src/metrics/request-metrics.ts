@@ -1,6 +1,6 @@
 /**
- * Counts requests. The counters are plain numbers, so that counting a request allocates no memory. broker-metrics.ts
- * adds names and descriptions when the metrics are read.
+ * Collects the broker's request metrics. They are kept as plain numbers, so that counting a request allocates no
+ * memory. The metrics get their names and descriptions only when they are read, in broker-metrics.ts.
  */
 
 /** Upper bounds of the buckets in the latency histogram. */

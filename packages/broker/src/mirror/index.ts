@@ -1,5 +1,6 @@
 /**
- * Entry point for mirrors, the copies of another cluster's topics. Programs without mirrors do not load this module.
+ * The entry point for mirroring, which copies topics from another cluster to this one. Programs that do not use
+ * mirroring do not load this module.
  */
 export { Mirror, type MirrorOptions } from './mirror.ts';
 export type * from './mirror-source.ts';

@@ -1,6 +1,6 @@
 /**
- * Types that describe the status of a broker's mirrors as plain data. A mirror is a copy of a topic from another
- * cluster, called the source.
+ * A mirror is a broker's copy of a topic from another cluster, and that cluster is called the source. The types in this
+ * file describe the status of a broker's mirrors as plain data.
  */
 export interface MirrorSnapshot {
   /**

@@ -1,6 +1,6 @@
 /**
- * Builds the topic configuration of a mirror, which is a copy of a topic in another cluster. The mirror inherits some
- * of the settings of that topic (the source).
+ * A mirror is a local copy of a topic from another cluster. This module builds the topic configuration of a mirror,
+ * which inherits some settings from the source topic.
  */
 
 /** Settings for retention and compaction. Every mirror gets them. */

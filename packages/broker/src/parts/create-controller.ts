@@ -1,7 +1,7 @@
 /**
- * Creates two objects that change the cluster's metadata. `Controller` changes topics and configurations.
- * `ClusterController` elects partition leaders and manages reassignments; it is created here only for a standalone
- * broker.
+ * Creates two parts of a broker that change the cluster's metadata. `Controller` changes topics and configurations.
+ * `ClusterController` elects partition leaders and manages reassignments, and is created here only if the broker runs
+ * standalone.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import { createClusterController } from '../cluster/create-cluster-controller.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends requests to one other member of the cluster, and connects to it on demand. A failed request is never retried
- * here, because the other member may already have handled it.
+ * Sends requests to another node of the cluster (a peer), connecting on demand. Failed requests are never retried here,
+ * because the peer may already have handled them.
  */
 import { sharingStates } from '@odradek/ports';
 import type {

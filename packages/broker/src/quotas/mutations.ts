@@ -1,7 +1,8 @@
 /**
  * Limits the rate at which clients create and delete partitions with CreateTopics, DeleteTopics and CreatePartitions
- * (KIP-599). Once a client has exceeded its quota, newer versions of these APIs refuse the remaining topics in the
- * request. With older versions, all topics are processed, but the client has to wait before its next request.
+ * (KIP-599). What happens when a client exceeds its quota depends on the request version. With newer versions, the
+ * broker refuses the remaining topics of the request. With older ones, it processes all topics and then throttles the
+ * client.
  */
 import { ApiKey, ErrorCode, type Message, type Uuid } from '@odradek/protocol';
 import type { Handler } from '../handlers/handler.ts';

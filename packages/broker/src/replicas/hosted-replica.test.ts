@@ -1,4 +1,7 @@
-/** Tests when the state machine of a hosted replica starts, and in which state. */
+/**
+ * Tests how `HostedReplica` starts the state machine of a partition replica. The machine starts on first use, and its
+ * initial state depends on whether the replica's log has already been opened.
+ */
 import { leaderEpoch, nodeId } from '@odradek/protocol';
 import { partitionReplicaMachine, type PartitionReplica } from '@odradek/replication';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** A replica of this broker: the state machine that decides its role, and the object that reads and appends records. */
+/**
+ * A partition replica that this broker hosts. It pairs a `PartitionReplica`, which reads and appends records, with the
+ * state machine that decides whether the replica is leader, follower or offline.
+ */
 import type { LogEnd } from '@odradek/log';
 import type { PartitionReplica, ReplicaKey, partitionReplicaMachine } from '@odradek/replication';
 import type { ActorRefFrom } from 'xstate';

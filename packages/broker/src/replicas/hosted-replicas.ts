@@ -1,4 +1,4 @@
-/** The replicas that this broker has now, by topic and partition. */
+/** The replicas that this broker currently hosts, indexed by topic and partition. */
 import type { PartitionReplica, ReplicaKey } from '@odradek/replication';
 import type { HostedReplica } from './hosted-replica.ts';
 import { idOf } from './replica-checkpoints.ts';

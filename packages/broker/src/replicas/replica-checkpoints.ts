@@ -1,6 +1,6 @@
 /**
- * Reads and writes the checkpoint files. They store the offsets that the broker needs for each log at its next start,
- * such as the recovery point and the log start offset.
+ * Reads and writes a broker's checkpoint files. For each log, these files store offsets that the broker needs after a
+ * restart, such as the recovery point and the log start offset.
  */
 import type { OffsetCheckpoint, PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, TimerHandle, Volume } from '@odradek/ports';

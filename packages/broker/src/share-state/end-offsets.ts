@@ -1,4 +1,7 @@
-/** Finds the high watermarks of partitions, on this broker and on others. */
+/**
+ * Looks up the high watermarks of partitions. If another broker leads a partition, this module asks that broker with a
+ * ListOffsets request.
+ */
 import { ErrorCode, listOffsetsRequest, listOffsetsResponse, type NodeId } from '@odradek/protocol';
 import type { MetadataImage } from '../metadata/image.ts';
 import { PeerError } from '../peers/peer-channel.ts';

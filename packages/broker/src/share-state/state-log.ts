@@ -1,6 +1,6 @@
 /**
- * Appends and deletes records in the share coordinator's log. This log consists of the partitions of
- * __share_group_state that this broker leads.
+ * Lets the share coordinator append and delete records in __share_group_state, the internal topic that holds the state
+ * of share groups. The coordinator can only write to the partitions that this broker leads.
  */
 import type { AppendedRecords, ShareStateHost } from '@odradek/coordinator';
 import { ErrorCode, offset } from '@odradek/protocol';

@@ -1,6 +1,5 @@
 /**
- * Given the bytes read from a log, the broker selects the batches for a member of a share group. This file tests that
- * selection.
+ * Tests how the broker selects the record batches to deliver to a share group member, after reading them from a log.
  */
 import { BatchView, buildBatch, crc32cJs, endTxnMarker, setBaseOffset } from '@odradek/protocol';
 import { offset, producerEpoch, producerId, type EndTxnKind } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Checks whether the partitions have enough bytes for a ShareFetch request (fetch.min.bytes). The broker makes this
- * check before it acquires records for the consumer that sent the request. If the broker acquired the records first,
- * they would stay locked while the request waits for more bytes.
+ * Checks whether the partitions in a ShareFetch request have at least fetch.min.bytes of data available. The broker
+ * checks this before it acquires any records for the consumer, because acquired records would stay locked while the
+ * request waits for more data.
  */
 import type { ServedPartition, TakeRequest } from './served-partition.ts';
 

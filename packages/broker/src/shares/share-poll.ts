@@ -1,7 +1,7 @@
 /**
- * Handles one fetch by a member of a share group. It goes through the requested partitions in order and acquires
- * records up to the limits of the request. If too few records are available, it waits for more without acquiring any,
- * so that other members can still get them.
+ * Handles one fetch request from a member of a share group: goes through the requested partitions in order and acquires
+ * records up to the request's limits. If too few records are available, the request waits for more. While it waits, it
+ * acquires nothing, so the available records can still go to other members.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Starts a complete broker for tests. The disk is in memory, and clients connect without a network. Everything else is
- * the code of a real broker. A crash loses everything that was not flushed.
+ * Starts a complete broker for tests. It runs the real broker code, but its disk is in memory and clients connect to it
+ * without a network. A test can simulate a crash, which loses all data that was not flushed.
  */
 import { MemoryDisk, type MemoryVolume } from '@odradek/storage/memory';
 import {

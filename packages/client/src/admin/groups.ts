@@ -1,4 +1,7 @@
-/** Lists groups, shows the offsets of consumer groups, and changes the offsets of groups without members. */
+/**
+ * Admin operations that list and delete groups, and read, set and delete their offsets. Offsets can be set only while a
+ * group has no members.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { deleteGroupsApi, listGroupsApi, offsetDeleteApi } from './admin-api.ts';
 import type { Cluster } from '../cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs up to `concurrency` tasks at once. Tasks with the same key run one after the other, in order. After a failure no
- * further task is started.
+ * Runs asynchronous tasks in parallel, up to the limit `concurrency`. A task can have a key, and tasks with the same
+ * key run one at a time, in the order in which they were added. Once a task has failed, no more tasks are started.
  */
 export class KeyedQueues {
   readonly #concurrency: number;

@@ -1,6 +1,6 @@
 /**
- * The queue that `Bus.queue` returns. A queue is a topic that a share group reads (KIP-932). The code for share groups
- * is loaded when a program first reads from a queue.
+ * Defines `Queue`, which an application gets from `Bus.queue` and uses to read messages. In Odradek, a queue is a topic
+ * that is read through a share group (KIP-932).
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
@@ -57,7 +57,10 @@ interface Reader<K, V> {
 export class Queue<K, V> implements AsyncIterable<QueueMessage<K, V>> {
   readonly #open: () => Promise<Reader<K, V> | undefined>;
 
-  /** `open` joins the group. It resolves with undefined if the signal is already aborted. */
+  /**
+   * `open` joins the group. It resolves with undefined if the signal is already aborted. It also imports the code for
+   * share groups, so that code is not loaded until a program first reads from a queue.
+   */
   constructor(open: () => Promise<Reader<K, V> | undefined>) {
     this.#open = open;
   }

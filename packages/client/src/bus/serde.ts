@@ -1,6 +1,6 @@
 /**
- * Serializes and deserializes record keys and values. Null bypasses serialization, because in Kafka it stands for a
- * missing key or for the value of a tombstone.
+ * Defines serdes, which serialize and deserialize record keys and values. A null key or value is never passed to a
+ * serde, because null has its own meaning in Kafka: a record without a key, or a tombstone.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 

@@ -1,6 +1,6 @@
 /**
- * Defines the settings for a new topic: the retention of its records and the number of its partitions. A program passes
- * these settings to the function `topic` (topic.ts).
+ * Defines the settings with which the client creates a missing topic: its retention and its number of partitions. An
+ * application specifies them when it declares the topic with `topic()` (topic.ts).
  */
 import type { TopicMetadata } from '../leaders-seen.ts';
 

@@ -1,5 +1,7 @@
 /**
- * Implements the consumer, and connects its parts: fetcher.ts, positions.ts, fetch-collector.ts and consumer-group.ts.
+ * Implements the consumer. It delegates most of the work to other modules, which prefetch records (fetcher.ts), hand
+ * them to the application (fetch-collector.ts), determine the offsets to read from (positions.ts), and take part in a
+ * consumer group (consumer-group.ts).
  */
 import { loadConsumerGroup } from '#consumer-group';
 import { asyncDispose, type AbortSignalLike, type TimerHandle } from '@odradek/ports';

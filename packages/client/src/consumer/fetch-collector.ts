@@ -1,7 +1,4 @@
-/**
- * Hands the records that a consumer has fetched to the application, one batch at a time, and advances the consumer's
- * position past them.
- */
+/** Hands fetched records to the application, one batch at a time, and advances the consumer's position past them. */
 import type { ConsumerRecord, Fetched } from './fetched.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { PartitionState } from './partition-state.ts';

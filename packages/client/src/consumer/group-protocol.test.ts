@@ -1,6 +1,6 @@
 /**
- * Tests whether a consumer chooses the classic or the new group protocol (KIP-848). Also tests how a consumer commits
- * offsets with the new protocol.
+ * Tests how a consumer chooses between the classic group protocol and the new one (KIP-848), and how it commits offsets
+ * with the new protocol.
  */
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,6 +1,7 @@
 /**
- * Loads the code for consumer groups when the first consumer with a group is created. Only web pages use this file.
- * Other programs use group-at-once.ts. The entry `#consumer-group` in package.json chooses between the two files.
+ * Loads the code for consumer groups lazily, when the application first creates a consumer that belongs to a group.
+ * Imports of `#consumer-group` resolve to this file in browsers, and to group-at-once.ts everywhere else (see
+ * package.json).
  */
 import { ConnectionLost } from '../errors.ts';
 import type { LoadConsumerGroup } from './group-at-once.ts';

@@ -1,5 +1,6 @@
 /**
- * Decides how a group member reacts to an error from the coordinator. For example, the member joins the group again.
+ * Classifies the errors that a group member gets from its coordinator. The kind of error tells the member what to do
+ * next, such as rejoin the group or look up the coordinator again.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { BrokerError, ConnectionLost, isRetriable } from '../errors.ts';

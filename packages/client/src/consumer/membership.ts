@@ -1,7 +1,7 @@
 /**
  * Sends a group member's requests to the coordinator: JoinGroup, SyncGroup, Heartbeat and LeaveGroup. The state machine
- * in membership.machine.ts decides when to send them. The consumer implements the interface `PartitionOwner`. Through
- * this interface, the consumer is told which partitions are assigned to it and which are revoked.
+ * in membership.machine.ts decides when to send them. When partitions are assigned or revoked, this module notifies the
+ * consumer through the interface `PartitionOwner`.
  */
 import { sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';

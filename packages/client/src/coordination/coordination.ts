@@ -1,6 +1,6 @@
 /**
- * Gives applications access to the cluster's coordination tree. The tree has nodes, watches and sessions, as ZooKeeper
- * has. The client uses the tree to implement locks, leader elections, group membership and counters.
+ * Gives applications access to the cluster's coordination tree, a ZooKeeper-like store with nodes, watches and
+ * sessions. On top of this tree, the client implements locks, leader elections, group membership and counters.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

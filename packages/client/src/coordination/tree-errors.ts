@@ -1,7 +1,4 @@
-/**
- * Defines the errors that are specific to the coordination tree. In this tree, applications store data in nodes, as
- * they do in ZooKeeper.
- */
+/** Defines the client's errors for operations on the coordination tree, Odradek's ZooKeeper-like store. */
 import { TreeResult } from '@odradek/protocol';
 import { ClientError } from '../errors.ts';
 import type { ClientErrorOptions } from '../errors.ts';

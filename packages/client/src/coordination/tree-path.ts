@@ -1,6 +1,6 @@
 /**
- * Functions for the paths of nodes in the coordination tree. This tree works like ZooKeeper's tree of znodes: the root
- * is "/", and all other nodes are below the root.
+ * Helpers for the paths of nodes in the coordination tree, Odradek's ZooKeeper-like store. As in ZooKeeper, every path
+ * starts at the root node, "/".
  */
 
 /** The path of the root node. */

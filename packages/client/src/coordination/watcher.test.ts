@@ -1,6 +1,6 @@
 /**
- * Tests that when the broker rejects one of a client's watches, the other watches continue. A watch reports changes in
- * the coordination tree, which works like ZooKeeper's tree of znodes.
+ * A client can watch for changes in the coordination tree, which works like ZooKeeper's tree of znodes. These tests
+ * check that if the broker rejects one watch, the client's other watches keep working.
  */
 import { ErrorCode, TreeChangeKind } from '@odradek/protocol';
 import type { WatchTreeRequest, WatchTreeResponse } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Notifies a client of changes in the coordination tree, a tree of nodes like ZooKeeper's (docs/coordination.md). A
- * watch is a subscription to such changes. The client sends all of its watches in one long-polling request. Each watch
- * remembers its position in the log of changes, so each change is reported once and in order.
+ * Implements watches: subscriptions to changes in the coordination tree, a ZooKeeper-like tree of nodes
+ * (docs/coordination.md). The client polls for all of its watches with one long-polling request. Changes are ordered by
+ * offset, and each watch remembers how far it has read, so it gets every change once and in order.
  */
 import { ErrorCode, TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 import type { WatchTreeResponse } from '@odradek/protocol';

@@ -1,7 +1,4 @@
-/**
- * Contains KafkaJS's defaults for the consumer's configuration, and the checks that KafkaJS makes when a consumer is
- * created.
- */
+/** Validates a consumer's configuration and fills in the defaults, as KafkaJS does when it creates a consumer. */
 import { PartitionAssigners } from './assigners.ts';
 import { KafkaJSNonRetriableError } from './errors.ts';
 import type { ConsumerConfig, PartitionAssigner } from './types.ts';

@@ -1,9 +1,6 @@
 /**
- * Starts and stops a consumer of the KafkaJS API, and starts it again after a crash. Each start creates a `ConsumerRun`
- * (consumer-run.ts), which works until the next stop.
- *
- * A consumer has at most one run at a time. If the application calls `stop` or `disconnect` while the consumer is
- * starting, the run does not begin.
+ * Starts and stops a consumer of the KafkaJS-compatible API, and restarts it after a crash. Each start creates a new
+ * `ConsumerRun` (consumer-run.ts), which consumes records until the consumer stops. At most one exists at a time.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { toAssignors } from './assigners.ts';
@@ -44,7 +41,10 @@ export class ConsumerLifecycle<B extends Uint8Array> {
     return this.#run;
   }
 
-  /** Resolves when the consumer has joined its group, has crashed or was stopped. */
+  /**
+   * Resolves when the consumer has joined its group, has crashed or was stopped. If the application calls `stop` or
+   * `disconnect` while the consumer is still starting, the start is cancelled.
+   */
   async start(handlers: ConsumerRunConfig<B>): Promise<void> {
     const { session, subscription, settings, logger } = this.#options;
     logger.info('Starting', { groupId: settings.groupId });

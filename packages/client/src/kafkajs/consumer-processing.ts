@@ -1,7 +1,7 @@
 /**
- * Passes fetched batches to the application by calling `eachMessage` or `eachBatch`, as KafkaJS does. After the
- * application has processed a record, the record's offset is marked as ready for a commit. KafkaJS calls such an offset
- * "resolved" (`resolveOffset`). With `autoCommit`, the resolved offsets are then committed.
+ * Passes fetched batches to the application by calling `eachMessage` or `eachBatch`, as KafkaJS does. Once the
+ * application has processed a record, the record's offset is "resolved" (`resolveOffset`), which is KafkaJS's term for
+ * ready to be committed. With `autoCommit`, this module then commits the resolved offsets.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { consumerEvents } from './constants.ts';

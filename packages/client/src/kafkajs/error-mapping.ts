@@ -1,4 +1,4 @@
-/** Converts errors of Odradek's client to errors of KafkaJS. The `cause` of the new error is the original error. */
+/** Converts an error from Odradek's client to its KafkaJS equivalent, and keeps the original as the `cause`. */
 import { ErrorCode, errorInfo } from '@odradek/protocol';
 import {
   AuthenticationFailed,

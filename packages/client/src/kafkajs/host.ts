@@ -1,6 +1,6 @@
 /**
- * `odradek/kafkajs` is Odradek's replacement for KafkaJS. `KafkaJSHost` defines what it needs from the platform
- * (Node.js or the browser), in addition to the `ClientHost` that Odradek's own client needs.
+ * Defines what `odradek/kafkajs`, Odradek's replacement for KafkaJS, needs from the platform (Node.js or the browser).
+ * `KafkaJSHost` extends `ClientHost`, the corresponding interface of Odradek's own client.
  */
 import type { Dial } from '@odradek/ports';
 import type { ClientHost } from '../host.ts';

@@ -1,4 +1,7 @@
-/** Tests the errors of the KafkaJS module: unsupported options, invalid arguments and failed connections. */
+/**
+ * Tests the errors that `odradek/kafkajs`, the replacement for KafkaJS, reports for unsupported options, invalid
+ * arguments and failed connections.
+ */
 import { describe, expect, it } from 'vitest';
 import { PortableBuffer } from './bytes.ts';
 import type { KafkaJSHost } from './host.ts';

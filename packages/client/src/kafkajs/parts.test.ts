@@ -1,4 +1,7 @@
-/** Tests for the small parts of the KafkaJS module: retries, pauses, offsets, bytes, logging, events. */
+/**
+ * Tests the helpers of `odradek/kafkajs`, Odradek's replacement for KafkaJS: retries, pausing partitions, tracking
+ * offsets, byte conversions, logging and events.
+ */
 import { describe, expect, it } from 'vitest';
 import { PortableBuffer, toBytes, toHeaderInputs, toHeaders } from './bytes.ts';
 import { ConsumerOffsets } from './consumer-offsets.ts';

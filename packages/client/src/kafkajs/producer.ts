@@ -1,7 +1,7 @@
 /**
- * Implements KafkaJS's producer with the producers of Odradek's own client. In KafkaJS, `acks` and `compression` are
- * options of each call. In Odradek's client, they are options of a producer. So this module creates one producer for
- * each combination that is used.
+ * Implements KafkaJS's producer API on top of Odradek's own `Producer` class (imported here as `Accumulator`). KafkaJS
+ * accepts `acks` and `compression` with each call, but Odradek's class takes them in its constructor. This module
+ * therefore creates one instance for each combination that the application uses.
  */
 import type { Cluster } from '../cluster.ts';
 import { Producer as Accumulator } from '../producer/producer.ts';

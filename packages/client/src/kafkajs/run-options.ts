@@ -1,6 +1,6 @@
 /**
- * The options of a `ConsumerRun` (consumer-run.ts), which represents one run of a KafkaJS consumer: from the time the
- * consumer starts until it stops or crashes.
+ * The options of a `ConsumerRun` (consumer-run.ts), the object that drives a KafkaJS consumer from its start until it
+ * stops or crashes.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ConsumerOptions } from '../consumer/consumer-options.ts';

@@ -1,4 +1,7 @@
-/** Caches metadata about the partitions of topics, in KafkaJS's format, for as long as `metadataMaxAge` allows. */
+/**
+ * Caches the partition metadata of each topic in KafkaJS's format. The option `metadataMaxAge` determines when a cache
+ * entry expires.
+ */
 import type { Cluster, TopicMetadata } from '../cluster.ts';
 import type { PartitionMetadata } from './types.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Implements KafkaJS's transactions with the transactions of Odradek's own client. A producer has one transaction at a
- * time. The application commits or aborts it.
+ * Implements KafkaJS's transaction API on top of Odradek's own client. A producer can have only one open transaction,
+ * which the application must commit or abort before it begins the next.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ProducerRecord as OutgoingRecord } from '../producer/producer-options.ts';

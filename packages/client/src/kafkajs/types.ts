@@ -1,6 +1,7 @@
 /**
- * The types of KafkaJS 2.2.4. Code that was written for KafkaJS compiles with them. The type parameter `B` is the type
- * for binary data. In Node, `B` is Buffer. In a browser, `B` is a Uint8Array that has Buffer's `toString` method.
+ * Provides the types of KafkaJS 2.2.4, so that code written for KafkaJS also compiles against Odradek. Types that
+ * contain binary data have a type parameter `B`, which is Buffer in Node. In a browser, `B` is a Uint8Array with
+ * Buffer's `toString` method.
  */
 export type * from './types/admin-configs.ts';
 export type * from './types/admin.ts';

@@ -1,8 +1,7 @@
 /**
- * Contains the state machine of a group member that gets its partitions from the broker. The group is either a share
- * group (KIP-932) or a consumer group that uses the new protocol (KIP-848). The broker sends the assignment in its
- * answers to the member's heartbeats. The state machine decides which step is next, and group-member.ts carries out the
- * step.
+ * The state machine for a member of a share group (KIP-932), or of a consumer group that uses the new protocol
+ * (KIP-848). In both kinds of group, the broker assigns the partitions and sends the assignment in its heartbeat
+ * responses. The machine only decides what the member does next, and group-member.ts carries it out.
  */
 import { assign, fromPromise, sendTo } from 'xstate';
 import { heartbeatMachine } from '../consumer/heartbeat.machine.ts';

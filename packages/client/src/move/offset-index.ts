@@ -1,8 +1,10 @@
 /**
- * Translates a record's offset in the source cluster to its offset in the target cluster, when a topic moves between
- * the two (docs/move.md). The mapping is stored in an index topic at the target, and is written in the same
- * transactions that copy the records. So offsets can still be translated after a restart, or after compaction has
- * removed records.
+ * When a topic moves to another cluster (docs/move.md), its records can get different offsets there. `OffsetIndex`
+ * translates offsets in the source cluster to offsets in the target cluster.
+ *
+ * The mapping is stored in a separate topic in the target cluster (the index topic), and is written in the same
+ * transactions that copy the records. It therefore survives a restart, and still works after compaction has removed
+ * records.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * When topics are moved to another cluster (docs/move.md), this file writes their records to that cluster in a
- * transaction, and returns the offsets that the records got there.
+ * Part of moving topics to another cluster (docs/move.md). Writes records from the source cluster to the target cluster
+ * within a transaction, and returns their new offsets.
  */
 import type { PolledBatch } from '../consumer/consumer.ts';
 import { keyOf } from '../consumer/topic-partition.ts';

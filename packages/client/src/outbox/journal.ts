@@ -1,7 +1,7 @@
 /**
- * An outbox (docs/outbox.md) stores records on a local broker, and its sender uploads them to a remote cluster (called
- * the server). This file reads and writes the outbox's journal: a local topic in which the sender saves its state. Each
- * journal record contains the whole state, so the sender can recover from the last valid one.
+ * Reads and writes the journal of an outbox. An outbox (docs/outbox.md) keeps records on a local broker until a sender
+ * has uploaded them to a remote cluster, "the server". The journal is a local topic in which the sender saves its
+ * state. Every journal record holds the whole state, so the last valid record is enough for recovery.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { AbortSignalLike } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * Groups the records of an outbox (a local store of unsent records) into batches, one for each partition. Each batch
- * keeps the order in which the records were appended.
+ * An outbox is a local store of records that have not been sent yet. This file groups those records into batches, one
+ * per partition, keeping the order in which they were added to the outbox.
  */
 import { partitionOfKey } from '../producer/murmur2.ts';
 import { partitionKey } from '../consumer/topic-partition.ts';

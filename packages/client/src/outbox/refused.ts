@@ -1,6 +1,7 @@
 /**
- * Defines how an outbox (a local store of unsent records) keeps the records that the server has refused. Each of these
- * records is stored with the reason for the refusal, until the record is sent again or discarded.
+ * An outbox stores records locally and uploads them to a remote cluster, "the server". If the server refuses a record,
+ * the outbox keeps it, together with the reason, until it is sent again or discarded. This file defines the format in
+ * which refused records are stored.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';

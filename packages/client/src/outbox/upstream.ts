@@ -1,6 +1,6 @@
 /**
- * An outbox stores records locally until a server, the upstream, has accepted them. This module sends the requests to
- * that server. Retrying failed requests is left to `OutboxSender`.
+ * An outbox stores records locally until a remote cluster, called the upstream, has accepted them. This module sends
+ * the outbox's requests to the upstream. Retrying failed requests is left to `OutboxSender`.
  */
 import { ErrorCode, batchesIn, errorName } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';

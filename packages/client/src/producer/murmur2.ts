@@ -1,6 +1,6 @@
 /**
- * Murmur2 with the seed of Kafka's Java client. The hash of a record's key determines the record's partition. So every
- * client must compute this hash in the same way.
+ * The Murmur2 hash, which maps a record's key to a partition. All clients must choose the same partition for a key, so
+ * this implementation uses the same seed as Kafka's Java client.
  */
 const SEED = 0x9747b28c;
 const M = 0x5bd1e995;

@@ -1,6 +1,6 @@
 /**
- * Estimates the uncompressed size of a record. The producer uses the same estimate to limit its buffer memory and to
- * limit the size of its requests. The estimate is slightly more than the real size.
+ * Estimates the uncompressed size of a record, erring slightly on the high side. The producer uses this estimate to
+ * limit both its buffer memory and the size of its requests.
  */
 import type { ProducerRecord } from './producer-options.ts';
 

@@ -1,8 +1,9 @@
 /**
- * Opens a queue: a topic that is read through a share group (KIP-932). Applications normally do this with `Bus.queue`,
- * which imports the code for queues dynamically at the first read. This file imports that code statically, and is used
- * by the AMQP server and the simulator. The simulator needs a static import because it runs in virtual time, and a
- * dynamic import takes real time.
+ * The entry point `@odradek/client/queue`, through which the AMQP server and the simulator open queues. A queue is a
+ * topic that is read through a share group (KIP-932).
+ *
+ * Applications normally use `Bus.queue` instead, which loads the queue code lazily, on the first read. This file
+ * imports it statically, because a dynamic import takes real time and the simulator runs in virtual time.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';

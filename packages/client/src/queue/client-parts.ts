@@ -1,9 +1,9 @@
 /**
- * Declares the parts of the client that both consumers and queues (share groups, KIP-932) use.
+ * Declares the parts of the client that are used both by consumers and by queues (share groups, KIP-932). The queue
+ * code receives these parts as an argument instead of importing them.
  *
- * A web page downloads the queue code separately, when it first uses a queue. That code receives the shared parts as an
- * argument. If it imported them, bundlers would move them into a chunk of their own, and pages without queues would
- * have to download one more file.
+ * The reason is bundling. A web page loads the queue code on demand. If that code imported the shared parts, bundlers
+ * would split them into a separate chunk, and even pages without queues would have to download one more file.
  */
 import type { prepareCodecs } from '../codecs.ts';
 import type { Fetched } from '../consumer/fetched.ts';

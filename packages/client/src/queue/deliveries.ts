@@ -1,7 +1,7 @@
 /**
- * Stores the deliveries of a share group member, in the order of arrival. A delivery contains the records that the
- * member received for one partition in one response. The delivery is removed when the program has processed all of
- * these records, or when the member has lost its lock on them.
+ * Holds the records that a member of a share group has fetched, in the order of arrival. They are grouped into
+ * deliveries: a delivery is the records of one partition from one response. It is removed when the application has
+ * processed all of its records, or when the member has lost its acquisition lock on them.
  */
 import type { Delivery, OnGap, QueueRecord } from './delivery.ts';
 import type { LeaderLink } from './leader-link.ts';

@@ -1,6 +1,6 @@
 /**
- * The Kafka APIs for share groups (KIP-932). They are kept out of api.ts so that web pages that do not use share
- * groups, which is most of them, do not have to load this code.
+ * The Kafka APIs that the client uses for share groups (KIP-932). They are separate from the client's other APIs
+ * (api.ts) because most web pages do not use share groups and should not have to load this code.
  */
 import {
   shareAcknowledgeRequest,

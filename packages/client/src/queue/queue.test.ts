@@ -1,6 +1,6 @@
 /**
- * Tests queues (share groups, KIP-932) with a fake broker. The tests cover the delivery, acknowledgement and locking of
- * messages. They also check that a queue follows a partition to its new leader.
+ * Tests `Bus.queue`, which reads a topic through a share group (KIP-932), against a fake broker. The tests cover the
+ * delivery, acknowledgement and locking of messages, and a change of the partition leader.
  */
 import { describe, expect, it } from 'vitest';
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';

@@ -1,4 +1,4 @@
-/** Defines the client's part of a SASL mechanism. */
+/** Defines the interface for the client side of a SASL mechanism. */
 export interface SaslClient {
   first(): Uint8Array | Promise<Uint8Array>;
   /**

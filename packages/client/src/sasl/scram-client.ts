@@ -1,4 +1,7 @@
-/** The client's part of SCRAM (RFC 5802). The client also checks that the broker knows the user's credentials. */
+/**
+ * Implements the client side of SCRAM authentication (RFC 5802). The authentication is mutual: the broker must also
+ * prove that it knows the user's credentials.
+ */
 import { createWebCryptography, deriveScramKeys } from '@odradek/ports/cryptography';
 import type { Cryptography, HashName } from '@odradek/ports/cryptography';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';

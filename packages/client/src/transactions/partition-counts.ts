@@ -1,4 +1,4 @@
-/** Caches the number of partitions of each topic, so that transactions send fewer requests. */
+/** Caches the number of partitions of each topic, so that transactions need fewer Metadata requests. */
 import type { Cluster } from '../cluster.ts';
 import { topicWith } from '../new-partition.ts';
 import { METADATA_AGE_MS } from '../producer/accumulator.ts';

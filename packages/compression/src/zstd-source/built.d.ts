@@ -1,6 +1,6 @@
 /**
- * Declares the module `odradek:zstd.wasm`, which contains the WebAssembly code of zstd. The build of the package
- * `odradek` provides the module (scripts/package/page.mjs).
+ * Declares the module `odradek:zstd.wasm`, which contains zstd compiled to WebAssembly. The module is supplied by
+ * scripts/package/page.mjs when the `odradek` package is built.
  */
 declare module 'odradek:zstd.wasm' {
   const bytes: Uint8Array;

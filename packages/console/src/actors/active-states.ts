@@ -1,4 +1,7 @@
-/** Finds the active states of a statechart, and the transitions that are possible in these states. */
+/**
+ * The web console draws a broker's state machines as statecharts. This module finds a machine's active states, and the
+ * transitions that are possible from them.
+ */
 import type { StateShape, StateValue } from '@odradek/client/actors';
 
 export const activePaths = (value: StateValue, within = ''): readonly string[] => {

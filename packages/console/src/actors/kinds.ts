@@ -1,6 +1,6 @@
 /**
- * Lists the kinds of actors with their titles, in the order in which the console shows them. An actor is a state
- * machine in a broker, for example a partition replica.
+ * The web console shows the state machines (actors) that run in a broker, grouped by kind, such as partition replicas
+ * or consumer groups. This file defines the title of each kind and the order in which the kinds appear.
  */
 interface Kind {
   readonly kind: string;

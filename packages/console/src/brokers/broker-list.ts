@@ -1,4 +1,7 @@
-/** Shows the brokers, the metadata quorum, and the events in the cluster since the page was opened. */
+/**
+ * The web console's view of the brokers and the metadata quorum. It also lists events, such as elections and broker
+ * failures, that have occurred since the page was opened.
+ */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import { formatClock } from '../charts/clock.ts';

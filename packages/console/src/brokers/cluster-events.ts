@@ -1,6 +1,6 @@
 /**
- * Describes the changes between two states of the cluster: elections, brokers that fail or return, replicas that
- * leave or join the ISR.
+ * Compares two states of the cluster and describes what has happened between them: elections, brokers that have failed
+ * or returned, and replicas that have left or joined the ISR.
  */
 import type { ClusterFacts, PartitionPlacement } from './cluster-facts.ts';
 

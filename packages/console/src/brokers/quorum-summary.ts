@@ -1,4 +1,4 @@
-/** The members of the metadata quorum with their roles and their lag. */
+/** Renders a table of the metadata quorum's members, with the role and lag of each. */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { QuorumInfo } from '@odradek/client';

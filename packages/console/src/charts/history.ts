@@ -1,4 +1,4 @@
-/** Stores the latest values for a chart. */
+/** Stores the most recent samples of the values that a chart plots over time. */
 export interface Sample {
   readonly atMs: number;
   /** The values by the name of their line. */

@@ -1,6 +1,6 @@
 /**
- * Chooses where the console's list of records gets its rows: directly from the topic's log (`LogWindow`), from a search
- * (`RecordSearch`), or from new records as they arrive (`LiveTail`).
+ * Chooses the data source for the web console's list of records. The list can browse a topic's log (`LogWindow`), show
+ * the results of a search (`RecordSearch`), or follow new records as they arrive (`LiveTail`).
  */
 import type { Bus } from '@odradek/client';
 import { LiveTail } from './live-tail.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the records in given offset ranges of a topic. If retention has deleted some of them since the caller chose the
- * ranges, it skips those records instead of failing.
+ * Reads the given offset ranges from a topic's partitions. If retention deletes some of these records before they are
+ * read, they are skipped without an error.
  */
 import { BrokerError, readRanges } from '@odradek/client';
 import type { Bus, ReadRangesOptions, ReadRecord } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Parses the URL of the view in which the console shows records. The URL contains the topic, the partition, the
- * starting position, the order and the filters.
+ * Parses the URL of the web console's record viewer. The URL specifies which records to show: the topic, the partition,
+ * the starting position, the sort order and the filters.
  */
 import { recordFilter } from '@odradek/client/filter';
 import type { RecordFilter } from '@odradek/client/filter';

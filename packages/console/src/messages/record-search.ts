@@ -1,9 +1,8 @@
 /**
- * Searches a topic for records that match a filter. The list of results grows during the search.
+ * Searches a topic for records that match a filter, and lets the web console show the results as they are found.
  *
- * The web console also uses this search, even without a filter, to list the records of a compacted topic. The console's
- * usual list (log-window.ts) has one row per offset, so it would show an empty row for every record that compaction has
- * removed.
+ * The console also lists compacted topics with this class, even without a filter. Its normal record list
+ * (log-window.ts) has one row per offset, and would show an empty row for every record that compaction has removed.
  */
 import type { Bus } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';

@@ -1,5 +1,6 @@
 /**
- * The colour theme: light, dark, or the same as the operating system. The browser stores the user's choice if possible.
+ * Saves and restores the console's colour theme in `localStorage`. The theme is light or dark, or follows the setting
+ * of the operating system.
  */
 export type Theme = 'system' | 'light' | 'dark';
 

@@ -1,6 +1,6 @@
 /**
- * Shows the configuration of a topic: the value and the description of each setting. A value is either set for the
- * topic or inherited.
+ * Shows the settings of a topic with their values and descriptions, and lets the user change them. Each value is either
+ * set on the topic itself or inherited from the broker.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

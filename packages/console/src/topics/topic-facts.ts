@@ -1,5 +1,6 @@
 /**
- * Collects the data for the console's list of topics. The number of requests does not depend on the number of topics.
+ * Fetches the data for the web console's list of topics, such as the partition count and the size of each topic. All
+ * topics are queried together, so more topics do not cause more requests.
  */
 import type { Admin, TopicMetadata } from '@odradek/client';
 

@@ -1,5 +1,6 @@
 /**
- * Creates an XState actor for each consumer group that has members. To save memory, all actors share one state machine.
+ * Creates an XState actor (a running state machine) for each consumer group that has members. To save memory, all
+ * actors share one machine definition.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';

@@ -1,8 +1,7 @@
 /**
  * Manages one consumer group (KIP-848): its state and the timeouts of its members. When a request changes the group,
- * the change takes effect in memory at once and is appended to __consumer_offsets. The change is pending until its
- * records are committed, and only then is the response sent. A heartbeat that changes nothing is answered as soon as no
- * earlier change is pending.
+ * the change takes effect in memory at once and is appended to __consumer_offsets. The response is sent only after the
+ * appended records have been committed.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';
@@ -109,7 +108,8 @@ export class ConsumerGroup {
 
   /**
    * Decides a request and stores its effect. `decide` returns NONE or the reason for a refusal, which changes nothing.
-   * `settled` gets the outcome, and the epoch of the member after this change.
+   * `settled` gets the outcome, and the epoch of the member after this change. A heartbeat that is accepted but changes
+   * nothing is answered as soon as all earlier changes are committed.
    */
   change(
     decide: (draft: Draft, options: HeartbeatOptions) => ErrorCode,

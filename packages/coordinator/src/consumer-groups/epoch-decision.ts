@@ -1,4 +1,7 @@
-/** Decides whether a group needs a new epoch. With a new epoch, the group also gets a new assignment. */
+/**
+ * Decides whether a consumer group (KIP-848) needs a new epoch, and with it a new assignment. Also determines which
+ * topics match the patterns to which the members subscribe.
+ */
 import type { ConsumerGroupRecord } from './group-records.ts';
 import type { ConsumerGroupState } from './group-state.ts';
 import { hashOf } from './topic-source.ts';

@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes ConsumerGroupMemberMetadataValue, the record in __consumer_offsets that stores the subscription
- * of a group member. Unlike the records in schemas.ts, it has its own codec, because Odradek's schemas cannot express
- * its tagged field, a nullable struct.
+ * of a group member. Other records are declared as schemas (schemas.ts). This one needs its own codec, because it has a
+ * nullable struct in a tagged field, which Odradek's schemas cannot express.
  */
 import { decode, write, Writer } from '@odradek/protocol';
 import type { Reader } from '@odradek/protocol';

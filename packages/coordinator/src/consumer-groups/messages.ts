@@ -1,4 +1,4 @@
-/** Gives short names to types from the protocol package: the requests and responses for consumer groups. */
+/** Short names for the request and response types of ConsumerGroupHeartbeat and ConsumerGroupDescribe. */
 import type {
   consumerGroupDescribeResponse,
   consumerGroupHeartbeatResponse,

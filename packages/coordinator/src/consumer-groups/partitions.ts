@@ -1,10 +1,10 @@
-/**
- * Sets of partitions, grouped by topic id. The sets are immutable, so a group's state, a log record and a response can
- * all refer to the same one.
- */
+/** Types and functions for immutable sets of partitions, grouped by topic id. */
 import type { Uuid } from '@odradek/protocol';
 
-/** Partition indexes in ascending order. No list is empty. */
+/**
+ * Partition indexes in ascending order. No list is empty. Because the value is immutable, a group's state, a log record
+ * and a response can share it.
+ */
 export type Partitions = ReadonlyMap<Uuid, readonly number[]>;
 
 /** The partitions of a member, each with the epoch in which the member received it. No inner map is empty. */

@@ -1,6 +1,6 @@
 /**
- * An index from topics to the groups that subscribe to them, used to find the groups that must react when a topic
- * changes. Each group updates the index when its subscriptions change.
+ * Maps each topic to the consumer groups that subscribe to it, so that the coordinator can find the affected groups
+ * when a topic changes. Each group updates this index when its subscriptions change.
  */
 import type { TopicListener } from './subscribed-topics.ts';
 import type { TopicInfo, TopicSource } from './topic-source.ts';

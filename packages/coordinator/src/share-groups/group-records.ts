@@ -1,6 +1,6 @@
 /**
- * Defines the records that store the state of share groups in __consumer_offsets. Each record replaces the whole value
- * of its key, and a null value (a tombstone) deletes the key.
+ * Defines the records that store the state of share groups in __consumer_offsets. A record completely replaces any
+ * earlier record with the same key. A record with a null value (a tombstone) deletes the key.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { Partitions } from '../consumer-groups/partitions.ts';

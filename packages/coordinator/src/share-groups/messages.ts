@@ -1,6 +1,4 @@
-/**
- * Gives short names to the types of requests and responses for share groups. The protocol package declares these types.
- */
+/** Short aliases for the protocol package's types of share group requests and responses. */
 import type {
   alterShareGroupOffsetsResponse,
   deleteShareGroupOffsetsResponse,

@@ -1,7 +1,4 @@
-/**
- * Tests the binary format of the records that describe share groups in __consumer_offsets. The expected bytes were
- * checked once: Apache Kafka 4.3.1 decodes them to the same values.
- */
+/** Tests the binary format of the records that describe share groups in __consumer_offsets. */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { decodeRecord, encodeRecord } from '../records/records.ts';
@@ -15,6 +12,10 @@ const member = { ...group, memberId: 'm' };
 const hex = (bytes: Uint8Array | null): string | null =>
   bytes && Buffer.from(bytes).toString('hex');
 
+/**
+ * Each record with the expected bytes of its key and value. A one-time check confirmed that Apache Kafka 4.3.1 decodes
+ * these bytes to the same records.
+ */
 const records: readonly (readonly [ShareGroupRecord, key: string, value: string])[] = [
   [
     {

@@ -1,4 +1,4 @@
-/** The interface through which a share group uses its coordinator. */
+/** Declares the services that the group coordinator provides to each of its share groups. */
 import type { Clock, Logger } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,6 +1,6 @@
 /**
- * The acquisition locks of a share partition. Each lock reserves records for one member, for a limited time. One timer
- * serves all locks, and is set for the earliest deadline.
+ * Tracks the acquisition locks that a share group (KIP-932) has on one partition. Each lock reserves records for one
+ * member of the group, for a limited time.
  */
 import type { Clock } from '@odradek/ports';
 import { STANDSTILL_MS } from '../config.ts';
@@ -28,6 +28,7 @@ export class Locks {
    */
   readonly #byDuration = new Map<number, Set<Lock>>();
   readonly #byMember = new Map<string, Set<Lock>>();
+  /** One timer serves all locks. It is set for the earliest deadline. */
   #timer: ReturnType<Clock['setTimeout']> | undefined;
   #dueMs = Infinity;
   /** The process was suspended, and the locks got some more time once. */

@@ -1,6 +1,6 @@
 /**
- * An in-memory store for tests. It holds the state of each share partition: how far the records of one partition have
- * been delivered to one share group. A real broker sends this state to the share coordinator, which stores it.
+ * An in-memory `SharePersister` for tests. A persister stores, for each share group and partition, the delivery state
+ * of the records. In a real broker, the persister sends this state to the share coordinator.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

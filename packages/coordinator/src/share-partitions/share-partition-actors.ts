@@ -1,6 +1,6 @@
 /**
- * Creates an XState actor for each share partition of a broker. To save memory, all actors share one state machine
- * definition (share-partition.machine.ts), including its actions.
+ * Creates an XState actor for each share partition (a partition as read by one share group). The state machine that
+ * these actors run is defined in share-partition.machine.ts.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';
@@ -22,7 +22,8 @@ export class SharePartitionActors {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    // The actions are shared, so each one first looks up the share partition that belongs to the calling actor.
+    // To save memory, all actors share one machine definition, including its actions. So each action first looks up
+    // the share partition that belongs to the calling actor.
     const owner = (self: object): SharePartitionEffects => this.#owners.get(self)!;
     this.#logic = sharingStates(sharePartitionMachine).provide({
       actions: {

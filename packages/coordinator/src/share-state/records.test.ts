@@ -1,6 +1,6 @@
 /**
- * Tests the binary format of the share coordinator's records. A one-time check confirmed that Apache Kafka 4.3.1
- * decodes the expected bytes in this file to the same values as Odradek does.
+ * Tests the binary format of the share coordinator's records by comparing them with fixed byte sequences. A one-time
+ * check confirmed that Apache Kafka 4.3.1 decodes these bytes to the same values as Odradek does.
  */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';

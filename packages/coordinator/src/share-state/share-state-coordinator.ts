@@ -1,7 +1,7 @@
 /**
- * The share coordinator stores how far each share group has read each partition (KIP-932), as records in the topic
- * __share_group_state. Each partition of that topic is managed by the share coordinator on the broker that leads it.
- * The coordinator's requests, such as WriteShareGroupState, come only from brokers.
+ * The share coordinator stores how far each share group has read each partition (KIP-932). It writes this state to the
+ * topic __share_group_state, and manages those partitions of the topic that its own broker leads. Only brokers send it
+ * requests, such as WriteShareGroupState.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

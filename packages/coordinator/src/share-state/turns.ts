@@ -1,7 +1,7 @@
 /**
- * Runs the changes of a share partition's state one after another. Each change is written as a record to
- * __share_group_state. The share coordinator decides on the next change only after this record is committed or its
- * write has failed. So a decision never depends on a record that can still be lost.
+ * Ensures that the share coordinator makes only one change at a time to the state of a share partition. Each change is
+ * written as a record to __share_group_state, and the next change waits until that record is committed or the write has
+ * failed. This way, the coordinator never bases a decision on a record that could still be lost.
  */
 export class Turns {
   /** The keys with a change in progress, and the steps that wait for its outcome. */

@@ -1,4 +1,7 @@
-/** A group member for tests. It stores its member id and its generation. */
+/**
+ * A member of a classic consumer group, for tests of the group coordinator. It calls the coordinator directly, and
+ * remembers its member id and generation between requests.
+ */
 import { ErrorCode } from '@odradek/protocol';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type {

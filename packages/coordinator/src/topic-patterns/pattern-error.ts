@@ -1,4 +1,4 @@
-/** The error for an invalid regular expression. The message is a phrase, such as "missing )". */
+/** The error for an invalid regular expression. Its message names the problem in a few words, such as "missing )". */
 export class PatternError extends Error {
   override readonly name = 'PatternError';
 }

@@ -1,6 +1,6 @@
 /**
- * Defines the records of the topic __transaction_state. These records use Kafka's schema, so Kafka's tool
- * `kafka-dump-log --transaction-log-decoder` can read them. There is one additional field, `lastProducerEpoch`, which
+ * Defines the records of the topic __transaction_state. They use Kafka's schema, so Kafka's tool
+ * `kafka-dump-log --transaction-log-decoder` can read them. Odradek adds one tagged field, `lastProducerEpoch`, which
  * Kafka ignores.
  */
 import { decode, Reader } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Limits the speed of a compaction, so that the compaction does not delay requests. Ends the compaction early if a more
- * urgent operation needs the log.
+ * Throttles log compaction so that it does not delay requests, and interrupts it when a more urgent operation is
+ * waiting for the log.
  */
 import { STEP_MS_MAX } from '../limits.ts';
 import { nextTurn } from '../log-state.ts';

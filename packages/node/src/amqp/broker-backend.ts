@@ -1,10 +1,6 @@
 /**
- * Connects a broker's AMQP server to the brokers of the cluster, as a Kafka client. Each connection acts either for one
- * logged-in AMQP user or for the AMQP server itself.
- *
- * The AMQP server does not have the user's password or keys, so it only passes on the user's name. A remote broker
- * trusts that name only after checking that the connection comes from another broker of the cluster (listen-http.ts).
- * With TLS, this check requires a broker's certificate.
+ * A broker's AMQP server reads and writes topics as a Kafka client of its own cluster. This file creates those clients.
+ * Each one acts either on behalf of a logged-in AMQP user or as the AMQP server itself.
  */
 import type { Backend, User } from '@odradek/amqp';
 import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';
@@ -31,6 +27,9 @@ export function createBrokerBackend({ broker, listener, dialPeer }: BrokerBacken
   const host = createClientHost();
   const connect = (user: User | undefined): Cluster => {
     const clientHost = user?.host ?? SERVER_HOST;
+    // The AMQP server does not have the user's password or keys, so it passes on only the name. The remote broker
+    // trusts the name after checking that the connection comes from a broker of the cluster (listen-http.ts). With
+    // TLS, that check requires a broker's certificate.
     const query = new URLSearchParams({ host: clientHost, ...(user && { user: user.name }) });
     const remote = dialPeer(`${PEER_CLIENT_PATH}?${query}`);
     const dial: Dial = async (endpoint, signal) => {

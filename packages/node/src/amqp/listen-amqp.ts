@@ -1,5 +1,5 @@
 /**
- * Opens the TCP port on which a broker or the AMQP gateway accepts AMQP clients. The AMQP gateway is an AMQP server in
+ * Opens a TCP listener for AMQP clients. It is used both by brokers and by the AMQP gateway, which is an AMQP server in
  * front of a separate Kafka cluster.
  */
 import type { Connection, Listener, Logger } from '@odradek/ports';

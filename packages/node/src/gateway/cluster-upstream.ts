@@ -1,6 +1,6 @@
 /**
- * Connects a gateway to the Kafka cluster behind it. The gateway receives requests from its clients, and this file
- * forwards them to the cluster's brokers through Odradek's client library.
+ * A gateway accepts requests from clients and forwards them to a Kafka cluster. This file implements the gateway's
+ * connection to that cluster (`Upstream`), using Odradek's client library.
  */
 import { PeerError, RequestNotSentError, type Upstream } from '@odradek/broker/gateway';
 import {

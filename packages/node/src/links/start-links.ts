@@ -1,7 +1,4 @@
-/**
- * Adds support for links to a broker. A link copies topics from another cluster. The code that does the copying is
- * loaded on first use, so that brokers without links start faster.
- */
+/** Enables a broker to run links: tasks that copy topics from another cluster. */
 import type { Broker } from '@odradek/broker';
 import { LinkManager, type LinkRunner } from '@odradek/broker/links';
 
@@ -9,6 +6,7 @@ export const startLinks = (broker: Broker): void => {
   broker.attach((services) => new LinkManager({ services, runners: { from: late(loadCopying) } }));
 };
 
+/** The code that copies topics is loaded on first use, so that brokers without links start faster. */
 const loadCopying = async (): Promise<LinkRunner> => {
   const [{ copyingLinks }, { openLinkSource }] = await Promise.all([
     import('@odradek/broker/copying-links'),

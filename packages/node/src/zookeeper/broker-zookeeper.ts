@@ -1,6 +1,6 @@
 /**
- * The server that runs inside a broker and serves ZooKeeper's clients. start-broker.ts loads this module only if
- * `zookeeper.port` is set.
+ * Runs a ZooKeeper-compatible server inside a broker. start-broker.ts loads this module only if `zookeeper.port` is
+ * set.
  */
 import { createHash } from 'node:crypto';
 import { canonicalHost, Operation, ResourceType } from '@odradek/broker';

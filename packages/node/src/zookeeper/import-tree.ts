@@ -1,6 +1,6 @@
 /**
- * Copies a tree of nodes (znodes) from a ZooKeeper server to an Odradek broker. The import connects to the port on
- * which the broker accepts ZooKeeper clients (`zookeeper.port`).
+ * Copies a tree of znodes from a ZooKeeper server to an Odradek broker. The import connects to both as a ZooKeeper
+ * client, so the broker must have `zookeeper.port` set.
  */
 import type { Endpoint } from '@odradek/ports';
 import { dialTcp } from '@odradek/transport/tcp';

@@ -1,6 +1,6 @@
 /**
- * Encodes the same requests with @platformatic/kafka and with this package, in flexible API versions. Both packages
- * must write the same bytes, and this package must be able to decode these bytes.
+ * Compares this package's encoding of requests with that of the Kafka client @platformatic/kafka, for flexible API
+ * versions. Both must produce the same bytes, and this package must be able to decode them.
  */
 import * as platformatic from '@platformatic/kafka';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Calculates CRC-32C in WebAssembly, for browsers and other runtimes that have no native implementation. The code uses
- * sixteen lookup tables and processes 16 bytes per step. If the input is long, the code first reduces it to a short
- * input with the same checksum (`foldingSteps`).
+ * Calculates CRC-32C in WebAssembly, for browsers and other runtimes that have no native implementation. It processes
+ * 16 bytes per step with sixteen lookup tables (slicing-by-16). For speed, a long input is first folded into a short
+ * one that has the same checksum (see `foldingSteps`).
  */
 import { crc32cJs } from './crc32c-js.ts';
 import { slicingTables } from './crc32c.ts';

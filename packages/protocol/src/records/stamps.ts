@@ -1,7 +1,7 @@
 /**
- * Writes into a producer's batch the values that the broker assigns: the base offset, the leader epoch and, if
- * necessary, timestamps. Only a changed timestamp requires a new checksum, because the checksum does not cover the
- * other two fields.
+ * Updates a producer's record batch with the values that the broker assigns: the base offset, the leader epoch and, if
+ * necessary, timestamps. The batch's checksum covers the timestamps but not the other two fields, so it is recalculated
+ * only when a timestamp changes.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';

@@ -1,4 +1,6 @@
-/** Returns the default values of fields, and checks whether a value is the default. */
+/**
+ * Determines the default value of a field in a Kafka protocol message, and checks whether a value equals that default.
+ */
 import { ZERO_UUID } from '../ids.ts';
 import type { Field, Kind } from './fields.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Contains the functions that declare, encode and decode messages of the protocol. A declaration consists of a name,
- * the versions, and a function that returns the fields. The codec for a version is created when the version is first
- * used. So declarations cost almost nothing when a program starts.
+ * Declares, encodes and decodes protocol messages. A message is declared with its name, its versions and a function
+ * that returns its fields. Declarations cost almost nothing at startup, because the codec for each version is created
+ * on first use.
  */
 import { Reader } from '../bytes/reader.ts';
 import { UnencodableValue, Writer } from '../bytes/writer.ts';

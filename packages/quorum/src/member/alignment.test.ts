@@ -1,6 +1,6 @@
 /**
- * Tests how the metadata quorum compares a follower's log with the leader's log, and where the follower truncates its
- * log.
+ * Tests how the metadata quorum detects that a follower's log has diverged from the leader's, and how the follower
+ * chooses the offset to truncate to.
  */
 import { leaderEpoch, offset } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

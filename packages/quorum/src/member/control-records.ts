@@ -1,10 +1,9 @@
 /**
- * Encodes and decodes the control records of the metadata log, in Kafka's formats:
+ * Encodes and decodes the control records of the metadata log, in Kafka's formats. They describe the quorum and do not
+ * change the metadata itself. There are two types:
  *
- * - A record of the type LeaderChange is the first record in the epoch of a leader.
- * - A record of the type Voters contains all voters. It replaces the previous record of this type.
- *
- * Control records do not change the metadata itself.
+ * - LeaderChange is the first record that a new leader writes in its epoch.
+ * - Voters lists all voters of the quorum, and replaces the previous list.
  */
 import { buildBatch, encode, message } from '@odradek/protocol';
 import { array, int16, int32, uuid } from '@odradek/protocol/schema';

@@ -1,8 +1,8 @@
 /**
- * Makes reads of the metadata linearizable: before reading, a quorum member waits until its copy contains every change
- * committed so far. The member asks the leader for its high watermark, which Raft calls the read index, and waits until
- * it has applied the metadata log up to that offset. The leader answers only after a majority of the voters has
- * confirmed that it still leads.
+ * Makes reads of the metadata linearizable: a read on any quorum member sees every change that was committed before the
+ * read began. The member asks for the leader's high watermark (Raft's read index), and reads only after it has applied
+ * the metadata log up to that offset. Before the leader answers, it confirms with a majority of the voters that it is
+ * still the leader.
  */
 import { ErrorCode, offset, type Offset } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';

@@ -1,4 +1,7 @@
-/** Collects proposals (requested changes of the metadata) in one batch of the metadata log, and encodes the batch. */
+/**
+ * Collects proposals, which are requests to change the cluster's metadata, and encodes their records as one batch for
+ * the metadata log.
+ */
 import type { Crc32c } from '@odradek/ports';
 import { buildBatch, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { QuorumError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /**
- * The state machine of a quorum member has states for each role, such as leader or follower. This file contains the
- * guards, actions and transitions that several roles share.
+ * A member of the metadata quorum is a state machine with separate states for each role, such as leader or follower.
+ * This file contains the guards, actions and transitions that are used by more than one role.
  */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 import { asError } from '../errors.ts';

@@ -1,7 +1,7 @@
 /**
- * Tracks the timeouts of client sessions, and runs only on the leader of the metadata quorum. If a client is silent for
- * longer than its timeout, the leader proposes to end the session. Once that proposal is committed, the session ends
- * and, as in ZooKeeper, its ephemeral nodes are deleted from the metadata tree.
+ * Tracks the timeouts of ZooKeeper-style client sessions on the leader of the metadata quorum. If a client is silent
+ * for longer than its session timeout, the leader proposes to end the session. Once that proposal is committed, the
+ * session ends and its ephemeral nodes are deleted from the metadata tree.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { SESSION_TICK_MS } from '../limits.ts';

@@ -1,6 +1,6 @@
 /**
- * A draft collects uncommitted changes to the cluster's metadata, which is a ZooKeeper-like tree. The tree itself stays
- * the same. But code that reads the draft sees the tree as if these changes were committed.
+ * The cluster's metadata is a ZooKeeper-like tree, and a draft is an overlay of uncommitted changes on that tree. Code
+ * that reads through the draft sees the changes as if they were committed, while the tree itself is not modified.
  */
 import type { Session, SessionId, TreeNode, TreeStore, TreeView } from './node.ts';
 

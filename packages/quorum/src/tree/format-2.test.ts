@@ -1,6 +1,6 @@
 /**
- * Tests that the code can read format 2 of metadata records and snapshots. The test data comes from the first version
- * of Odradek that wrote this format (git commit cc168460).
+ * Tests that metadata records and snapshots in version 2 of their storage format can still be read. The test data was
+ * written by the first Odradek code that used this format (git commit cc168460).
  */
 import { offset } from '@odradek/protocol';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Defines the nodes and sessions of the metadata tree, which are modelled on ZooKeeper's. Both are immutable: a change
- * creates a new object, so a caller may keep the old one.
+ * Defines the nodes and sessions of the metadata tree, a store modelled on ZooKeeper. Both are immutable: every change
+ * creates a new object, so callers can safely keep references to earlier versions.
  */
 import type { Offset } from '@odradek/protocol';
 import type { NodeAttributes } from './attributes.ts';

@@ -1,7 +1,7 @@
 /**
- * Defines the operations on the metadata tree, and the results of these operations. The tree contains the cluster's
- * metadata (tree.ts). The operations are like ZooKeeper's. If the tree refuses an operation, nothing changes. The
- * operation then returns a `TreeError` and does not throw.
+ * The cluster's metadata is stored in a tree of nodes, as in ZooKeeper (tree.ts). This file defines the operations on
+ * that tree, such as create, set and delete, and their results. A refused operation changes nothing, and returns a
+ * `TreeError` instead of throwing.
  */
 import type { TreeLimits } from '../limits.ts';
 import type { AclEntry, NodeAttributes } from './attributes.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines the records of the metadata log. The cluster's metadata follows ZooKeeper's data model: a tree of nodes, plus
- * sessions. Each record describes a change to one node or one session.
+ * Defines the records of the metadata log. Odradek uses ZooKeeper's data model for the cluster's metadata: a tree of
+ * nodes (znodes) and a set of sessions. Each record describes a change to one node or one session.
  */
 import type { NodeAttributes } from './attributes.ts';
 import type { ImportedStat, SessionEnd, SessionId } from './node.ts';

@@ -1,7 +1,7 @@
 /**
- * Contains the follower's side of an incremental fetch session (KIP-227). An incremental request names a partition only
- * if the partition's fetch parameters (such as the fetch offset) have changed since the last request, or if the leader
- * must add the partition to the session or remove it.
+ * Implements the follower's side of an incremental fetch session (KIP-227). After the first request of a session, a
+ * request lists only the partitions that were added or removed, and those whose fetch parameters (such as the fetch
+ * offset) have changed since the previous request.
  */
 import { ErrorCode, type FetchResponse, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { Input, Uuid, fetchRequest } from '@odradek/protocol';

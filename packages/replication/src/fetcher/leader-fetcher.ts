@@ -1,7 +1,7 @@
 /**
- * Copies partitions from one other broker, which is the leader of these partitions. The fetcher sends one request at a
- * time, for all of these partitions together. If the leader returns an error for one partition, only this partition
- * waits before it is fetched again.
+ * Replicates the partitions that this broker follows from one leader. The fetcher has at most one Fetch request in
+ * flight, which it uses for all of them. If the leader returns an error for a partition, the fetcher backs off for that
+ * partition and continues with the others.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
 import type { FetchResponse, LeaderEpoch, NodeId } from '@odradek/protocol';

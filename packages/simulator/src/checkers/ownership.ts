@@ -1,7 +1,7 @@
 /**
- * Checks that a partition never belongs to two members of a consumer group (KIP-848) at the same time. The check
- * observes the heartbeats of all members. A partition belongs to a member as soon as a response assigns it to the
- * member. The member gives the partition back by sending a request that no longer lists the partition.
+ * Checks that a partition never belongs to two members of a consumer group (KIP-848) at the same time. Ownership is
+ * inferred from the heartbeats. It begins when a response assigns the partition to a member, and ends when that member
+ * sends a request that no longer lists the partition.
  */
 import { DoubleClaims } from './double-claims.ts';
 import type { History } from './history.ts';

@@ -1,7 +1,7 @@
 /**
- * Models the log of one replica. For each batch, the model stores the base offset, the epoch and a digest. The model is
- * built from the appends and truncations that the broker reports. So the simulator knows the log even while the broker
- * is down.
+ * Models the log of one replica, so that the simulator knows the log even while the broker is down. The model is
+ * built from the appends and truncations that the broker reports, and holds the base offset, epoch and digest of each
+ * batch.
  */
 export class ReplicaModel {
   /** The offset of the next record. */

@@ -1,6 +1,6 @@
 /**
- * Tests the simulator's check of the coordination tree, which is like ZooKeeper's tree. The check must report a read
- * that returns stale data. It must also report a lock that has two holders.
+ * Tests the checker that the simulator uses for the coordination tree, Odradek's equivalent of ZooKeeper's znodes. The
+ * checker must detect stale reads, and locks that have two holders at once.
  */
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../time/scheduler.ts';

@@ -1,7 +1,6 @@
 /**
- * Simulates the disk of a machine by adding delays, in virtual time, to a `MemoryDisk`. That class keeps the files in
- * memory and decides which unflushed bytes survive a power cut. Flushing or replacing a file is always delayed, other
- * operations only while the simulation slows the disk down.
+ * The disk of a simulated machine. It adds latency, in virtual time, to the operations of a `MemoryDisk`. The
+ * `MemoryDisk` keeps the files in memory and decides which unflushed bytes survive a power cut.
  */
 import { MemoryDisk, type MemoryOperation, type MemoryVolume } from '@odradek/storage/memory';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -104,6 +103,7 @@ export class VirtualDisk {
     this.#flushTrigger = undefined;
   }
 
+  /** Flushing or replacing a file is always delayed. Other operations are delayed only while the disk is slow. */
   #pace(operation: MemoryOperation): Promise<void> | undefined {
     const range = operation === 'sync' ? SYNC_MS : operation === 'replace' ? REPLACE_MS : SLOW_MS;
     if (range === SLOW_MS && this.slowness === 1) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Types for the parts of a simulation that the fault injection code reads and changes, for example brokers, machines
- * and the network.
+ * Defines `FaultContext`, through which the code that injects faults inspects and changes a simulation, for example its
+ * brokers, its network and its simulated machines.
  */
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Network } from '../network/network.ts';

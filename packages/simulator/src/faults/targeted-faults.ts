@@ -1,7 +1,7 @@
 /**
- * Injects faults that depend on the internal state of the cluster. For example, one of these faults disconnects the
- * leader of a partition from the other brokers. Some bugs appear only if a fault happens at a certain place and moment.
- * Random faults rarely hit both the right place and the right moment.
+ * Injects faults that are based on the cluster's internal state, such as disconnecting the leader of a partition from
+ * the other brokers. They expose bugs that appear only if a fault happens in the right place at the right moment, which
+ * random faults rarely do.
  */
 import type { BrokerNode } from '../nodes/broker-node.ts';
 import { once, type FaultContext, type Undo } from './fault-context.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines deliberate bugs for consumer groups with broker-side assignment (KIP-848). Tests insert each bug into the
- * group coordinator and check that the simulator finds it. known-bug.ts explains where such bugs come from.
+ * Defines bugs that tests insert into the group coordinator on purpose, to check that the simulator finds them (see
+ * known-bug.ts). The bugs in this file affect consumer groups with broker-side assignment (KIP-848).
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Bugs that tests deliberately insert into the code for share groups (Kafka's queues, KIP-932), to check that the
- * simulator finds each of them. known-bug.ts explains where such bugs come from.
+ * Lists the known bugs for share groups (Kafka's queues, KIP-932). Tests insert these bugs into Odradek on purpose, to
+ * check that the simulator finds each of them. known-bug.ts explains how the bugs were chosen.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,7 +1,5 @@
 /**
- * Lets the simulator run all pending microtasks before it goes on to the next simulated event. In Node, the function
- * `process._tickCallback` runs the microtasks immediately. Browsers have no such function, so the simulator posts a
- * message to itself. The message arrives after all microtasks have run.
+ * Lets the simulator drain the microtask queue, in Node or in a browser, before it goes on to the next simulated event.
  */
 import type { MicrotaskQueue } from '../time/microtask-queue.ts';
 
@@ -16,8 +14,11 @@ interface Host {
 
 export function hostJobs(): MicrotaskQueue {
   const { process, setImmediate, MessageChannel } = globalThis as unknown as Host;
+  // In Node, `process._tickCallback` runs the pending microtasks immediately.
   if (setImmediate !== undefined)
     return { whenDone: (task) => setImmediate(task), run: process?._tickCallback };
+  // Browsers have no such function, so the simulator posts a message to itself, which arrives after all microtasks
+  // have run.
   const { port1, port2 } = new MessageChannel();
   const tasks: (() => void)[] = [];
   port1.onmessage = () => tasks.shift()?.();

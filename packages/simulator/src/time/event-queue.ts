@@ -1,6 +1,6 @@
 /**
- * Contains the events of a simulation, ordered by time. Events with the same time keep the order in which they were
- * planned. The queue is a binary heap.
+ * The queue of a simulation's scheduled events, implemented as a binary heap and ordered by time. Events that are due
+ * at the same time run in the order in which they were scheduled.
  */
 import type { PlannedEvent } from './process.ts';
 

@@ -1,7 +1,6 @@
 /**
- * Creates the topics of one simulated cluster, and runs the cluster's clients. The simulator injects faults while the
- * clients run. After the faults have ended, this file checks the final state. For example, every reader must have read
- * everything.
+ * The workload of one simulated cluster: it creates the topics and runs the clients while the simulator injects faults.
+ * After the faults have ended, it checks the final state, for example that the consumers have read every record.
  */
 import { checkFinalLog } from '../checkers/final-log.ts';
 import type { PartitionHistory } from '../checkers/history.ts';

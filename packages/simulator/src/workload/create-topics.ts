@@ -1,4 +1,4 @@
-/** Creates topics before the faults of a simulation begin. These topics exist during the whole run. */
+/** Creates the topics that exist throughout a simulation. This happens before the simulator starts to inject faults. */
 import { Admin, BrokerError } from '@odradek/client';
 import type { History } from '../checkers/history.ts';
 import { startClient, describeError, type ClientEnvironment } from './client-host.ts';

@@ -1,6 +1,6 @@
 /**
- * A subclass of the client's `Cluster` that reports requests and their responses to a callback, so that the simulator
- * can check them.
+ * The client sends its requests to brokers through the class `Cluster`. This subclass also reports requests and their
+ * responses to a callback, so that the simulator can check them.
  */
 import { Cluster, type ClientHost, type ClusterOptions } from '@odradek/client';
 

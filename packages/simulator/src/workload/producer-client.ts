@@ -1,7 +1,6 @@
 /**
  * Simulates an application that sends bursts of records with an idempotent producer and acks=all. Each record has a
- * unique value, and the application never sends a value twice. So every duplicate is an error of the producer or the
- * brokers.
+ * unique value and is passed to the producer only once, so any duplicate reveals a bug in the producer or the brokers.
  */
 import { Producer } from '@odradek/client';
 import { encodeValue, type History, type PartitionHistory } from '../checkers/history.ts';

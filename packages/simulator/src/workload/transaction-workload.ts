@@ -1,6 +1,6 @@
 /**
- * Runs simulated clients that use transactions to copy the records of a partition to another topic. A separate client
- * checks the copies.
+ * Runs simulated clients that copy the records of one partition to another topic, inside transactions. A separate
+ * client reads that topic and checks the copies.
  */
 import type { SeededRandom } from '../seeded-random.ts';
 import { CopiesCheck } from '../checkers/copies.ts';

@@ -1,7 +1,7 @@
 /**
- * Stores the rows of a table (one row for each key of a topic) as columns, with one array of values for each property.
- * A web page saves snapshots of its tables in this form, because a few long arrays load several times faster than many
- * objects. A query can search the columns directly, and create objects only for the matching rows.
+ * A table holds one row for each key of a topic. This module stores those rows as columns: one array of values for each
+ * property. A web page saves snapshots of its tables in this form, because a few long arrays load several times faster
+ * than many objects. A query can search the columns directly, and create objects only for the matching rows.
  */
 
 /** All rows have the same properties, in the same order. */

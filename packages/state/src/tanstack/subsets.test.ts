@@ -1,6 +1,6 @@
 /**
- * Tests that a collection of TanStack DB loads only the rows that its queries need, and that the results are still
- * complete.
+ * Tests that a TanStack DB collection loads only the rows that its queries need, and that the queries still return
+ * complete results.
  */
 import {
   BTreeIndex,

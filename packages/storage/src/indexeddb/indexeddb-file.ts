@@ -1,6 +1,4 @@
-/**
- * Implements an open file for a broker that stores its files in the browser's IndexedDB.
- */
+/** In a browser, the broker can store its files in IndexedDB. This class is an open handle to one such file. */
 import type { AppendFile, VolumeError } from '@odradek/ports';
 import { appendFailedError, closedError, countError, growthError } from '../volume-errors.ts';
 import type { Database } from './database.ts';

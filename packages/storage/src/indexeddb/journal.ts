@@ -1,7 +1,8 @@
 /**
- * Implements the journal for a broker's files in IndexedDB. Appended bytes are first written to the journal, which
- * takes only one IndexedDB request per append, and are also kept in memory. When the journal is full, one transaction
- * moves its contents to the object store `extents`, which holds the rest of each file (extents.ts).
+ * Implements a journal that makes appends to a broker's files in IndexedDB cheap. The files are stored in the object
+ * store `extents` (extents.ts), where each append would need several IndexedDB requests. So appended bytes first go to
+ * the journal, which needs only one request, and a copy stays in memory. When the journal is full, one transaction
+ * moves its contents to `extents`.
  */
 import { appendBytes, concat } from './extents.ts';
 import { ignoreRejection, type WriteTransaction } from './schema.ts';

@@ -1,6 +1,6 @@
 /**
- * Declares the types for requests that change a file, such as a request to append bytes or to truncate the file. These
- * requests wait in a queue until group-writer.ts writes them to IndexedDB.
+ * Declares the types for write requests: changes to a file, such as an append or a truncation. The requests wait in a
+ * queue until group-writer.ts applies them to the IndexedDB database that stores the files.
  */
 import type { VolumeError } from '@odradek/ports';
 import type { WriteTransaction } from './schema.ts';

@@ -1,4 +1,4 @@
-/** Contains the files of a simulated disk, and decides which data survives a simulated crash. */
+/** Holds the files of a simulated disk in memory, and decides which data survives a simulated crash. */
 import { VolumeError, type BufferPool, type Random } from '@odradek/ports';
 import { FileTable } from './file-table.ts';
 import { MemoryFileState, type SyncMark, type TornTail } from './memory-file-state.ts';

@@ -1,7 +1,6 @@
 /**
- * A table that maps file names to the files of an in-memory disk. A broker may have thousands of folders, one for each
- * partition. So the table also has an index by folder. With this index, the table can list a folder without searching
- * all files.
+ * Holds the files of an in-memory disk by name. A broker may have thousands of folders, one for each partition, so the
+ * names are also indexed by folder. Listing a folder then does not require a scan of all files.
  */
 import type { MemoryFileState } from './memory-file-state.ts';
 

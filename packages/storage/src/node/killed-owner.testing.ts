@@ -1,7 +1,7 @@
 /**
- * A test program that writes to a data folder until the test kills it. In each round, the program appends to a log,
- * syncs the log and stores the number of the round. Then it prints the size of the log and the number of the round. So
- * the test knows which data must survive.
+ * A test program that writes to a data folder in a loop until the test kills it. Each round appends to a log, syncs the
+ * log, and stores the round number in a second file. After each round, the program prints the log's size and the round
+ * number, which tells the test what data must survive.
  */
 import { VolumeError } from '@odradek/ports';
 import { openNodeVolume } from './index.ts';

@@ -1,4 +1,4 @@
-/** Finds files by the prefix of their names. Reads only the folders that may contain such files. */
+/** Lists the files whose relative paths start with a given prefix. Skips folders that cannot contain a match. */
 import type { Dirent } from 'node:fs';
 import { join } from 'node:path';
 import { isFileName, type FileEntry } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
  * Implements `AppendFile`, the interface for a broker's open files, on Node's file system. Small appends are combined
- * into larger writes (`FileWriter`), and concurrent sync requests share one sync (`GroupSync`).
+ * into larger writes (`FileWriter`), and concurrent calls to `sync` share one flush to disk (`GroupSync`).
  */
 import { VolumeError, type AppendFile, type BufferPool } from '@odradek/ports';
 import { closedError, countError, growthError, syncFailedError } from '../volume-errors.ts';

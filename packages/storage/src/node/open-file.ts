@@ -1,4 +1,4 @@
-/** Opens a file of the volume for reading and writing. Creates the file and its folder if they do not exist. */
+/** Opens a file on disk for reading and writing. Creates the file and its folder if they do not exist. */
 import { join } from 'node:path';
 import { VolumeError } from '@odradek/ports';
 import { parentOf, type Folders } from './folders.ts';

@@ -1,7 +1,8 @@
 /**
- * A broker locks its data folder, and other brokers check by process id whether the lock's owner is still running. But
- * a process id is valid only within a scope, which this file describes: one machine, until it restarts, and on Linux
- * one PID namespace. For example, two brokers in different containers may share a folder and both have process id 1.
+ * Identifies the scope in which a process id is valid: one machine until it reboots and, on Linux, one PID namespace. A
+ * broker that finds its data folder locked uses the process id of the lock's owner to check whether the owner is still
+ * running. That works only if both are in the same scope. For example, two brokers in different containers may share a
+ * folder and both have process id 1.
  */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, uptime } from 'node:os';

@@ -1,4 +1,4 @@
-/** Tests which file system calls run on the calling thread, and which ones run in Node's thread pool. */
+/** Tests which file system calls are made synchronously, and which ones go through Node's thread pool. */
 import * as nodeFs from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createIo, type NodeFs } from './io.ts';

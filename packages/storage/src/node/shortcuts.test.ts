@@ -1,4 +1,7 @@
-/** Tests that a volume gives the same results with synchronous shortcuts as with asynchronous calls. */
+/**
+ * A volume (a broker's file storage) has synchronous fast paths for small file operations, called shortcuts
+ * (shortcuts.ts). These tests check that the results are the same with and without the shortcuts.
+ */
 import * as nodeFs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

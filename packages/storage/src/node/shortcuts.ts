@@ -1,9 +1,9 @@
 /**
- * Faster ways to list a small folder, read a small file and open an existing file. A broker that starts does each of
- * these for thousands of partitions. A shortcut makes all its system calls synchronously, without a promise for each.
+ * Fast paths for listing a small folder, reading a small file and opening an existing file, which a broker does for
+ * thousands of partitions at startup. They use synchronous system calls to avoid the cost of a promise per call.
  *
- * A shortcut handles only the common case. Otherwise it returns undefined or throws, and the caller repeats the work
- * with asynchronous calls, which also report the errors.
+ * Each fast path handles only the common case. If it returns undefined or throws, the caller falls back to the
+ * asynchronous file API, and reports any errors from there.
  */
 import type * as nodeFs from 'node:fs';
 

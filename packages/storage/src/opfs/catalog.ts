@@ -1,8 +1,7 @@
 /**
- * In a browser, a broker stores its files in the origin private file system (OPFS), and the catalog lists these files.
- * The content of a small file can be stored in the catalog itself. Otherwise the content is in a numbered OPFS file,
- * and the catalog holds the number. Appending one entry to the catalog replaces a file atomically, which a rename in
- * OPFS is not guaranteed to do.
+ * In a browser, a broker stores its files in the origin private file system (OPFS). This module keeps a catalog that
+ * maps each file name to the file's content. The content is either in a numbered OPFS file or, if it is small, in the
+ * catalog itself.
  */
 import { VolumeError } from '@odradek/ports';
 import {
@@ -91,7 +90,11 @@ export class Catalog {
     return this.#placements.get(name);
   }
 
-  /** Does not flush. If the entry cannot be written, this throws and changes nothing. */
+  /**
+   * Adds or replaces a file by appending one entry. This is atomic, whereas a rename in OPFS is not guaranteed to be.
+   *
+   * Does not flush. If the entry cannot be written, this throws and changes nothing.
+   */
   set(name: string, placement: Placement): void {
     this.#append(encodePlacement(name, placement, this.#active.flushedBytes));
     this.#forget(name);

@@ -1,4 +1,7 @@
-/** Converts errors of the origin private file system to `VolumeError`, and adds advice to the message. */
+/**
+ * Converts errors from the browser's origin private file system (OPFS) to `VolumeError`s, whose messages include advice
+ * on what to do.
+ */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 
 interface Meaning {

@@ -1,8 +1,6 @@
 /**
- * Manages a broker's home: the folder in the browser's origin private file system (OPFS) that currently holds its
- * files. The home changes when the web worker that runs the broker hangs and another worker takes over (ownership.ts).
- * The old worker may still have the files open, and the new one cannot close them, so it continues with copies in a new
- * home.
+ * Manages a broker's home: the folder that currently holds the broker's files in the browser's origin private file
+ * system (OPFS). The broker moves to a new home when its web worker hangs and another worker takes over (ownership.ts).
  */
 import { isNamed, writeAll, type Directory } from './handles.ts';
 import { openHandle } from './open-handle.ts';
@@ -18,7 +16,10 @@ const homeOf = async (folder: Directory, home: number): Promise<Directory> =>
 export const currentHome = (folder: Directory, { home }: Ownership): Promise<Directory> =>
   homeOf(folder, home);
 
-/** Copies all files to a new home. Works also while the previous owner has them open. */
+/**
+ * Copies all files to a new home. The new worker needs copies because the hung worker may still have the originals
+ * open, and one worker cannot close another's files. Copying works even while the originals are open.
+ */
 export async function moveToNewHome(folder: Directory, ownership: Ownership): Promise<Directory> {
   const from = await currentHome(folder, ownership);
   const to = await homeOf(folder, ownership.number);

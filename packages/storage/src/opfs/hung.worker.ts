@@ -1,6 +1,6 @@
 /**
- * For tests: a worker that appends records to a volume (a broker's storage). The page can make this worker hang, to
- * test whether another worker can take over the volume.
+ * A web worker that keeps appending to a file in a volume (a broker's storage). hung.test.ts makes the worker hang, and
+ * then checks whether another worker can take over the volume.
  */
 import { openOpfsVolume } from './index.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Tests that a broker's storage in the browser detects a deleted or locked file. The storage must recognize these cases
- * by the errors that the browser throws. Fake file handles throw the errors of WebKit and Chromium.
+ * Tests that a broker's storage in the browser can tell from the browser's errors that a file has been deleted or is
+ * locked. The tests use fake file handles that throw the same errors as WebKit and Chromium.
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { volumeError } from './errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Creates folders in the browser's origin private file system (OPFS), for tests of a broker's storage. A test can
- * simulate failed writes, and a crash of the worker that uses the folder.
+ * Creates folders in the browser's origin private file system (OPFS) for tests of a broker's storage. A test can make
+ * writes fail, or simulate a crash of the web worker that uses the folder.
  */
 import type { VolumeSetup } from '@odradek/ports/testing';
 import type { Directory, SyncHandle } from './handles.ts';

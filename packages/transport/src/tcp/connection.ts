@@ -1,6 +1,4 @@
-/**
- * Implements the `Connection` interface over a TCP socket. The socket is paused until `start` is called.
- */
+/** Implements the `Connection` interface over a TCP socket. */
 import type { Socket } from 'node:net';
 import type { Connection, ConnectionHandler, PeerCertificate } from '@odradek/ports';
 import { connectionError } from '../errors.ts';
@@ -64,6 +62,7 @@ export class TcpConnection implements Connection {
     });
   }
 
+  /** Starts passing received bytes to `handler`. The socket is paused until this method is called. */
   start(handler: ConnectionHandler): void {
     this.#inbox.start(handler);
     if (this.#phase === 'closed') queueMicrotask(() => handler.onClose(this.#cause));

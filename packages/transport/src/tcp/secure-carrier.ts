@@ -1,4 +1,4 @@
-/** Connects a client to a broker over TLS. dial.ts loads this module only for connections with TLS. */
+/** Connects a client to a broker over TLS. This module is loaded by dial.ts only when a connection needs TLS. */
 import { isIP } from 'node:net';
 import {
   checkServerIdentity,

@@ -1,4 +1,4 @@
-/** Creates the WebSocket server that acceptor.ts uses. The server comes from the package `ws`. */
+/** Creates the WebSocket server for acceptor.ts, using the npm package `ws`. */
 import type { Socket } from 'node:net';
 import type { WebSocketServer } from 'ws';
 

@@ -1,3 +1,3 @@
-/** The bundle `odradek.js`: the complete client for a page. */
+/** The entry point of the bundle `odradek.js`, which contains the complete client for use in a web page. */
 export * from '@odradek/client';
 export * from '../index.ts';

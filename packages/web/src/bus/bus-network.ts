@@ -1,4 +1,7 @@
-/** Simulates network failures for demos and tests. */
+/**
+ * Lets demos and tests simulate network failures by disconnecting a page from the other browser tabs or from the
+ * server.
+ */
 import { TransportError } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { OpenConnections } from '../worker/open-connections.ts';

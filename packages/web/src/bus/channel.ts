@@ -1,4 +1,6 @@
-/** A replacement for BroadcastChannel whose messages are stored in a topic, on a broker that all tabs share. */
+/**
+ * A replacement for the browser's BroadcastChannel. It stores its messages in a topic, on a broker that all tabs share.
+ */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';

@@ -1,7 +1,7 @@
 /**
- * A client for web pages that read local copies of a server's topics. If a copy does not exist yet, this client waits
- * for it indefinitely, whereas an ordinary client gives up after a minute. The wait can be long because the broker in
- * the browser needs the server to create a copy, and the page may be offline for hours.
+ * A client for web pages that read a server's topics from local copies, which are kept by a broker in the browser. That
+ * broker can create a copy only when it can reach the server, and the page may be offline for hours. So if a copy does
+ * not exist yet, this client waits for it indefinitely, whereas an ordinary client gives up after a minute.
  */
 import type { ClientHost, ClusterOptions, TopicMetadata } from '@odradek/client';
 import { Cluster } from '@odradek/client/cluster';

@@ -1,7 +1,7 @@
 /**
- * Lets a web page observe the state of three things: the page's client, the browser's storage, and the broker that all
- * tabs share. React, Svelte and XState can read the state through `subscribe` and `getSnapshot`. Some facts about the
- * broker are known only in the tab whose worker runs the broker. That tab sends these facts to the other tabs.
+ * Lets a web page observe the state of its client, of the browser's storage, and of the broker that all tabs share.
+ * React, Svelte and XState can read this state through `subscribe` and `getSnapshot`. The broker runs in the worker of
+ * one tab, and that tab broadcasts the parts of the state that the other tabs cannot see for themselves.
  */
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot, BusStatus } from '@odradek/client';

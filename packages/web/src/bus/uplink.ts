@@ -1,7 +1,7 @@
 /**
- * Connects a page to a remote server. Every tab appends the records that it publishes to the outbox, a log in the
- * browser, and one elected tab (sender-election.ts) sends them from there to the server. This module is loaded only if
- * the page passes the `upstream` option to `openBus`.
+ * Forwards a web page's published records to a remote server. Every tab first appends its records to the outbox, a log
+ * that is stored in the browser. One elected tab (sender-election.ts) sends them from there to the server. This module
+ * is loaded only if the page passes the `upstream` option to `openBus`.
  */
 import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';

@@ -1,4 +1,7 @@
-/** Tests a cluster that several tabs of a browser share. The test opens a `TabBus` for each simulated tab. */
+/**
+ * Tests a cluster that runs in a browser and is shared by several tabs. The test simulates each tab by opening a
+ * `TabBus`, the client through which a tab uses the cluster.
+ */
 import { NoBrokerReachable } from '@odradek/client';
 import { afterEach, expect, it } from 'vitest';
 import { openBus, type TabBus } from '../bus/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines the messages that browser tabs exchange, over a BroadcastChannel, with the worker that runs their shared
- * cluster of brokers.
+ * Several browser tabs can share one cluster of brokers, which runs in a worker. This file defines the messages that
+ * the tabs and the worker exchange over a BroadcastChannel.
  */
 
 export type BrokerState =

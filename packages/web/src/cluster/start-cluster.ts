@@ -1,6 +1,6 @@
 /**
- * Starts a cluster of brokers in a page, for demos and tests. Each broker has its own worker and its own storage.
- * Clients and other brokers connect to a broker over message ports.
+ * Starts a cluster of brokers inside a web page, for demos and tests. Each broker runs in its own web worker and has
+ * its own storage. Connections from clients and between brokers use MessagePorts.
  */
 import type { ClientHost } from '@odradek/client';
 import { TransportError } from '@odradek/ports';

@@ -1,4 +1,4 @@
-/** Asks a broker which SASL mechanisms it accepts. The answer tells a page whether to show a login form. */
+/** Asks a broker which SASL mechanisms it accepts, so that a web page can decide whether to show a login form. */
 import { BrokerConnection, UnsupportedApi } from '@odradek/client';
 import type { ClientHost } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

@@ -1,11 +1,8 @@
-/**
- * Calculates how long a JSON Web Token is still valid. For other kinds of tokens the function returns `undefined`. The
- * signature of the token is not checked here.
- */
+/** Calculates the remaining lifetime of a JSON Web Token, without verifying its signature. */
 
 /**
  * The rest of a token's lifetime in milliseconds. The clock of this device may be wrong, so the rest is never longer
- * than the whole lifetime. Undefined if the token has no expiry time.
+ * than the whole lifetime. Undefined if the token is not a JSON Web Token or has no expiry time.
  */
 export function remainingMs(token: string, nowMs: number): number | undefined {
   const { exp, iat } = claimsOf(token);

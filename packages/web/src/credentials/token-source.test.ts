@@ -1,4 +1,7 @@
-/** Tests which connections of a page share a login token, and when the page gets a new token. */
+/**
+ * Tests `TokenSource`, which supplies the login tokens for a web page's connections to brokers. The tests check when
+ * connections share a token, and when a new token is requested.
+ */
 import { AuthenticationFailed } from '@odradek/client';
 import { ManualClock } from '@odradek/ports/testing';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Leaves it to the application's bundler to package the Web Workers that run a broker. This file takes the place of
- * worker-from-package.ts when an application bundles Odradek's source files.
+ * Leaves it to the application's bundler to build the Web Worker in which a broker runs. This file is used when an
+ * application bundles Odradek from source. The prebuilt `odradek` package uses worker-from-package.ts instead.
  */
 
 /**

@@ -1,7 +1,4 @@
-/**
- * Tests the polyfills that let KafkaJS run in a web page. They replace `Buffer` and the Node modules that KafkaJS
- * needs.
- */
+/** Tests the polyfills for `Buffer` and for the Node modules that KafkaJS needs in order to run in a web page. */
 import { describe, expect, it } from 'vitest';
 import { PageBuffer } from './buffer.ts';
 import { EventEmitter, format, gzip, promisify, randomBytes, unzip } from './node-modules.ts';

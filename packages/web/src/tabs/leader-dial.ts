@@ -1,7 +1,7 @@
 /**
- * Connects a browser tab to the brokers that all tabs share. These brokers (one or more) run in a single worker, called
- * the leader, so for each connection the tab tells the leader the address of the broker it wants. When the leader
- * changes or stops sending heartbeats, the tab closes all its connections, and its Kafka client reconnects.
+ * Connects a browser tab to the brokers that all tabs share. These brokers run in the worker of one tab, and that
+ * worker is called the leader. When the leader changes or stops sending heartbeats, this module closes the tab's
+ * connections, and the tab's Kafka client reconnects.
  */
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';
@@ -87,6 +87,7 @@ export class LeaderDial {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** The leader can run one broker or several, so the tab tells it the address of the broker to connect to. */
   readonly dial: Dial = async ({ host, port }, signal) => {
     const epoch = await this.#leader(signal);
     const id = crypto.randomUUID();

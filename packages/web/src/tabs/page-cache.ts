@@ -1,6 +1,6 @@
 /**
- * Reports when a page enters or leaves the browser's back/forward cache. While the page is in this cache, the page and
- * its workers are suspended.
+ * Reports when a page enters or leaves the browser's back/forward cache. A cached page is suspended, together with its
+ * workers.
  */
 export interface PageCacheListener {
   /** Called when the browser may put the page into the cache. The page is suspended or destroyed after this call. */

@@ -1,4 +1,4 @@
-/** The dedicated worker that runs a broker. The file launch-broker.ts starts and controls this worker. */
+/** The entry point of a dedicated web worker that runs a broker. launch-broker.ts starts and controls this worker. */
 import { expose, transfer } from 'comlink';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';
 import { PeerPorts } from '../cluster/peer-ports.ts';

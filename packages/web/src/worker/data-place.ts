@@ -1,7 +1,4 @@
-/**
- * Decides where a broker stores its data in the browser: in the origin private file system (OPFS) or in IndexedDB.
- * Existing data stays where it is.
- */
+/** Decides where a broker stores its data in the browser: in the origin private file system (OPFS) or in IndexedDB. */
 import { hasIndexedDbVolume } from '@odradek/storage/indexeddb';
 import { canTakeOverOpfs, hasOpfs, hasOpfsVolume } from '@odradek/storage/opfs';
 

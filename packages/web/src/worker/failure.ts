@@ -1,4 +1,7 @@
-/** Converts a failure that the broker's web worker reports into an `Error` object for the web page. */
+/**
+ * In a browser, the broker runs in a web worker, which reports its failures to the page. This file converts such a
+ * report into an `Error`.
+ */
 import { VolumeError, type VolumeErrorKind } from '@odradek/ports';
 import type { Failure } from './control.ts';
 

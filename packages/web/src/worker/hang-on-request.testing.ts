@@ -1,4 +1,7 @@
-/** For tests: lets the page send a message that makes this worker hang or throw an uncaught error. */
+/**
+ * Lets tests simulate a failure in a web worker. After the worker has called `hangOnRequest`, the page can send it a
+ * message that makes it hang or throw an uncaught error.
+ */
 export function hangOnRequest(): void {
   globalThis.addEventListener(
     'message',

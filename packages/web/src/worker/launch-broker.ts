@@ -1,6 +1,5 @@
 /**
- * Starts and ends a worker that runs a broker for a page. This module also opens connections to the broker. When the
- * worker ends, this module closes these connections, because some browsers would leave them open.
+ * Starts a broker in a web worker, and returns an object through which the page can connect to the broker and stop it.
  */
 import { TransportError, type Clock, type Dial } from '@odradek/ports';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';
@@ -52,6 +51,7 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
     if (isOver) return;
     isOver = true;
     worker.terminate();
+    // Some browsers would leave the connections to a terminated worker open.
     clients.end(() => true);
     options.onOver?.();
     resolveOver();

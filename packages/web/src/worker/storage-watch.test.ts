@@ -1,6 +1,6 @@
 /**
- * Tests that a broker in a browser considers its storage unusable in two cases: the storage is closed, or several
- * attempts to read fail in a row.
+ * Tests that a broker running in a browser treats its storage as unusable if the storage has been closed, or if several
+ * consecutive reads fail.
  */
 import { VolumeError, type Clock, type Volume, type VolumeErrorKind } from '@odradek/ports';
 import { expect, it } from 'vitest';

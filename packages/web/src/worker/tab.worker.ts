@@ -1,6 +1,6 @@
 /**
- * Several browser tabs can share one broker. share-broker.ts starts this worker in each of these tabs. Only one of the
- * workers, called the leader, runs the broker for all tabs. The other workers wait until they can take over.
+ * When several browser tabs share one broker (share-broker.ts), each tab starts this web worker. One of the workers,
+ * called the leader, runs the broker. The others stand by to take over.
  */
 import { VolumeError } from '@odradek/ports';
 import { expose } from 'comlink';

@@ -1,6 +1,5 @@
 /**
- * Reads a znode from a ZooKeeper server, and writes the znode to Odradek. The copy keeps the versions, timestamps and
- * ACL of the original.
+ * Copies znodes from a ZooKeeper server to Odradek. Each copy keeps the versions, timestamps and ACL of the original.
  */
 import type { AclEntry } from '@odradek/quorum';
 import { ANY_VERSION, Code, OpCode } from '../wire/codes.ts';

@@ -1,7 +1,7 @@
 /**
- * Odradek's brokers can act as ZooKeeper servers, and the broker that leads the metadata quorum then plays the role of
- * ZooKeeper's leader. This file implements that role. It executes the operations that the brokers forward to the
- * leader, such as writes and session renewals. These operations are known as calls (calls.ts).
+ * Odradek's brokers can act as ZooKeeper servers. This file implements the role of the ZooKeeper leader, which runs on
+ * the broker that leads the metadata quorum. It executes "calls" (calls.ts): the operations that brokers forward to it,
+ * such as writes and session renewals.
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
- * Odradek stores znodes in its metadata tree, which also holds the cluster's metadata. This file converts a write
- * request from a ZooKeeper client into an operation on that tree.
+ * Odradek stores znodes in the same tree as the cluster's metadata. This file converts a write request from a ZooKeeper
+ * client into an operation on that tree.
  */
 import type { TreeOp } from '@odradek/quorum';
 import { toStoredAcl } from '../access/acls.ts';

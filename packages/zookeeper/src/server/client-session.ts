@@ -1,6 +1,6 @@
 /**
- * Serves the requests of a ZooKeeper session while it uses one connection. If the client resumes the session on another
- * connection, that connection gets its own `ClientSession`.
+ * Serves the requests that a ZooKeeper client sends over one connection. A ZooKeeper session can outlive its
+ * connection: when the client reconnects and resumes the session, a new `ClientSession` takes over.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Session, TreeNode } from '@odradek/quorum';

@@ -1,6 +1,6 @@
 /**
- * Declares the types for ZooKeeper requests that a broker answers locally, from its own copy of the metadata tree. That
- * tree holds the znodes as well as the cluster's metadata.
+ * Declares the types for ZooKeeper requests that a broker answers locally, from its own copy of the znodes. The broker
+ * has this copy because znodes are stored in the same tree as the cluster's metadata.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';

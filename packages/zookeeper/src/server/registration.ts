@@ -1,6 +1,6 @@
 /**
- * Registers this server's addresses in the znode /zookeeper/config. ZooKeeper clients such as Curator read this znode
- * to get the addresses of all servers.
+ * Each broker can run a ZooKeeper server. This module registers that server's addresses in the znode /zookeeper/config,
+ * where ZooKeeper clients such as Curator look up the addresses of all servers.
  */
 import { utf8Encode } from '@odradek/protocol';
 import { callOf, CallKind } from '../leader/calls.ts';

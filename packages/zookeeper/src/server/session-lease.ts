@@ -1,7 +1,7 @@
 /**
- * Keeps a ZooKeeper client's session alive by asking the leader of the metadata quorum to renew it. Each renewal lasts
- * for one session timeout. This server responds to the client only while enough of that time is left (`mayRespond`), so
- * that the client notices a lost connection before the leader can expire its session and give its locks to others.
+ * Keeps a ZooKeeper client's session alive. The leader of the metadata quorum expires any session that is not renewed
+ * within its timeout. While the client is active, the server to which it is connected uses this class to send renewals
+ * to the leader.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';
@@ -50,6 +50,9 @@ export class SessionLease {
   }
 
   /**
+   * Whether the server may respond to the client now. It holds responses back when the session is not renewed in time,
+   * so that the client notices a lost connection before the leader expires the session and gives its locks to others.
+   *
    * After any response, the client assumes that its session will last for another two thirds of the timeout. To keep
    * that true, the server may respond only during the first third, counted from when it sent the last renewal that the
    * leader has confirmed.

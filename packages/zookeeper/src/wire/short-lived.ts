@@ -1,7 +1,7 @@
 /**
- * Copies small byte arrays into a larger shared buffer, because allocating a buffer for each copy would cost more than
- * all the other work for a request. Do not keep a copy for long: as long as it is referenced, the whole shared buffer
- * stays in memory.
+ * Makes cheap copies of small byte arrays by placing many copies in one shared buffer. Allocating a separate buffer for
+ * each copy would take longer than the rest of handling a ZooKeeper request. Do not keep a copy for long, because it
+ * keeps the whole shared buffer in memory.
  */
 const BUFFER_BYTES = 8 * 1024;
 const COPY_BYTES_MAX = 1024;

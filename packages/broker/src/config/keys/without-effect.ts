@@ -1,7 +1,7 @@
 /**
- * Configuration keys that have no effect in Odradek, but occur in the configuration files that come with Kafka. The
- * broker accepts these keys, so that Kafka's files work unchanged. For these keys, the broker only checks the values
- * and logs a warning. If ignoring a key could do damage, the broker refuses the key instead (unsupported-keys.ts).
+ * Lists configuration keys that have no effect in Odradek. The broker accepts them so that the configuration files that
+ * come with Kafka work unchanged, but it only validates their values and logs a warning. Keys that would be dangerous
+ * to ignore are rejected instead (unsupported-keys.ts).
  */
 import { atLeast, int, list, listOf, string } from '../key.ts';
 import type { ConfigKey } from '../key.ts';

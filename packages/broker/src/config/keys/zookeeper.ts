@@ -1,6 +1,6 @@
 /**
- * Defines the settings with which a broker serves ZooKeeper's clients. These are not the `zookeeper.*` settings that
- * Kafka 3 used to connect to ZooKeeper.
+ * A broker can run an embedded server for ZooKeeper clients. This file defines the `zookeeper.*` settings of that
+ * server. They are not the settings with the same prefix that Kafka 3 used to connect to ZooKeeper.
  */
 import { atLeast, between, int, list, password, string } from '../key.ts';
 

@@ -1,4 +1,7 @@
-/** Tests several clients reading the same partition through a gateway, which is a proxy in front of a Kafka cluster. */
+/**
+ * A gateway is a proxy in front of a Kafka cluster. These tests check how it serves several clients that read the same
+ * partition.
+ */
 import { ManualClock } from '@odradek/ports/testing';
 import {
   BatchView,

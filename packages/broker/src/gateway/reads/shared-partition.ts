@@ -1,8 +1,7 @@
 /**
- * Lets all clients of a gateway share the records fetched from a partition. A gateway is a proxy between WebSocket
- * clients and a Kafka cluster. When the gateway has fetched records for one client, it caches them for a while. Other
- * clients then get these records without another request to the cluster. When several clients wait for new records,
- * they share one fetch request from the gateway to the cluster (tail.ts).
+ * A gateway is a proxy between WebSocket clients and a Kafka cluster. This class lets the clients that read the same
+ * partition share the gateway's fetches. Records fetched for one client are cached for a while and served to the
+ * others. Clients that are waiting for new records share a single fetch request to the cluster (tail.ts).
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Checks the access rights for OffsetFetch. The client needs the DESCRIBE permission on each group and each topic. A
- * request has a list of groups, each with a list of topics. The response contains an error for each group and each
- * topic on which the client lacks this permission.
+ * Authorizes OffsetFetch requests. A request lists groups and, for each group, topics. The client needs the DESCRIBE
+ * permission on each of these groups and topics. Where it lacks the permission, the response contains an error for that
+ * group or topic.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { Operation, ResourceType } from '../acl.ts';

@@ -1,6 +1,6 @@
 /**
- * Creates the broker's side of a SASL mechanism (PLAIN, SCRAM or OAUTHBEARER). Each mechanism gets what it needs to
- * check credentials, for example the stored users.
+ * Creates the server side of a SASL mechanism (PLAIN, SCRAM or OAUTHBEARER), and supplies it with what it needs to
+ * verify a login, such as the stored user credentials.
  */
 import type { CreateTokenVerifier, Cryptography, Random } from '@odradek/ports';
 import { bytesToBase64 } from '@odradek/protocol/sasl';

@@ -1,6 +1,7 @@
 /**
- * A clock for simulations. It jumps from one deadline to the next, and runs one timer in each step. Timers always run
- * in the same order, so a run can be repeated exactly.
+ * A simulated clock. Instead of waiting, each call to `step` advances the time to when the next timer is due, and runs
+ * that timer. Timers that are due at the same time run in the order in which they were set, so a simulation can be
+ * repeated exactly.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

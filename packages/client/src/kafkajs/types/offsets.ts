@@ -1,6 +1,6 @@
 /**
- * KafkaJS's types for topics, partitions and offsets. Offsets are decimal strings. As a committed offset, `"-1"` means
- * that nothing is committed.
+ * KafkaJS's types for topics, partitions and offsets. Offsets are decimal strings. A committed offset of `"-1"` means
+ * that no offset has been committed.
  */
 
 export type TopicPartition = { topic: string; partition: number };

@@ -1,7 +1,6 @@
 /**
- * Stores the states of share partitions in memory, for tests. Tests can delay writes and make them fail. After the new
- * leader of a partition has read the state, this class refuses any write from an earlier leader, as a real share
- * coordinator does.
+ * A fake `SharePersister` that keeps the state of share partitions in memory instead of sending it to the share
+ * coordinator. Tests can delay its writes or make them fail.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { MemoryPersister } from '../memory-persister.ts';
@@ -33,6 +32,7 @@ export class TestPersister implements SharePersister {
     const outcome = this.holdsWrites
       ? await new Promise<WriteOutcome>((resolve) => this.#held.push(resolve))
       : 'stored';
+    // Like a real share coordinator, refuse writes from earlier leaders once a new leader has read the state.
     if (write.leaderEpoch < this.#leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
     if (outcome !== 'refused') await this.#states.write(key, write);
     return outcome === 'stored' ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE;

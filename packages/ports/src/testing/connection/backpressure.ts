@@ -1,6 +1,6 @@
 /**
- * Tests a connection whose receiver does not read. The connection must slow the sender down. If the sender calls
- * `destroy`, the connection must drop the bytes that are still queued.
+ * Tests backpressure on a connection: when the receiver stops reading, the sender must be told to wait. Also tests that
+ * destroying the connection drops the bytes that are still queued for sending.
  */
 import { expect, it } from 'vitest';
 import { nextTurn, patternBytes, Recorder } from './recorder.ts';

@@ -1,6 +1,7 @@
 /**
- * The connection tests that only need to run once, for example because both ends send at the same time. The other
- * tests in this folder make one end the sender and the other the receiver, so they run twice, once in each direction.
+ * Part of the test suite for implementations of `Connection`. The other tests in this folder have a sending and a
+ * receiving end, and run once in each direction. For the tests in this file, one run is enough, for example because
+ * both ends send at the same time.
  */
 import { expect, it } from 'vitest';
 import type { Connection } from '../../transport.ts';

@@ -1,5 +1,6 @@
 /**
- * Tests how a volume (a broker's file storage) replaces the whole content of a small file, and how it removes files.
+ * Tests two operations of a volume (a broker's file storage): replacing the whole content of a small file, and removing
+ * a file.
  */
 import { describe, expect, it } from 'vitest';
 import { expectSameBytes, pattern, text, type VolumeSubject } from './subject.ts';

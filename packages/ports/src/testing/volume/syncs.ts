@@ -1,6 +1,6 @@
 /**
- * Tests when the promise returned by a file's `sync` method settles. For the data that must survive a crash after a
- * `sync`, see the tests in crashes.ts.
+ * Tests that a file's `sync` method waits for earlier appends, and that it completes even while other appends and syncs
+ * are running. Whether synced data survives a crash is tested in crashes.ts.
  */
 import { describe, expect, it } from 'vitest';
 import { bytes, pattern, whole, type VolumeSubject } from './subject.ts';
