@@ -49,9 +49,10 @@ What the profiles show:
   for most of the time.
 - **Three replicas** are three processes on the same cores. Each of them receives, checks and writes every byte, and the
   leader also sends it twice. So a byte costs more than three times the CPU time that it costs with one replica.
-- **10,000 partitions** keep the broker's main thread busy, and no single part dominates. On this disk, the file calls
-  are a large part of the creation, but a small part of the start. The start is limited by the broker's own code: it
-  opens every log before it accepts clients.
+- **10,000 partitions** keep the broker's main thread busy, and no single part dominates. After a kill, the broker
+  begins a new leader epoch in every partition, and reads, checks and flushes every log. Only then does it accept
+  clients. V8 compiles the code and collects garbage in other threads, which compete with the main thread for the two
+  cores. Node's option \`--v8-pool-size=1\` reduces this competition.
 `;
 };
 
