@@ -1,10 +1,9 @@
-// Checks whether a change has broken a package:
+// Type-checks packages and runs their unit tests, to find out whether a change has broken them:
 //
 // npm run check [-- package... | --since REV] [--all]
 //
-// The script checks the types and runs the unit tests of the named packages. Without names, the script checks the
-// packages that have changed since HEAD or REV. With --all, the script also runs the slow unit tests. The exit code is
-// 1 if a check fails, and 2 for invalid arguments.
+// If no packages are named, it checks those that have changed since REV (by default HEAD). --all includes the slow unit
+// tests. The exit code is 1 if a check fails, and 2 for invalid arguments.
 import { parseArgs } from 'node:util';
 import { areas, changedPaths } from './check/areas.mjs';
 import { skippedTests } from './check/slow-tests.mjs';

@@ -1,5 +1,5 @@
-// Keeps the total results of each campaign in docs/campaign.jsonl, one line per campaign. A campaign is a test or
-// simulation that is run again and again with new seeds, and each of these runs is called a turn.
+// A campaign is a test or simulation that is run repeatedly with new seeds. Each run is called a turn. This module adds
+// up the results of the turns and stores the totals in docs/campaign.jsonl, one line per campaign.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';

@@ -1,7 +1,7 @@
 /**
- * Measures how much TLS reduces a producer's throughput with Odradek, optionally with Apache Kafka, and with a baseline
- * server that discards the data. These servers differ in speed even without TLS, so compare the percentage that each
- * one loses rather than the throughput itself.
+ * Measures how much TLS reduces a producer's throughput. The servers under test are Odradek, a baseline server that
+ * discards the data, and optionally Apache Kafka. They differ in speed even without TLS, so compare the percentage that
+ * each one loses rather than the throughput itself.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Tests that a broker in the browser keeps its records across a restart. The test calls `openBus`, which starts the
- * broker with the default storage and web worker, and returns a client that is connected to it (the "bus"). `npm test`
- * runs this test in every browser.
+ * Tests that a broker in the browser keeps its records across a restart. `openBus` starts the broker, here with the
+ * default storage and web worker, and returns a "bus": a client that is connected to this broker. `npm test` runs this
+ * test in every browser.
  */
 import { openBus } from '@odradek/web/bus';
 import type { TabBus } from '@odradek/web/bus';

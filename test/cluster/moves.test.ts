@@ -1,6 +1,6 @@
 /**
- * Tests how replicas move to a new broker while clients write. Also tests a follower that returns after a long time.
- * While it was down, it missed many records, several leader changes and the deletion of a topic.
+ * Tests the reassignment of replicas to a new broker while clients write. Also tests that a follower catches up after a
+ * long downtime, during which it missed many records, several leader changes and the deletion of a topic.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

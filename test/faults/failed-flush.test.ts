@@ -1,7 +1,7 @@
 /**
  * Tests a broker whose disk fails once and then works again. After a failed fsync, the operating system may discard the
- * unwritten data, although the next fsync succeeds. So the broker must never acknowledge the affected records. The
- * partition of these records goes offline, and all other partitions continue.
+ * unwritten data, so a later successful fsync does not prove that the data is on disk. The broker must therefore never
+ * acknowledge the affected records. It takes their partition offline and keeps serving all other partitions.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

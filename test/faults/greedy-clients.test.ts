@@ -1,7 +1,7 @@
 /**
- * Tests clients that follow the protocol but use too many resources. These clients leave their responses unread, send
- * requests without pause, or keep idle connections open. The broker must limit the memory and the time that it spends
- * on these clients. The broker must also serve other clients without delay.
+ * Tests how the broker copes with clients that follow the protocol but use too many resources: they leave responses
+ * unread, send requests nonstop, or keep idle connections open. The broker must limit the memory and time that it
+ * spends on them, and keep serving other clients without delay.
  */
 import {
   FrameReader,

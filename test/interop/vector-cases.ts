@@ -1,5 +1,5 @@
 /**
- * Generates the inputs with which vectors.test.ts compares Odradek's client with Apache Kafka's Java classes. A
+ * Generates the inputs for vectors.test.ts, which compares Odradek's client with Apache Kafka's Java classes. A
  * `KeyCase` is a record key, for comparing hashes. A `GroupCase` is a consumer group that goes through up to four
  * rebalances ("rounds"), for comparing partition assignments.
  */

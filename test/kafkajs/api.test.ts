@@ -1,7 +1,7 @@
 /**
- * Tests `odradek/kafkajs`, Odradek's replacement for KafkaJS. The replacement has the same API as KafkaJS. These tests
- * cover features that KafkaJS does not have, and failures that applications have to handle. side-by-side.test.ts
- * compares the replacement with KafkaJS.
+ * Tests `odradek/kafkajs`, Odradek's implementation of the KafkaJS API. These tests cover features that the original
+ * KafkaJS lacks, and failures that applications have to handle. The comparison with the original is in
+ * side-by-side.test.ts.
  */
 import { AssignerProtocol, Kafka } from 'odradek/kafkajs';
 import type {

@@ -1,7 +1,7 @@
 /**
- * Bundles the test application (application.ts) for Node or for a page. A bundle contains either KafkaJS or
- * `odradek/kafkajs`, which is a replacement for KafkaJS. To use the replacement, the bundler changes only the import of
- * `kafkajs`.
+ * Bundles the test application (application.ts) for Node or for a web page. The application is written for KafkaJS. To
+ * run it with Odradek's replacement instead, the bundler rewrites its import of `kafkajs` to `odradek/kafkajs` and
+ * leaves the rest of the source unchanged.
  */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';

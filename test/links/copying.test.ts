@@ -1,6 +1,6 @@
 /**
- * A link is a part of the broker that copies topics between this cluster and another cluster. This file tests how a
- * link copies topics from the other cluster, and how it copies the committed offsets of consumer groups.
+ * Tests cluster links. A link runs in a broker, and copies topics and the committed offsets of consumer groups from
+ * another cluster (the source) to the broker's own cluster.
  */
 import { createLink, deleteLink, describeLinks } from '@odradek/client/links';
 import { inlineFiles } from '@odradek/node';

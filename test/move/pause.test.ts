@@ -1,7 +1,7 @@
 /**
- * Tests the pause in `odradek move`, the command that moves topics to a new cluster. Before clients switch to the new
- * cluster, the command pauses the topics in the old one. Writes then have to wait, except that an open transaction can
- * still add records and end. If the switch is cancelled, producers and consumers must continue in the old cluster.
+ * `odradek move` moves topics to a new cluster, and pauses them in the old cluster before clients switch over. These
+ * tests check that writes wait during the pause, but that an open transaction can still add records and finish. They
+ * also check that producers and consumers continue in the old cluster if the switch is cancelled.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

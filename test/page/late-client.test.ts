@@ -1,7 +1,7 @@
 /**
- * Tests that lazy loading of the client library survives network failures. A page calls `openBus` to start a broker in
- * a worker and connect to it. Only then are the worker's code and most of the client library downloaded. If the
- * download of the library fails, `openBus` must retry it. Once all code is loaded, the page must work offline.
+ * Tests that lazy loading of the client library survives network failures. Most of the library is not downloaded until
+ * a page calls `openBus`, which starts a broker in a web worker and connects to it. If that download fails, `openBus`
+ * must retry it. Once all code is loaded, the page must work offline.
  */
 import { expect, it } from 'vitest';
 import { findChromium } from '../support/chromium.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements a member of a share group, for use in tests and benchmarks. The member sends the requests of KIP-932
- * directly, without a client library. So each member needs little processor time, and a test can run many members. A
- * member can also stop without leaving the group, like a killed process.
+ * A lightweight member of a share group (KIP-932), for tests and benchmarks. It sends protocol requests directly,
+ * without a client library, so it needs little CPU time and a test can run many instances. It can also simulate a
+ * killed process by stopping without leaving the group.
  */
 import type { Endpoint } from '@odradek/ports';
 import {

@@ -1,7 +1,7 @@
 /**
- * A Vite plugin that speeds up the tests in Node. It compiles all modules except test files into .cache/compiled, from
- * where Node imports them directly. Without the plugin, Vitest would transform two thousand modules in each run.
- * Vitest's output also runs more slowly, because every use of an imported name calls a getter.
+ * A Vite plugin that speeds up the tests in Node. Normally, Vitest would transform two thousand modules in each run,
+ * and the transformed code would be slower, because every use of an imported name calls a getter. This plugin instead
+ * compiles all modules except test files into .cache/compiled, and Node imports them directly from there.
  */
 import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Measures the memory that a broker process uses after a garbage collection. The resident size alone is less exact,
- * because it includes memory that is no longer needed. Node's inspector starts the collection, so the process must run
- * with the flag `--inspect=0`.
+ * Measures the memory usage of a broker process. It first forces a garbage collection, because the resident size would
+ * otherwise include memory that is no longer needed. The collection is triggered through Node's inspector, so the
+ * broker must be started with `--inspect=0`.
  */
 import WebSocket from 'ws';
 import type { BrokerProcess } from './broker-process.ts';

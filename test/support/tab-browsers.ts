@@ -1,7 +1,7 @@
 /**
- * Starts Chromium or Firefox for tests that share storage between several tabs, and for tests that freeze a tab. In a
- * frozen tab, the page and its workers are paused. If a test needs other browser features, it uses
- * persistent-browser.ts and runs only in Chromium.
+ * Gives tests one small interface to Chromium and Firefox: a test can open several tabs that share storage, run code in
+ * a tab, freeze a tab (pause its page and workers), and kill the browser. Tests that need more than this use
+ * persistent-browser.ts, which supports only Chromium.
  */
 import type { Page } from 'playwright-core';
 import { findWholeChromium } from './chromium.ts';

@@ -1,6 +1,5 @@
 /**
- * Opens one page in WebKit, the engine of Safari, on a virtual display. The test cannot control the page once it is
- * open. Remote control would require WebKitWebDriver, and with that driver the browser stores nothing on disk.
+ * Lets a test open a web page in WebKit, the engine of Safari, on a virtual display.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -23,7 +22,10 @@ export const findWebKit = (): string | undefined =>
     .map((folder) => join(LIBRARIES, folder, 'webkit2gtk-4.1/MiniBrowser'))
     .find((path) => existsSync(path));
 
-/** Opens a page in a new browser with an empty profile. */
+/**
+ * Opens a page in a new browser with an empty profile. The caller cannot control the page once it is open: that would
+ * require WebKitWebDriver, and with that driver the browser stores nothing on disk.
+ */
 export async function openWebKit(url: string): Promise<AsyncDisposable> {
   const screen = spawn('Xvfb', ['-displayfd', '3', '-nolisten', 'tcp'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],

@@ -1,7 +1,6 @@
 /**
- * Runs clients that contend for one lock. Each client is a separate process that uses kazoo, a ZooKeeper library for
- * Python. This module also collects the history of each client. A history lists events, such as acquiring or releasing
- * the lock.
+ * Runs clients that contend for one lock, and collects each client's history: a list of events such as acquiring or
+ * releasing the lock. Each client is a separate process that uses kazoo, a ZooKeeper library for Python.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';

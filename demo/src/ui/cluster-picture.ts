@@ -1,7 +1,7 @@
 /**
- * The demo is a board with cards, stored in one partition. This element draws the cluster behind it: the brokers, the
- * open browser tabs, and the records that are being replicated. The picture shows which broker leads the partition and
- * which followers are in sync.
+ * The demo is a board of cards, which is stored in one partition. This element draws the cluster that hosts the
+ * partition: the brokers, the open browser tabs, and the records that are being replicated. It also shows which broker
+ * is the leader and which followers are in sync.
  */
 import { html, nothing, svg } from 'lit';
 import type { SVGTemplateResult, TemplateResult } from 'lit';

@@ -1,7 +1,7 @@
 /**
- * Shows a form that connects the demo's task board to a server by putting the server's address into the page's URL.
- * Once a server is chosen, two links replace the form: one opens the server's web console, and the other switches back
- * to the local board, which exists only in this browser.
+ * Shows a form for connecting the demo's task board to a server. Submitting the form puts the server's address into the
+ * page's URL. Two links then replace the form: one opens the server's web console, and the other switches back to the
+ * local board, which exists only in this browser.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

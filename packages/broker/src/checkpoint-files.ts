@@ -1,7 +1,7 @@
 /**
- * Reads, writes and verifies Kafka's offset checkpoint files, for example `log-start-offset-checkpoint`. An undetected
- * disk error in such a file could increase a log start offset, and the broker would then delete valid records. Kafka's
- * format has no checksums, so Odradek keeps them in a separate file.
+ * Reads and writes Kafka's offset checkpoint files, such as `log-start-offset-checkpoint`, and verifies them with
+ * checksums. Without this check, a corrupted file could raise a log start offset and make the broker delete valid
+ * records. The checksums are kept in a separate file, because Kafka's format has no place for them.
  */
 import {
   decodeOffsetCheckpoints,

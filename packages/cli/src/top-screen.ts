@@ -1,6 +1,6 @@
 /**
- * Formats the rates that `odradek top` shows, such as records per second. Output that goes to a terminal consists of
- * tables. Output that goes to a file has one line for each topic, group or broker.
+ * Formats the rates that `odradek top` shows, such as records per second: as tables for a terminal, or as one line per
+ * topic, group or broker for a file.
  */
 import { formatBytes, plural } from './messages.ts';
 import type { Style } from './style.ts';

@@ -1,7 +1,8 @@
 /**
- * Tests the client's state machines for group membership and for heartbeats. Classic groups and groups with a newer
- * protocol (KIP-848, KIP-932) have different state machines. The tests send every event in every state, and compare the
- * next states with a table. If the table has no entry for an event, the state must ignore the event.
+ * Tests three state machines of the client: one for membership in a classic group, one for membership in a group whose
+ * partitions the broker assigns (KIP-848, KIP-932), and one for heartbeats. The tests send every event in every state,
+ * and compare the results with a table of expected transitions. An event that the table does not list for a state must
+ * be ignored in that state.
  */
 import { describe, expect, it } from 'vitest';
 import { heartbeatMachine } from './consumer/heartbeat.machine.ts';

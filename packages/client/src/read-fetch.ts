@@ -1,6 +1,6 @@
 /**
- * Fetches records for `readTopic`, which reads without a consumer group. In each round, this module sends one request
- * to every leader at the same time. A broker without new records waits for up to `maxWaitMs` before it answers.
+ * Sends the Fetch requests for `readTopic`, which reads a topic without a consumer group. Each call of `fetchRound`
+ * fetches once from the leaders of the given partitions, in parallel and with one request per broker.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
@@ -22,6 +22,7 @@ export interface FetchOptions {
   readonly topic: string;
   readonly lane: string;
   readonly signal?: AbortSignalLike;
+  /** How long a broker that has no new records may wait before it answers. */
   readonly maxWaitMs?: number;
   readonly maxBytes?: number;
   readonly partitionMaxBytes?: number;

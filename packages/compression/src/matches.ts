@@ -1,7 +1,8 @@
 /**
- * The code that LZ4 and snappy share. Both formats split data into literals (bytes that are stored as they are) and
- * matches (repetitions of bytes at most 64 KiB back), and each encodes them in its own way. This module finds matches
- * during compression, and has the functions that copy literals and matches.
+ * Code shared by the LZ4 and snappy codecs. Both formats describe data as a sequence of literals and matches, and
+ * differ in how they encode them. A literal is a run of bytes stored unchanged, and a match refers to bytes that
+ * occurred at most 64 KiB earlier. This module has the functions that find matches, and those that copy literals and
+ * matches.
  */
 
 /** In both formats a shorter match would save nothing. */

@@ -1,7 +1,7 @@
 /**
- * Manages one group whose members use the classic protocol (JoinGroup and SyncGroup). The group first checks each
- * request. Then it updates its list of members, and sends an event to its state machine (group.machine.ts). The state
- * machine runs actions that send the responses and write records to the log.
+ * Manages one group that uses the classic protocol (JoinGroup and SyncGroup). `Group` validates each request, updates
+ * the list of members, and sends an event to the group's state machine (group.machine.ts). The machine's actions then
+ * send the responses and write the group's metadata to __consumer_offsets.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { readClassicAssignment, withoutTopics } from './consumer-groups/consumer-protocol.ts';

@@ -1,7 +1,7 @@
 /**
- * Handles static members that return to a stable group (KIP-345). A returning member gets a new member id, and the
- * group does not rebalance. The group uses the new id only after the coordinator has written the id to
- * __consumer_offsets.
+ * When a static member (KIP-345) rejoins a stable group, it gets a new member id without a rebalance. The coordinator
+ * must write the new id to __consumer_offsets before the group can use it. This module holds the members that are
+ * waiting for that write.
  */
 import type { JoinGroupReply, JoinGroupRequest, RequestContext } from './messages.ts';
 import type { GroupMetadata } from './records/records.ts';

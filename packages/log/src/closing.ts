@@ -1,6 +1,6 @@
 /**
- * Closes and deletes logs. After a clean close, the broker can trust the log's files at its next start. After an
- * unclean close, the broker checks and repairs the files at its next start.
+ * Closes and deletes logs. A clean close first syncs the log and saves its state, so the broker can trust the log's
+ * files at its next start. Without a clean close, the broker has to check and repair them.
  */
 import { LogClosedError } from './errors.ts';
 import { saveIndexes } from './indexes.ts';

@@ -1,8 +1,9 @@
 /**
- * Decides whether invalid bytes at the end of a log can be cut off after a crash. Such bytes have one of two causes:
+ * Decides whether invalid bytes at the end of a log can be truncated after a crash. That depends on their cause:
  *
- * - A torn write: the crash interrupted a write. The bytes can be cut off.
- * - Damage: the bytes were once complete records. The bytes must stay, because a cut would lose acknowledged records.
+ * - A torn write: the crash interrupted a write. Truncating is safe.
+ * - Damage: complete records were corrupted later. The bytes must stay, because truncating them would lose acknowledged
+ *   records.
  */
 import { BATCH_HEADER_BYTES, BatchView, MAGIC_V2, isCrcValid } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';

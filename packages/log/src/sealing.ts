@@ -1,8 +1,7 @@
 /**
- * Rolls the log to a new segment and seals the old one. The new segment accepts batches immediately, while sealing runs
- * in the background: it syncs the old segment, and writes its indexes and a snapshot of the producer state. The
- * recovery point moves past a segment only after it is sealed, so every segment below the recovery point has all its
- * files on disk.
+ * Rolls the log to a new segment and seals the old one. Sealing means syncing the segment to disk, then writing its
+ * indexes and a snapshot of the producer state. It runs in the background, so the new segment accepts batches
+ * immediately.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
@@ -88,7 +87,7 @@ export async function saveLeaderEpochs(log: LogState): Promise<void> {
 
 /**
  * After a crash, only the log from this offset on needs to be checked. Below it, the bytes and the files derived from
- * them are synced.
+ * them are synced: the recovery point moves past a segment only after that segment is sealed.
  */
 export function recoveryPointOf(log: LogState): Offset {
   if (log.savedEpochsRevision === log.epochs.revision) {

@@ -1,7 +1,6 @@
 /**
- * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry holds a timestamp and an offset.
- * The timestamp is the largest one in the segment up to that offset. So the last entry has the largest timestamp of the
- * whole segment. A missing or damaged index is rebuilt from the log.
+ * The time index of a segment (`.timeindex`) maps timestamps to offsets. Each entry pairs an offset with the largest
+ * timestamp that occurs in the segment up to that offset. A missing or damaged index is rebuilt from the log.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
@@ -66,6 +65,7 @@ export class TimeIndex {
     return this.#entries.used;
   }
 
+  /** Once the segment is complete, the last entry has the largest timestamp of the whole segment. */
   get last(): TimestampOffset | undefined {
     return this.count === 0 ? undefined : this.entry(this.count - 1);
   }

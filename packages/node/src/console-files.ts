@@ -1,6 +1,6 @@
 /**
- * Serves the files of the web console, which shows and manages the cluster. scripts/build-console.mjs creates these
- * files. Clients that do not accept HTML, such as curl, receive a list of the broker's HTTP paths as plain text.
+ * Serves the static files of the web console, the user interface for viewing and managing the cluster. The files are
+ * built by scripts/build-console.mjs.
  */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -52,6 +52,7 @@ interface ServedFile {
 }
 
 export interface ConsoleHandlers {
+  /** Serves the console's HTML page. Clients such as curl get a plain-text list of the broker's HTTP paths instead. */
   readonly page: HttpHandler;
   /** Serves every path below CONSOLE_PATH. */
   readonly file: HttpHandler;

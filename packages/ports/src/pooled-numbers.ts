@@ -1,7 +1,6 @@
 /**
- * Hands out random 32-bit numbers from a pool that is refilled with a single system call. One call per number would be
- * slower, because the call's overhead exceeds the time to generate four bytes. Each number is erased from the pool as
- * it is handed out.
+ * Hands out random 32-bit numbers from a pool that is refilled with a single system call. This is faster than one call
+ * per number, because a call's overhead is greater than the cost of generating four random bytes.
  */
 import type { Random } from './random.ts';
 
@@ -16,6 +15,7 @@ export function pooledNumbers(fill: (pool: Uint32Array<ArrayBuffer>) => void): R
       next = 0;
     }
     const number = pool[next]!;
+    // Each number is erased from the pool as it is handed out.
     pool[next++] = 0;
     return number;
   };

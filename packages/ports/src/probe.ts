@@ -1,7 +1,7 @@
 /**
- * A probe receives internal events of a broker. The simulator uses probes to check that a cluster never breaks its
- * rules, for example that no acknowledged record is lost. Brokers in production have no probe, because no configuration
- * key adds one.
+ * A probe observes the internal events of a broker. The simulator uses probes to check a cluster's invariants, for
+ * example that no acknowledged record is lost. A probe cannot be enabled through configuration, so brokers in
+ * production have none.
  */
 
 /** A partition and the node that reports about it. The metadata log is a partition, too. */

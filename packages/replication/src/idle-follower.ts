@@ -1,7 +1,7 @@
 /**
- * Decides whether a partition's leader has nothing new to send to a follower. Such a follower is called idle. The
- * leader may skip the partition when it answers an idle follower's fetch request, because processing the partition
- * would only update the time of the follower's last fetch.
+ * Decides whether a follower is idle on a partition, which means that the leader has nothing new to send to it. The
+ * leader can then skip that partition in the follower's fetch requests: processing it would change nothing except the
+ * time of the last fetch.
  */
 import type { FollowerFetch } from './follower-progress.ts';
 import { leadershipOf, type ReplicaState } from './replica-state.ts';

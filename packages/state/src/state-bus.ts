@@ -1,6 +1,6 @@
 /**
- * Declares the subset of a bus that tables and views need to compute their state from the records of a topic. A bus is
- * an application's connection to its topics, as returned by `openBus` or `connect`.
+ * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. This package's tables and
+ * views compute their state from the records of a topic, and `StateBus` is the part of a bus that they need for this.
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';

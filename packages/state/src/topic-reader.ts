@@ -1,6 +1,6 @@
 /**
- * Reads a topic with one consumer, and passes the records to all tables and views that are computed from this topic. A
- * table holds the latest record of each key. A view holds state that is computed from all records.
+ * An application can derive tables (the latest record of each key) and views (state computed from all records) from a
+ * topic. This module reads the topic with a single consumer, and passes the records to all of its tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import { LogTruncated, NoOffset } from '@odradek/client/errors';

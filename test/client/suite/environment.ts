@@ -1,6 +1,6 @@
 /**
- * Describes where the client's tests run, and how they reach a broker. For example, the client runs in Node or in a web
- * page, and connects over TCP or WebSocket. This file imports nothing from Node, so that a web page can load the file.
+ * Defines `TestEnvironment`, which describes where the client's tests run (such as Node or a web page) and how they
+ * reach a broker (such as TCP or WebSocket). This file has no Node imports, so that web pages can load it too.
  */
 import type { ClientHost } from '@odradek/client';
 import type { Endpoint } from '@odradek/ports';

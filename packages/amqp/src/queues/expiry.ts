@@ -1,7 +1,6 @@
 /**
- * Removes expired messages from queues that have no consumers, and moves them to the dead-letter exchange. Applications
- * use such queues to delay messages: each message waits there until it expires. As in RabbitMQ, a message expires only
- * when it has reached the head of the queue.
+ * Moves expired messages from AMQP queues that have no consumers to the dead-letter exchange. Applications rely on this
+ * for delayed delivery: they publish a message to a queue that nobody consumes, where it waits until it expires.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
@@ -114,7 +113,10 @@ export class Expiry {
     return PAUSE_MS;
   }
 
-  /** Counts the expired messages at the head. `nextMs` is the time until the first other message expires. */
+  /**
+   * Counts the expired messages at the head of the queue. As in RabbitMQ, a message expires only when it has reached
+   * the head. `nextMs` is the time until the first other message expires.
+   */
   async #countExpired(
     { client }: Lease,
     { topic, settings }: Queue,

@@ -1,6 +1,7 @@
 /**
- * Declares `Feed`, the source from which a dispatcher (dispatcher.ts) takes the records that it distributes to AMQP
- * consumers. A feed reads a topic either through a share group or directly from the topic's partitions.
+ * Declares `Feed`, a source of records for AMQP consumers. A feed reads a topic, either through a share group or
+ * directly from its partitions. A dispatcher (dispatcher.ts) takes the records from the feed and distributes them among
+ * the consumers.
  */
 import type { ConsumerRecord } from '@odradek/client';
 

@@ -1,8 +1,8 @@
 /**
- * Cleans up AMQP queues and their data. Each queue is a Kafka topic that is read through a share group. Using the AMQP
- * server's own access rights, this module deletes:
+ * Odradek's AMQP server stores each queue in a Kafka topic and reads it through a share group. This module deletes the
+ * queues and data that are no longer needed:
  *
- * - an exclusive queue, when the connection that owns it has closed or the server of that connection has stopped
+ * - an exclusive queue, when the connection that owns it has closed, or the server that held the connection has stopped
  * - an auto-delete queue, when its last consumer has left
  * - the share group of a deleted queue
  * - acknowledged records in the topics that the server has created for queues
@@ -20,6 +20,7 @@ import { backlogOf, memberCountOf } from './share-offsets.ts';
 
 export interface UpkeepParts {
   readonly serverId: string;
+  /** The cleanup uses the AMQP server's own access rights. */
   readonly client: KafkaClient;
   readonly definitions: DefinitionLog;
   readonly queues: QueueCatalog;

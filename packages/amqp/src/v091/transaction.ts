@@ -1,7 +1,7 @@
 /**
- * A transaction on an AMQP 0-9-1 channel. The transaction buffers the client's published messages and the client's
- * acknowledgements until the client sends tx.commit. As in RabbitMQ, a commit is not atomic: if the server crashes
- * during the commit, the transaction might take effect only in part.
+ * A transaction on an AMQP 0-9-1 channel. It buffers the messages and acknowledgements that the client sends, until
+ * tx.commit arrives. As in RabbitMQ, a commit is not atomic: if the server crashes while committing, only part of the
+ * transaction may take effect.
  */
 import type { Command } from '../connection/commands.ts';
 import type { Socket } from '../connection/socket.ts';

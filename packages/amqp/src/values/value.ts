@@ -1,6 +1,7 @@
 /**
- * The values of AMQP 1.0, with their exact types. Every number keeps its type, because a JMS program would notice if it
- * sent an int and received a long. The values of AMQP 0-9-1 are a subset of the values of AMQP 1.0.
+ * Defines how AMQP values are represented in TypeScript. The representation follows the type system of AMQP 1.0, which
+ * also covers all values of AMQP 0-9-1. Numbers are tagged with their AMQP type, so that a JMS program that sends an
+ * int does not get a long back.
  */
 
 export type NumberType =

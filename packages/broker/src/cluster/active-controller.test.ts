@@ -1,7 +1,6 @@
 /**
- * Tests that the controller fences only those brokers that have stopped sending heartbeats, even if its own process is
- * suspended for a while or its timers always fire late. The tests use a simulated metadata quorum, which commits every
- * change that the controller proposes.
+ * Tests that the controller fences a broker that has stopped sending heartbeats, and no other broker. This must hold
+ * even if the controller's process is suspended for a while, or if its timers always fire late.
  */
 import { silentLogger } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';
@@ -16,6 +15,7 @@ import { ActiveController } from './active-controller.ts';
 
 const SESSION_MS = 9_000;
 
+/** Starts a controller with a simulated metadata quorum, which commits every change that the controller proposes. */
 const acting = async () => {
   const metadata = new MetadataLog();
   const clock = new ManualClock();

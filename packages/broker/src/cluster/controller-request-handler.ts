@@ -1,7 +1,6 @@
 /**
- * Answers the requests that brokers send to the controller, or returns NOT_CONTROLLER if this node is not the
- * controller. A broker may send requests only on its own behalf, so the broker id in a request must match the sender's
- * node id (the `from` parameter).
+ * Handles the requests that brokers send to the controller, such as registrations and heartbeats. If this node is not
+ * the active controller, it responds with NOT_CONTROLLER.
  */
 import {
   ErrorCode,
@@ -36,6 +35,10 @@ export interface ControllerRequestHandlerOptions {
 const storageOf = ({ logDirs, incarnationId }: BrokerRegistrationRequest) =>
   logDirs[0] ?? incarnationId;
 
+/**
+ * In each method, `from` is the node id of the sender. A broker may send requests only on its own behalf, so the broker
+ * id in the request must match `from`.
+ */
 export class ControllerRequestHandler {
   readonly #options: ControllerRequestHandlerOptions;
 

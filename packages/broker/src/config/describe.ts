@@ -1,7 +1,7 @@
 /**
- * Builds the descriptions of settings that DescribeConfigs and CreateTopics return. A description contains the
- * setting's value as text, the source of that value, and a list that Kafka calls synonyms. The list contains all values
- * configured for the setting, followed by the default, in order of precedence.
+ * Describes configuration settings for the responses to DescribeConfigs and CreateTopics. Each description contains the
+ * setting's value as text, the source of that value, and its synonyms. As in Kafka, the synonyms are all values
+ * configured for the setting, in order of precedence, followed by the default.
  */
 import { brokerKeys, isBrokerKey } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

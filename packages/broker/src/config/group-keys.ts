@@ -1,7 +1,7 @@
 /**
- * Defines all configuration keys of consumer groups and share groups. The keys have the same names as in Kafka. For
- * most group keys, the broker's configuration sets the default, the minimum and the maximum. For example, the default
- * of `consumer.session.timeout.ms` is the value of the broker key `group.consumer.session.timeout.ms`.
+ * Defines the configuration keys that can be set for an individual consumer group or share group. They have the same
+ * names as in Kafka. Most of them take their default, minimum and maximum from the broker's configuration. For example,
+ * a group's `consumer.session.timeout.ms` defaults to the broker's `group.consumer.session.timeout.ms`.
  */
 import { brokerKeys } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the configuration keys that apply to a single listener. A setting can have up to three keys. If several of them
- * are set, the key that is higher in this list has precedence:
+ * Reads the configuration of a single listener. A setting can be specified at up to three levels, and the most specific
+ * one takes precedence:
  *
  *   listener.name.<listener>.<mechanism>.<key>   for one SASL mechanism of the listener
  *   listener.name.<listener>.<key>               for the listener

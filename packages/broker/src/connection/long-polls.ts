@@ -1,6 +1,6 @@
 /**
  * Tracks the long polls of one connection: requests that wait at the broker, such as a Fetch when there are no new
- * records. This module tells these requests when to stop waiting, and lets them send their responses in several parts.
+ * records. When the connection is closing, this module tells them to stop waiting and return what they have.
  */
 import type { PartSender } from '../handlers/handler.ts';
 import type { PendingRequest, ResponseQueue } from './response-queue.ts';
@@ -21,6 +21,10 @@ export class LongPolls {
     return this.#hasEnded;
   }
 
+  /**
+   * If the client allows it, the broker streams the answer to a long poll as several responses, called parts. Returns
+   * the object that sends the parts for this request.
+   */
   senderOf(request: PendingRequest): PartSender {
     return new RequestParts(this, request);
   }

@@ -1,7 +1,6 @@
 /**
- * Limits the number and the total size of the requests that are in progress on all connections. When a limit is
- * reached, the connections stop reading their sockets (backpressure). Reading continues when the requests in progress
- * are below the limits again.
+ * Limits the number and total size of in-flight requests across all connections. When a limit is reached, the
+ * connections stop reading from their sockets (backpressure) until usage drops below the limits again.
  */
 export interface BudgetLimits {
   /** The bytes of the requests in progress, without parked requests. */

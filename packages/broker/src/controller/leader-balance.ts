@@ -1,7 +1,7 @@
 /**
- * Decides which partitions go back to their preferred leader, for example after that broker has failed and is now in
- * sync again. A partition's preferred leader is the first broker in its replica list, not counting brokers that clients
- * cannot reach.
+ * Selects the partitions whose leadership should return to the preferred leader, for example when that broker has
+ * caught up after a failure. The preferred leader is the first broker in a partition's replica list, not counting
+ * brokers that clients cannot reach.
  */
 import type { NodeId } from '@odradek/protocol';
 import { addingOf, removingOf } from '@odradek/replication';

@@ -1,7 +1,7 @@
 /**
- * Builds removal notes (also called pending deletions): entries in the metadata that tell a broker to delete the files
- * of partitions that it no longer hosts. A note stays until the files are gone, so even a broker that was down finds it
- * after a restart. Without a note, a broker keeps the files, because they may still be needed (replicas/leftovers.ts).
+ * When a broker no longer hosts a partition, the controller adds an entry to the metadata that tells the broker to
+ * delete the partition's files. This module builds these entries, called removal notes (`PendingDeletion` in the code
+ * that reads them). A note stays until the files are gone, so even a broker that was down finds it after a restart.
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';
@@ -10,7 +10,10 @@ import type { MetadataImage } from '../metadata/image.ts';
 import { decodeNode, encodeNode } from '../metadata/nodes.ts';
 import { deletionPath, parsePath } from '../metadata/paths.ts';
 
-/** Adds the notes that the partition changes among the operations require. */
+/**
+ * Adds a note for each broker that `ops` remove from the replicas of a partition. Without a note, the broker would keep
+ * the files, because they may still be needed (replicas/leftovers.ts).
+ */
 export const withRemovalNotes = (
   ops: readonly TreeOp[],
   image: MetadataImage,

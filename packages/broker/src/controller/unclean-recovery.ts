@@ -1,8 +1,7 @@
 /**
- * Elects a leader for a partition whose in-sync replicas and eligible leader replicas may all have lost records
- * (unclean recovery, KIP-966). The controller asks each replica for the state of its log. If an answer proves that a
- * replica still has all committed records, that replica is elected immediately. Otherwise the one with the longest
- * undamaged log is elected.
+ * Implements unclean recovery (KIP-966), which elects a leader for a partition when every replica may have lost
+ * committed records, even the in-sync replicas and the eligible leader replicas. The controller asks each replica for
+ * the state of its log, and chooses the leader from the answers (see `electedReplica`).
  */
 import type { NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';

@@ -1,7 +1,6 @@
 /**
- * The cluster keeps its metadata in a tree. Applications can store their own nodes in this tree, as they would in
- * ZooKeeper (docs/coordination.md). This class counts the applications' nodes and adds up their sizes in bytes. The
- * constructor counts the nodes that already exist. After that, both totals are updated whenever the tree changes.
+ * Applications can store their own nodes in the cluster's metadata tree, as they would in ZooKeeper
+ * (docs/coordination.md). This class tracks the number of these nodes and their total size in bytes.
  */
 import { utf8Length } from '@odradek/protocol';
 import type { ReadonlyTree, TreeChange, TreeNode } from '@odradek/quorum';
@@ -11,6 +10,7 @@ export class AppUsage {
   #nodes = 0;
   #bytes = 0;
 
+  /** Counts the nodes that already exist. */
   constructor(tree: Pick<ReadonlyTree, 'descend'>) {
     for (const [path, node] of tree.descend(APP_ROOT)) this.#count(path, node, 1);
   }
@@ -24,6 +24,7 @@ export class AppUsage {
     return this.#bytes;
   }
 
+  /** Updates both totals whenever the tree changes. */
   apply(changes: readonly TreeChange[]): void {
     for (const change of changes) {
       if (!('node' in change) || change.kind === 'aclChanged') continue;

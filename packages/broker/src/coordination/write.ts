@@ -1,8 +1,8 @@
 /**
- * Handles WriteTree requests on the leader of the metadata quorum. The cluster's metadata is a tree, and applications
- * can store their own data in one subtree of it, as they would in ZooKeeper (docs/coordination.md). WriteTree changes
- * this subtree, the "coordination tree". The handler checks the storage limits (limits.ts), translates the requested
- * operations into operations on the whole tree, and proposes them to the quorum.
+ * Handles WriteTree requests on the leader of the metadata quorum. These requests modify the coordination tree, a
+ * subtree of the cluster's metadata in which applications store their own data, as they would in ZooKeeper
+ * (docs/coordination.md). The handler checks the storage limits (limits.ts), translates the request into operations on
+ * the full metadata tree, and proposes them to the quorum.
  */
 import {
   ErrorCode,

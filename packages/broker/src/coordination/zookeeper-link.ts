@@ -1,6 +1,6 @@
 /**
- * Each broker can run an embedded server for ZooKeeper clients. When this server needs to send a request to the leader
- * of the metadata quorum, `ZooKeeperLink` carries the request there and passes it to the leader's embedded server.
+ * Each broker can run an embedded server for ZooKeeper clients. `ZooKeeperLink` carries requests from this broker's
+ * embedded server to the one on the broker that leads the metadata quorum.
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';

@@ -1,8 +1,8 @@
 /**
- * Runs a gateway, which forwards the requests of clients to a Kafka cluster. For example, web pages need a gateway,
- * because Apache Kafka does not support WebSockets. To its clients, the gateway looks like a cluster with one broker.
- * Like a broker, the gateway has listeners, authenticates clients and checks access rules. A gateway stores no data, so
- * several gateways can serve the same cluster.
+ * Runs a gateway: a proxy that forwards the requests of clients to a Kafka cluster. One use is to connect web pages to
+ * Apache Kafka, which does not support WebSockets. To its clients, the gateway looks like a cluster with one broker: it
+ * has listeners, authenticates clients and checks access rules. It stores no data, so several gateways can serve the
+ * same cluster.
  */
 import {
   sharingStates,

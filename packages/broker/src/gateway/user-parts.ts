@@ -1,7 +1,7 @@
 /**
- * A gateway forwards its clients' requests to a Kafka cluster. This module creates `UserParts`: the components that
- * send requests to the cluster under one login. Usually the gateway logs in with its own credentials, so all clients
- * share one `UserParts` object. If it uses its clients' credentials instead, there is one object per login.
+ * A gateway is a proxy between clients and a Kafka cluster. This module creates `UserParts`, the components that send
+ * requests to the cluster with one set of credentials. Usually the gateway uses its own credentials, so all clients
+ * share one `UserParts` object. If it logs in on behalf of its clients instead, each login has its own object.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

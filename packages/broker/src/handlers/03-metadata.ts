@@ -1,7 +1,6 @@
 /**
- * Metadata: returns the brokers of the cluster and the partitions of the requested topics. For each broker, it returns
- * the address of the listener that the client is using. Missing topics are created automatically if both the request
- * and the broker's configuration allow it.
+ * Metadata: returns the brokers of the cluster and the partitions of the requested topics. Missing topics are created
+ * automatically if both the request and the broker's configuration allow it.
  */
 import {
   ErrorCode,
@@ -73,6 +72,7 @@ export const metadata = handler({
       : // Missing topics are created concurrently.
         await Promise.all(requested.map(find));
     return {
+      // Each broker is listed with its address for the listener through which this client connected.
       brokers: addressesOf(broker, context.listenerName),
       clusterId: broker.image.clusterId,
       controllerId: broker.nodeId,

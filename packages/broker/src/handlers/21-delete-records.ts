@@ -1,7 +1,7 @@
 /**
- * DeleteRecords: moves the log start offset of partitions forward. The request succeeds only after the replicas on all
- * unfenced brokers have deleted the records before this offset (KIP-107). So the deleted records do not come back when
- * the leader changes.
+ * DeleteRecords (KIP-107): deletes the records of a partition before a given offset, by moving the log start offset
+ * forward. The request succeeds only after every replica on an unfenced broker has done so, which keeps the records
+ * from reappearing when the leader changes.
  */
 import { ErrorCode, deleteRecordsRequest, deleteRecordsResponse, offset } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

@@ -1,7 +1,6 @@
 /**
- * Splits the items of a request, such as topics, into those with a unique name and those with a repeated name. Like
- * Kafka, the broker processes the former and refuses the latter. `duplicates` contains only one item for each repeated
- * name, so that the response has one error per name.
+ * Finds the items of a request, such as topics, whose name occurs more than once. Like Kafka, the broker refuses these
+ * items and processes the others.
  */
 export const splitDuplicates = <T>(
   items: readonly T[],
@@ -16,6 +15,7 @@ export const splitDuplicates = <T>(
   }
   const unique: T[] = [];
   const duplicates: T[] = [];
+  // `duplicates` gets only one item for each repeated name, so that the response has one error per name.
   for (const [first, ...more] of byName.values())
     (more.length === 0 ? unique : duplicates).push(first!);
   return { unique, duplicates };

@@ -1,7 +1,7 @@
 /**
- * Entry point for links, which copy topics between clusters. The code that does the copying has its own entry point,
- * `@odradek/broker/copying-links`. A broker loads that second entry point on demand, so a broker without links never
- * loads it.
+ * Exports what a broker needs to manage cluster links, which copy topics between clusters. The code that does the
+ * copying is in a separate module, `@odradek/broker/copying-links`, which is loaded on demand. A broker without links
+ * never loads it.
  */
 export { LinkManager, type LinkManagerOptions } from './link-manager.ts';
 export type { LinkRunner } from './link-runner.ts';

@@ -1,7 +1,7 @@
 /**
- * Runs the links of this broker. A link copies topics from or to another cluster. When a link is created or deleted,
- * the manager starts or stops that link. The cluster's metadata contains the configuration of the links, so the links
- * continue after a restart of the broker.
+ * Runs this broker's cluster links, which copy topics from or to another cluster. The manager watches the cluster's
+ * metadata, and starts or stops a link when it is created or deleted there. Because links are configured in the
+ * metadata, they resume after the broker restarts.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { BrokerPlugin } from '../broker.ts';

@@ -1,7 +1,7 @@
 /**
- * A link copies topics from another cluster, the source. This file defines the interface for reading the source.
- * `@odradek/client/link-source` implements this interface. The broker does not import the client, so the program that
- * runs the broker provides the implementation.
+ * A cluster link copies topics from another cluster, called the source. This file defines the interface through which
+ * the broker reads from the source. The implementation is in `@odradek/client/link-source`. Because the broker does not
+ * import the client package, the program that starts the broker has to pass that implementation in.
  */
 import type { MirrorSource } from '../mirror/mirror-source.ts';
 import type { LinkNode } from '../metadata/nodes.ts';

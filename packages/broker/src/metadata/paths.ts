@@ -1,6 +1,6 @@
 /**
- * The cluster's metadata is a tree of nodes, as in ZooKeeper. This file builds and parses the paths of these nodes. No
- * other file builds these paths. The table shows each path and the value of its node.
+ * The cluster's metadata is a tree of nodes, as in ZooKeeper. This file parses the paths in that tree, and is the only
+ * place that builds them. The table shows each path and the value stored there. <nodeId> is the id of a broker.
  *
  * /cluster                                {clusterId}
  * /brokers/<nodeId>                       BrokerNode

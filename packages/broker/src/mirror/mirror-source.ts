@@ -1,10 +1,10 @@
 /**
- * The class `Mirror` runs in a broker and copies topics from a source cluster. This file defines the interface through
- * which `Mirror` reads these topics. `Mirror` sends only ordinary client requests, so the source cluster can treat the
- * broker like any other client.
+ * A broker can mirror topics, that is, copy them from a source cluster. This file defines the interface through which
+ * the class `Mirror` reads from that cluster. `Mirror` sends only ordinary client requests, so the source cluster can
+ * treat the broker like any other client.
  *
- * `@odradek/client/mirror-source` implements this interface with the connections of Odradek's client library. The
- * program that runs the broker passes the implementation to `Mirror`.
+ * `@odradek/client/mirror-source` implements the interface with Odradek's client library. The program that runs the
+ * broker passes this implementation to `Mirror`.
  */
 import type { FetchResponse, OffsetForLeaderEpochResponse, Uuid } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

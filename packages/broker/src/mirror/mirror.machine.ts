@@ -1,7 +1,7 @@
 /**
- * Defines the state machine that keeps copies of another cluster's topics up to date. The states show whether the other
- * cluster is reachable, and whether it is still the cluster from which the copies were made. The fetchers (feeding.ts)
- * copy the records. Meanwhile, the state machine regularly checks the other cluster for new and deleted topics.
+ * Defines the state machine that controls the mirroring of topics from another cluster, the source. It regularly checks
+ * the source for new and deleted topics, and starts and stops the fetchers that copy the records (feeding.ts). Its
+ * states show whether the source is reachable, and whether it is still the cluster from which the copies were made.
  */
 import { fromPromise, setup } from 'xstate';
 

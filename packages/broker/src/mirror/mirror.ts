@@ -1,9 +1,9 @@
 /**
- * Copies topics of another cluster (the source) to topics of this cluster (the mirrors). A mirror has the same name,
- * batches and offsets as its topic in the source. Clients read mirrors like any other topic, even while the source is
- * unreachable. Clients cannot write to mirrors.
+ * Maintains mirrors: read-only copies of topics from another cluster, called the source. A mirror has the same name,
+ * batches and offsets as the original topic. Clients read it like any other topic, even while the source is
+ * unreachable.
  *
- * In the following example, the function `isWanted` selects the topics by name:
+ * This example mirrors every topic whose name is accepted by the function `isWanted`:
  *
  *   const mirror = broker.attach((services) => new Mirror({ services, source, topics: null, isWanted }));
  */

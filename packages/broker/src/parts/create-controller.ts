@@ -1,7 +1,7 @@
 /**
- * Creates two parts of a broker that change the cluster's metadata. `Controller` changes topics and configurations.
- * `ClusterController` elects partition leaders and manages reassignments, and is created here only if the broker runs
- * standalone.
+ * Creates the broker's `Controller`, which changes topics and configurations in the cluster's metadata. For a
+ * standalone broker, this file also creates the `ClusterController`, which elects partition leaders and manages
+ * reassignments.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import { createClusterController } from '../cluster/create-cluster-controller.ts';

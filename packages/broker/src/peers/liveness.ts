@@ -1,7 +1,7 @@
 /**
- * Detects half-open connections. When a peer loses power or the network breaks, nothing closes the connection, and this
- * broker would wait on it forever. So the broker pings a peer that has gone silent, and closes the connection if still
- * nothing arrives.
+ * Detects half-open connections to other brokers (peers). When a peer loses power or the network breaks, nothing closes
+ * the connection, and this broker would wait on it forever. So this broker pings a peer that has gone silent, and
+ * closes the connection if the silence continues.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

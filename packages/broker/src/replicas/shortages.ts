@@ -1,7 +1,6 @@
 /**
- * Reopens partitions that are offline because of a full disk or too many open files. To find out whether the shortage
- * is over, the broker tries to write a file. The broker does not rely on the reported free space, which ignores disk
- * quotas and the limit of open files.
+ * A partition goes offline when the broker runs out of disk space or file descriptors. This class periodically tries to
+ * write a test file, and reopens the affected partitions once that succeeds.
  */
 import type { Clock, Logger, Random, TimerHandle, Volume } from '@odradek/ports';
 import type { ReplicaKey } from '@odradek/replication';
@@ -56,7 +55,10 @@ export class Shortages {
     if (this.#timer !== undefined) this.#options.clock.clearTimeout(this.#timer);
   }
 
-  /** Opens the waiting logs if a file can be written. Rejects if it cannot. */
+  /**
+   * Opens the waiting logs if a file can be written. Rejects if it cannot. Checking the reported free space would not
+   * be enough, because that figure ignores disk quotas and the limit on open files.
+   */
   async #check(): Promise<void> {
     const { volume, random, clock, waitingReplicas, reopen } = this.#options;
     const waiting = waitingReplicas();

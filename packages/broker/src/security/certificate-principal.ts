@@ -1,9 +1,9 @@
 /**
- * Turns the subject of a client's certificate into the client's principal, by the rules in ssl.principal.mapping.rules:
+ * Derives a client's principal from the subject of its certificate. The setting `ssl.principal.mapping.rules` holds a
+ * list of rules, and the first one that matches the whole subject is applied. In this example, the first rule extracts
+ * the common name (CN) in lower case. If it does not match, DEFAULT uses the subject unchanged:
  *
  *   RULE:^CN=(.*?),OU=.*$/$1/L,DEFAULT
- *
- * Only the first rule that matches the whole subject is applied. DEFAULT uses the unchanged subject.
  */
 import { ANONYMOUS, type Principal } from './principal.ts';
 

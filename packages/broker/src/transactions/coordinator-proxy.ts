@@ -1,8 +1,8 @@
 /**
- * Asks the transaction coordinator, which can be on any broker, whether partitions belong to a producer's transaction
- * (KIP-890).
+ * Lets a partition leader ask the transaction coordinator, which may be on another broker, whether a partition is part
+ * of a producer's transaction (KIP-890).
  *
- * Without this check, a batch that arrives late could open a transaction of which the coordinator is unaware. That
+ * Without this check, a batch that arrives late could open a transaction that the coordinator does not know about. That
  * transaction would never end, and would block `read_committed` consumers forever.
  */
 import type {

@@ -1,7 +1,7 @@
 /**
- * The messages between the members of a group and the group leader: Kafka's ConsumerProtocolSubscription and
- * ConsumerProtocolAssignment. In a classic group, the group leader computes the assignment. The coordinator only passes
- * these messages on.
+ * Encodes and decodes Kafka's ConsumerProtocolSubscription and ConsumerProtocolAssignment. In a classic group, each
+ * member sends its subscription to the group leader, which computes the assignments and sends them back. The
+ * coordinator only forwards these messages.
  */
 import { MalformedFrame, decode, encode } from '@odradek/protocol';
 import { array, bytes, int16, int32, message, string } from '@odradek/protocol/schema';

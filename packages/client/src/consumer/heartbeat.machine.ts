@@ -1,7 +1,7 @@
 /**
- * A state machine that sends the heartbeats of a group member to the coordinator at fixed intervals. The heartbeats
- * continue while the application processes records, so a slow application stays in its group. This machine runs as a
- * child of the state machine for the group membership, and reports errors to that parent.
+ * A state machine that sends a group member's heartbeats to the coordinator at fixed intervals. The heartbeats continue
+ * while the application processes records, so a slow application stays in its group. The machine reports errors to its
+ * parent, the state machine that manages the group membership.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
 import { setup } from '../machine.ts';

@@ -1,7 +1,7 @@
 /**
- * Implements KafkaJS's interface for partition assigners. The round robin assigner has the same name, encoding and
- * result as in KafkaJS. So a consumer that uses this module can be in the same group as a KafkaJS consumer.
- * Applications can add assigners of their own.
+ * Implements KafkaJS's interface for partition assigners, through which applications can also add their own. The
+ * built-in round-robin assigner has the same name and encoding as the one in KafkaJS, and computes the same
+ * assignments, so consumers of both libraries can be members of the same group.
  */
 import { Reader, Writer } from '@odradek/protocol';
 import type { Assignor } from '../consumer/assignors/assignor.ts';

@@ -1,12 +1,12 @@
 /**
- * Converts keys, values and headers to bytes, and timestamps to numbers. Also converts the headers of a received record
- * to an object. All conversions work as in KafkaJS. Keys, values and headers can be bytes, strings or null. Strings are
- * encoded as UTF-8.
+ * Converts the keys, values, headers and timestamps of records between the types of the KafkaJS API and the types that
+ * Odradek's client uses. All conversions behave as in KafkaJS.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordHeader } from '@odradek/protocol';
 import type { IHeaders } from './types.ts';
 
+/** Converts a key, a value or a header value, which can be bytes, a string or null. Strings are encoded as UTF-8. */
 export function toBytes(value: unknown): Uint8Array | null {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string') return utf8Encode(value);

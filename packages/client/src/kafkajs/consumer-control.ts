@@ -1,7 +1,5 @@
 /**
- * Handles a KafkaJS application's calls to `seek`, `pause` and `resume`. A seek may have to wait. If the partition is
- * not yet assigned to the consumer, the seek waits for the assignment. If the application is processing a batch of the
- * partition, the seek waits until the processing ends.
+ * Implements `seek`, `pause` and `resume` for the consumer of the KafkaJS-compatible API.
  */
 import type { Consumer } from '../consumer/consumer.ts';
 import type { StartingAt } from '../consumer/partition-state.ts';
@@ -26,6 +24,10 @@ export class ConsumerControl {
     this.#onSeek = onSeek;
   }
 
+  /**
+   * The seek is deferred if the partition is not yet assigned to this consumer, or if the application is still
+   * processing one of its batches. It takes effect once the partition is assigned and the batch is done.
+   */
   seek(partition: TopicPartition, to: SeekTarget): void {
     this.#pendingSeeks.set(keyOf(partition), { ...partition, to });
     if (!this.#busy.has(keyOf(partition))) this.applySeek(partition);

@@ -1,9 +1,9 @@
 /**
- * Copies the records of topics that move from a source cluster to a target cluster (docs/move.md). The records are
- * written in transactions, and each transaction also stores two more things at the target:
+ * Copies records from a source cluster to a target cluster when topics are moved (docs/move.md). The copier writes to
+ * the target in transactions. Along with the records, each transaction stores:
  *
- * - How far the source has been copied, so that the copier can resume from there after a crash.
- * - The old and new offsets of its records, so that offsets can be translated later (offset-index.ts).
+ * - how far the source has been copied, so that the copier can resume from there after a crash
+ * - the source and target offsets of the records, so that offsets can be translated later (offset-index.ts)
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Cluster } from '../cluster.ts';

@@ -2,9 +2,8 @@
  * When a topic moves to another cluster (docs/move.md), its records can get different offsets there. `OffsetIndex`
  * translates offsets in the source cluster to offsets in the target cluster.
  *
- * The mapping is stored in a separate topic in the target cluster (the index topic), and is written in the same
- * transactions that copy the records. It therefore survives a restart, and still works after compaction has removed
- * records.
+ * The transactions that copy the records also write this mapping to a separate topic in the target cluster, the index
+ * topic. So the mapping survives a restart, and does not depend on the copied records, which compaction may remove.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

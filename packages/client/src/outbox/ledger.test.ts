@@ -1,7 +1,7 @@
 /**
- * Tests the ledger, which is the state of an outbox's sender. An outbox stores records locally, and its sender uploads
- * them to a server. Whatever the server answers, each record must get exactly one result: sent or refused. The records
- * of each partition must stay in order.
+ * An outbox stores records locally, and its sender uploads them to a server. This file tests the ledger, which holds
+ * the sender's state. Whatever the server answers, each record must get exactly one result (sent or refused), and the
+ * records of each partition must stay in order.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Encodes an ascending list of offsets as a short text. The text contains the first offset, and then the distance from
- * each offset to the next. A negative number -n stands for n more consecutive offsets. For example, the offsets from
- * 170000 to 170999 are `170000,-999`.
+ * Encodes an ascending list of offsets as a short string: the first offset, followed by the distance from each offset
+ * to the next. A run of n distances of 1 is written as -n. For example, the offsets from 170000 to 170999 become
+ * `170000,-999`.
  */
 export function pack(offsets: readonly number[]): string | readonly number[] {
   const parts: number[] = [];

@@ -1,7 +1,7 @@
 /**
- * Extends the timeouts of a producer's waiting records after the program was suspended, for example because the
- * computer slept or the browser froze the page. Otherwise the records would time out as soon as the program resumes,
- * even if their responses arrive a moment later.
+ * Keeps a producer's pending records from timing out just because the program was suspended, for example while the
+ * computer slept or the browser froze the page. Their deadlines are extended when the program resumes. Otherwise the
+ * records would fail at once, even if the broker's responses arrived a moment later.
  */
 export interface Wait {
   deadlineMs: number;

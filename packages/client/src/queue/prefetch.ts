@@ -1,7 +1,7 @@
 /**
- * Decides how many messages a member of a share group holds at the same time. While a member holds a message, the
- * message is locked, and no other member can process it. So a slow member takes only the messages that it can process
- * right away. A fast member also takes messages in advance, so that it never waits for the next message.
+ * Decides how many messages a member of a share group acquires in advance. Acquired messages are locked, so no other
+ * member can process them. A slow member therefore acquires only what it can process right away, while a fast member
+ * prefetches so that it does not have to wait for the next message.
  */
 
 /** The member holds the messages that it can process in this time. */

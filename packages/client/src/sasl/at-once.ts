@@ -1,7 +1,6 @@
 /**
- * Imports the code for SASL statically, so that this code is loaded when the program starts. Web pages use when-used.ts
- * instead, which loads this code only when a connection needs it. The entry `#sasl` in package.json chooses between the
- * two files.
+ * Loads the SASL login code at startup, with a static import. Web pages use when-used.ts instead, which delays the
+ * import until a connection needs to log in. The entry `#sasl` in package.json selects one of the two files.
  */
 import { Login } from './login.ts';
 

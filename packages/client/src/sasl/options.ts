@@ -1,7 +1,6 @@
 /**
- * The options for logging in to brokers that require SASL: the mechanism, the credentials and the timing. A SASL
- * session can expire, so the client logs in again before it does. `LoginTiming` sets how early, and also the timeout of
- * each login request.
+ * The options for logging in to brokers that require SASL: the mechanism, the credentials and the timing. The timing
+ * options set the timeout of login requests, and how early the client renews a SASL session that is about to expire.
  */
 export interface LoginTiming {
   /**

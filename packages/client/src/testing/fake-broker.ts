@@ -1,6 +1,6 @@
 /**
- * A broker for the client's tests. It speaks Kafka's protocol over in-memory connections, and stores topics in arrays.
- * A test can tell the broker to fail. The broker's clock stands still until the test advances the clock.
+ * A fake broker for the client's tests. It speaks Kafka's protocol over in-memory connections and stores topics in
+ * arrays. Tests can inject failures, and they control its clock, which moves only when they advance it.
  */
 import { TransportError } from '@odradek/ports';
 import type { Compression, Dial } from '@odradek/ports';

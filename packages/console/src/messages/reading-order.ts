@@ -1,10 +1,8 @@
 /**
- * Decides in which order the console lists the records of several partitions. The order depends only on offsets, not on
- * the contents of the records. So the console can compute where the n-th record of the list is, without reading the
- * records before it.
- *
- * The list is divided into pieces. Each piece contains the same fraction of every partition. For example, if there are
- * ten pieces, the first piece contains the first tenth of every partition.
+ * The web console shows the records of several partitions in one list. This module divides that list into pieces, each
+ * with an equal share of every partition: if there are ten pieces, the first one holds the first tenth of every
+ * partition. The pieces are computed from offsets alone, so the console can jump to any row without reading the earlier
+ * pieces.
  */
 import type { OffsetRange } from '@odradek/client';
 

@@ -1,8 +1,5 @@
 /**
  * Searches a topic for records that match a filter, and lets the web console show the results as they are found.
- *
- * The console also lists compacted topics with this class, even without a filter. Its normal record list
- * (log-window.ts) has one row per offset, and would show an empty row for every record that compaction has removed.
  */
 import type { Bus } from '@odradek/client';
 import type { RecordFilter } from '@odradek/client/filter';
@@ -25,6 +22,10 @@ export interface RecordSearchOptions {
   readonly bus: Bus;
   readonly topic: string;
   readonly extent: Extent;
+  /**
+   * Undefined to list all records. The console lists compacted topics in this way, because its normal record list
+   * (log-window.ts) has one row per offset, and would show an empty row for every record that compaction has removed.
+   */
   readonly filter: RecordFilter | undefined;
   readonly isNewestFirst: boolean;
   readonly onChange: () => void;

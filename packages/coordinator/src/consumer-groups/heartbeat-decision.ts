@@ -1,7 +1,7 @@
 /**
- * Decides how to respond to one ConsumerGroupHeartbeat request and how to change the group. Each change is stored as
- * records in __consumer_offsets. The decision depends only on the state of the group, the request and the time. Most
- * heartbeats change nothing and need no records.
+ * Decides the outcome of one ConsumerGroupHeartbeat request: the response, and the records to write to
+ * __consumer_offsets if the group changes. Most heartbeats change nothing and produce no records. The decision depends
+ * only on the group's state, the request and the current time.
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,10 +1,6 @@
 /**
  * Defines the records that the group coordinator stores in __consumer_offsets, and converts them between objects and
  * bytes.
- *
- * Encoding and then decoding a record must give an equal object. The coordinator that writes a record applies the
- * original object to its state, while a coordinator that later loads the log applies the decoded one, and both must
- * reach the same state.
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
@@ -96,7 +92,13 @@ export interface MemberMetadata {
   readonly assignment: Uint8Array;
 }
 
-/** Throws UnencodableValue if a value does not fit its type. */
+/**
+ * Throws UnencodableValue if a value does not fit its type.
+ *
+ * Decoding the result must give an object equal to `record`. The coordinator that writes the record applies the
+ * original object to its state, while a coordinator that later loads the log applies the decoded one, and both must
+ * reach the same state.
+ */
 export function encodeRecord(record: CoordinatorRecord): RecordBytes {
   switch (record.type) {
     case 'offsetCommit': {

@@ -1,10 +1,10 @@
 /**
- * Prepares partitions that a share group subscribes to but has not used yet. Each partition needs a delivery state,
- * which says how far the group has read the partition. The share coordinator stores the delivery states. There are
- * three steps:
+ * Before a share group can read a partition, the share coordinator must have a delivery state for it, which says how
+ * far the group has read. This module initializes the subscribed partitions that have no such state yet, in three
+ * steps:
  *
- * 1. The group coordinator writes a list of the partitions that need a delivery state to __consumer_offsets.
- * 2. The share coordinator creates the delivery states.
+ * 1. The group coordinator writes a list of these partitions to __consumer_offsets.
+ * 2. The share coordinator creates their delivery states.
  * 3. The group coordinator assigns the partitions to the members of the group.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';

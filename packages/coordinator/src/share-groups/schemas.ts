@@ -1,9 +1,10 @@
 /**
- * Defines the schemas of the records that store share groups (KIP-932) in __consumer_offsets. The schemas are the same
- * as in Kafka. Each key begins with an int16: the kind of the record, for example EPOCH_KEY.
+ * Defines the schemas of the records in which share groups (KIP-932) are stored in __consumer_offsets. The schemas are
+ * the same as in Kafka.
  */
 import { array, int8, int32, int64, message, string, uuid } from '@odradek/protocol/schema';
 
+// The kinds of records. Each record's key begins with one of these numbers, as an int16.
 export const MEMBER_KEY = 10;
 export const EPOCH_KEY = 11;
 export const TARGET_EPOCH_KEY = 12;

@@ -1,14 +1,10 @@
 /**
  * Tracks the delivery state of each record in a share partition (a partition as read by one share group). Consecutive
- * records with the same state are kept as one range. acquire.ts and acknowledge.ts decide how the states change.
+ * records with the same state are kept as one range, and there are no gaps between the ranges. acquire.ts and
+ * acknowledge.ts decide how the states change.
  *
- * A record is called finished once its final state (acknowledged or archived) has been written to storage.
- *
- * Invariants:
- *
- * - There are no gaps between the ranges.
- * - The records of the first range are not finished.
- * - A record keeps its acquisition lock while its final state is being written, because the write may fail.
+ * A record is "finished" once its final state (acknowledged or archived) has been written to storage. Finished records
+ * at the start are dropped, so the first range always holds unfinished records.
  */
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';
@@ -119,7 +115,10 @@ export class Deliveries {
     this.join(range);
   }
 
-  /** The records get their final state when the write is committed. */
+  /**
+   * The records get their final state when the write is committed. Until then they keep their acquisition lock, because
+   * the write may fail.
+   */
   finish(range: RecordRange, state: 'acknowledged' | 'archived', write: number): void {
     this.#change(range, state, write);
     this.join(range);

@@ -1,7 +1,7 @@
 /**
- * The interface through which a partition's leader stores the delivery states of records. Each share partition (a
- * partition as read by one share group) has its own states. The broker implements this interface with requests to the
- * share coordinator, which may be on another broker.
+ * For each share group, the leader of a partition tracks the delivery state of the records, such as available or
+ * acknowledged. This file defines the interface through which the leader persists that state. The broker implements it
+ * by sending requests to the share coordinator, which may be on another broker.
  */
 import type { ErrorCode, Uuid } from '@odradek/protocol';
 

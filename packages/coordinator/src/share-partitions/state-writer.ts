@@ -1,6 +1,8 @@
 /**
- * Stores the changed delivery states of a share partition, with one write at a time. Changes that are made during a
- * write are stored together by the next write. If a write fails, its changes are undone in memory.
+ * A share partition (a topic partition as read by one share group) tracks a delivery state for each record, such as
+ * available or acknowledged. This class persists changes to those states. Only one write is in flight at a time, and
+ * changes made in the meantime are batched into the next write. If a write fails, its changes are rolled back in
+ * memory.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

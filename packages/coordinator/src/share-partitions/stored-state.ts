@@ -1,7 +1,7 @@
 /**
- * Converts the delivery states of a share partition's records to the format in which they are stored, and back. A
- * record that a consumer has acquired but not yet acknowledged is stored as available. So if the partition's leader
- * fails, the next leader delivers this record again.
+ * A share partition (a topic partition as read by one share group) tracks a delivery state for each record. This file
+ * converts those states to their stored form and back. A record that a consumer has acquired but not yet acknowledged
+ * is stored as available, so that it is delivered again after a leader failover.
  */
 import type { Deliveries } from './deliveries.ts';
 import type { Interval } from './offset-intervals.ts';

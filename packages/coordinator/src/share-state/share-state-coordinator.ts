@@ -1,7 +1,7 @@
 /**
- * The share coordinator stores how far each share group has read each partition (KIP-932). It writes this state to the
- * topic __share_group_state, and manages those partitions of the topic that its own broker leads. Only brokers send it
- * requests, such as WriteShareGroupState.
+ * The share coordinator stores the progress of share groups in the topics that they read (KIP-932). This state is kept
+ * in __share_group_state, and each broker is the coordinator for the partitions of __share_group_state that it leads.
+ * The coordinator's requests, such as WriteShareGroupState, come only from brokers.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

@@ -1,6 +1,7 @@
 /**
- * The stored state of one share partition, and the function that applies the records of __share_group_state to this
- * state. A snapshot record has the whole state. An update record has only the changes since the previous record.
+ * Defines the stored state of a share partition (a topic partition as read by one share group), and rebuilds it from
+ * the records in __share_group_state. A snapshot record contains the whole state, and an update record only the changes
+ * since the previous record.
  */
 import type { SharePartitionKey, StateBatch } from '../share-partitions/persister.ts';
 import { mergeBatches, type StateBatches } from './state-batches.ts';

@@ -1,7 +1,7 @@
 /**
- * The client through which a broker reads and changes the state that share coordinators store. For each share group and
- * topic partition (a share partition), this state says which records the group has finished processing. Requests to the
- * same coordinator are batched, and retriable errors are retried for a limited time.
+ * For each share partition (a partition as read by one share group), a share coordinator stores which records the group
+ * has finished processing. A broker uses this client to read and change that state. The client batches requests to the
+ * same coordinator, and retries for a limited time after retriable errors.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

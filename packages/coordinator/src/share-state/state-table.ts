@@ -1,10 +1,7 @@
 /**
- * An in-memory table of the states that are stored in one partition of __share_group_state. Each state belongs to one
- * share partition (a topic partition as read by one share group).
- *
- * In the log, a state consists of a snapshot record and the update records that follow it. The table is ordered by the
- * log offsets of these snapshots, so its first entry shows how much of the log is still needed: all earlier records can
- * be deleted.
+ * The share coordinator's in-memory view of one partition of __share_group_state. The table holds the state of each
+ * share partition (a topic partition as read by one share group) that is stored there. It builds each state by
+ * replaying a snapshot record and the update records that follow it.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';
@@ -22,6 +19,7 @@ export const nameOf = ({ groupId, topicId, partition }: SharePartitionKey): stri
   `${groupId}:${topicId}:${partition}`;
 
 export class StateTable {
+  /** Ordered by the log offset of each state's last snapshot, so the first entry determines `neededFrom`. */
   readonly #entries = new Map<string, StateEntry>();
   readonly #topics = new Map<Uuid, Set<string>>();
   /** The number of records that the states consist of. */
@@ -70,7 +68,7 @@ export class StateTable {
     for (const name of this.#topics.get(topicId) ?? []) yield this.#entries.get(name)!;
   }
 
-  /** No state needs the records below this offset. */
+  /** No state needs the records below this offset, so they can be deleted. */
   get neededFrom(): number {
     const first = this.#entries.values().next();
     return first.done === true ? this.#nextOffset : first.value.snapshotOffset;

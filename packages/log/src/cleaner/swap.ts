@@ -1,7 +1,9 @@
 /**
- * Replaces several segments of a log by one compacted segment. After a crash at any point, either the old segments or
- * the new segment are complete. The storage interface (Volume) cannot rename files. So the new segment is written to a
- * temporary file and then copied. In the file names, `<base>` is the base offset of the first old segment.
+ * Replaces several segments of a log with one compacted segment. A crash at any point leaves a complete copy of either
+ * the old segments or the new one.
+ *
+ * The storage interface (Volume) cannot rename files, so the new segment is written to a temporary file and then copied
+ * into place. In the steps below, `<base>` is the base offset of the first old segment.
  *
  * 1. The compacted segment is written to `<base>.log.cleaned` and synced.
  * 2. A list of the old segments is written to the file `compaction-swap`. From this step on, `<base>.log.cleaned` takes

@@ -3,8 +3,8 @@
  *
  * Changes by version:
  *
- * - 1: the time of the last fetch (KIP-836)
- * - 2: directory ids and addresses (KIP-853)
+ * - 1: when each replica last fetched, and when it was last caught up (KIP-836)
+ * - 2: the directory ids of replicas, and the addresses of nodes (KIP-853)
  */
 import { array, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads the primitive types of Kafka's protocol from one frame. The sender of the frame is not trusted. So the reader
- * checks each length and count before it allocates memory. The reader also limits the total memory that the decoded
- * values may use. This limit depends on the size of the frame.
+ * Reads the primitive types of Kafka's protocol from one frame. Frames are untrusted input, so the reader checks each
+ * length and count before it allocates memory. It also limits the total memory of the decoded values, based on the size
+ * of the frame.
  */
 import type { Uuid } from '../ids.ts';
 import { MalformedFrame } from './malformed-frame.ts';

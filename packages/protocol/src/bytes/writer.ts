@@ -1,6 +1,6 @@
 /**
- * Encodes the primitive types of Kafka's protocol. The output is a list of byte arrays (chunks), so that a large byte
- * array can become a chunk of its own without being copied. Small values are copied together into one buffer.
+ * Encodes the primitive types of Kafka's protocol. The output is a list of chunks rather than one contiguous buffer:
+ * small values are packed into a shared buffer, while a large byte array becomes a chunk of its own and is not copied.
  */
 import type { Uuid } from '../ids.ts';
 import { STRING_BYTES_MAX } from './reader.ts';

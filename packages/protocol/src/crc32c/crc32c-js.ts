@@ -1,7 +1,6 @@
 /**
- * Calculates CRC-32C in plain JavaScript, eight bytes per step. It needs no loading or compiling, and is the fallback
- * on hosts that have neither a native module nor WebAssembly. In measurements, the native module is five times as fast
- * for inputs of 16 KiB, but slower for inputs below 100 bytes.
+ * Calculates CRC-32C in plain JavaScript, eight bytes per step. This implementation needs no loading or compiling, and
+ * is the fallback where neither the native implementation nor the WebAssembly one is available.
  */
 import { slicingTables } from './crc32c.ts';
 import type { Crc32c } from './crc32c.ts';
@@ -9,6 +8,10 @@ import type { Crc32c } from './crc32c.ts';
 /** The tables need 8 KiB. The first call creates them, so the import costs nothing. */
 let tables: Int32Array | undefined;
 
+/**
+ * In measurements, this function is faster than the native implementation for inputs below 100 bytes. For inputs of
+ * 16 KiB, the native implementation is five times as fast.
+ */
 export const crc32cJs: Crc32c = (bytes, seed = 0) => {
   const t = (tables ??= slicingTables(8));
   const end = bytes.length;

@@ -1,7 +1,7 @@
 /**
- * Creates the bytes of the WebAssembly module for crc32c-wasm.ts. The module has one function and is created at
- * runtime. So the repository contains no binary file, and a web page does not have to download one. If the page has a
- * content security policy, the policy must allow `wasm-unsafe-eval`.
+ * A small WebAssembly assembler, with which crc32c-wasm.ts builds its module at runtime. This way the repository
+ * contains no binary file, and a web page does not have to download one. A page that has a content security policy must
+ * allow `wasm-unsafe-eval` to run the module.
  */
 
 /**

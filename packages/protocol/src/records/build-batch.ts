@@ -1,7 +1,6 @@
 /**
- * Builds record batches: the batches that Odradek's producer and the coordinators write, and the batches that hold
- * transaction markers. The size of a batch is calculated before the first byte is written, so an uncompressed batch
- * needs only one allocation.
+ * Builds record batches for Odradek's producer, for the coordinators, and for transaction markers. The size of a batch
+ * is calculated before the first byte is written, so an uncompressed batch needs only one allocation.
  */
 import { utf8Length, utf8Write } from '../bytes/utf8.ts';
 import type { Crc32c } from '../crc32c/crc32c.ts';

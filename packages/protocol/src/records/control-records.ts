@@ -1,11 +1,10 @@
 /**
- * Writes and reads transaction markers, which are control records:
+ * Writes and reads transaction markers, the control records that commit or abort a transaction:
  *
  *     key:   version int16, type int16 (0 for abort, 1 for commit)
  *     value: version int16, coordinatorEpoch int32
  *
- * A marker is the only record in its batch. In this batch, the control bit is set. The batch carries the transaction's
- * producer id and producer epoch.
+ * Each marker is alone in its batch, which has the control bit set and carries the transaction's producer id and epoch.
  */
 import type { RecordInput } from './build-batch.ts';
 import { readInt16, readInt32, writeInt16, writeInt32 } from './layout.ts';

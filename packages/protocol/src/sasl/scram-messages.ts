@@ -1,7 +1,6 @@
 /**
- * Formats and parses the four messages of SCRAM authentication (RFC 5802). Both sides sign the exact text of the first
- * three messages. The parsers for client messages therefore return the signed text along with the parsed fields, so
- * that the server can verify the client's signature.
+ * Formats and parses the four messages of SCRAM authentication (RFC 5802): client-first, server-first, client-final and
+ * server-final.
  */
 import { utf8Encode } from '../bytes/utf8.ts';
 import { base64ToBytes, bytesToBase64 } from './base64.ts';
@@ -14,7 +13,10 @@ export interface ClientFirst {
   readonly header: string;
   /** Empty if the client does not ask to act as another user. */
   readonly authorizationId: string;
-  /** The signed text. */
+  /**
+   * The signed text: the message without its header. Both sides sign the exact text of the first three messages, so the
+   * server needs this text to verify the client's signature.
+   */
   readonly bare: string;
   readonly user: string;
   readonly nonce: string;
@@ -32,7 +34,7 @@ export interface ClientFinal {
   readonly channelBinding: string;
   readonly nonce: string;
   readonly proof: Uint8Array;
-  /** The signed text. */
+  /** The signed text: the message without its proof. The server needs it to verify the client's signature. */
   readonly withoutProof: string;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Compiles the declaration of a message type into a codec. A codec encodes and decodes one version of this type. The
- * compiler decides once which fields this version has and how lengths are encoded. So the codec does not repeat these
- * decisions for each message.
+ * Compiles the declaration of a protocol message into a codec, which encodes and decodes one version of that message.
+ * Everything that depends on the version (which fields exist and how lengths are encoded) is decided once here, instead
+ * of on every call of the codec.
  */
 import { OBJECT_SLOTS } from '../bytes/reader.ts';
 import { UnencodableValue } from '../bytes/writer.ts';

@@ -1,8 +1,7 @@
 /**
  * Contains functions that declare the fields of a protocol message, such as a request or a response. Each declaration
- * is plain data: the field's type, the versions that contain the field, and its default value. Kafka declares its
- * messages in JSON files and generates code from these files. Odradek needs no code generator for messages, because
- * TypeScript infers the types of messages from the field declarations.
+ * is plain data: the field's type, its default value, and the versions in which it exists. TypeScript infers the
+ * message types from these declarations, so they need no code generator, unlike Kafka's JSON message definitions.
  */
 import type { ErrorCode } from '../error-codes.ts';
 import type { Uuid } from '../ids.ts';

@@ -1,7 +1,7 @@
 /**
- * Determines whether a follower's metadata log matches the leader's (KIP-595). In each Fetch request, the follower
- * sends its log end offset and the epoch of its last record. If the leader has a record with the same offset and epoch
- * as this last one, the two logs are identical up to that point.
+ * Determines whether a follower's metadata log matches the leader's (KIP-595). Each Fetch request tells the leader the
+ * offset and epoch of the follower's last record. If the leader has a record with the same offset and epoch, the two
+ * logs are identical up to that point.
  */
 import { offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
 import type { SnapshotId } from '../tree/snapshot.ts';

@@ -1,7 +1,7 @@
 /**
- * Makes the leader of the metadata quorum resign when it is no longer in contact with a majority of the voters. The
- * leader counts itself and each voter that has recently sent a request. Without this rule, a leader that is cut off
- * from the other voters would not notice that they have elected a new leader.
+ * Makes the leader of the metadata quorum resign unless a majority of the voters, counting the leader itself, has been
+ * in contact with it recently. Without this rule, a leader that is cut off from the other voters would not notice that
+ * they have elected a new leader.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

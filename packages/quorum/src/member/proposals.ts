@@ -5,10 +5,6 @@
  * 1. The leader checks whether the change is valid, as if all earlier proposals were committed.
  * 2. It appends the change to the log, and does not wait for the disk.
  * 3. It answers the proposal when the change is committed and applied to the tree.
- *
- * The leader sends a refusal only after it has answered all earlier proposals, because the refusal may depend on a
- * proposal that is not committed yet. For example, the answer "the node exists" would be wrong if the proposal that
- * creates this node is never committed.
  */
 import type { Clock, Crc32c } from '@odradek/ports';
 import { ErrorCode, offset, type LeaderEpoch, type Offset } from '@odradek/protocol';
@@ -110,6 +106,9 @@ export class Proposals {
       guard: options.guard,
       limits: options.limits ?? limits,
     });
+    // If the decision is a refusal, it is sent only after all earlier proposals are answered, because it may depend on
+    // one that is not committed yet. For example, "the node exists" would be wrong if the proposal that creates the
+    // node is never committed.
     const answer = batch.add(decision);
     this.#latest = answer;
     if (!this.#isSharing || batch.sizeBytes >= SHARED_BATCH_BYTES_MAX) this.#append();

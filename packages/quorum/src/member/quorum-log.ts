@@ -1,14 +1,16 @@
 /**
- * The interface of the log in which the metadata quorum stores its records. All records below `flushedOffset` must be
- * on the disk, because the quorum relies on this offset when it elects a leader and when it commits records.
- * PartitionLog meets this requirement only with the setting `flush.messages=1`.
+ * The interface of the log in which the metadata quorum stores its records. It is implemented by `PartitionLog`, which
+ * must be configured with `flush.messages=1` (see `flushedOffset`).
  */
 import type { ErrorCode, LeaderEpoch, Offset } from '@odradek/protocol';
 
 export interface QuorumLog {
   readonly logStartOffset: Offset;
   readonly logEndOffset: Offset;
-  /** All records below this offset survive a crash. */
+  /**
+   * All records below this offset must be on disk and survive a crash, because the quorum relies on the offset to
+   * elect a leader and to commit records. `PartitionLog` guarantees this only with `flush.messages=1`.
+   */
   readonly flushedOffset: Offset;
   /** The epoch of the last batch; -1 if the log is empty. */
   readonly latestEpoch: LeaderEpoch;

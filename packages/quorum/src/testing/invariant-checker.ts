@@ -1,6 +1,5 @@
 /**
- * Checks the rules below after every event in a simulated metadata quorum. The rules must hold even if there are
- * faults. ElectionSafety and LogMatching are names from the Raft paper. A member's tree is its copy of the metadata.
+ * Checks these invariants after every event in a simulated metadata quorum. They must hold even under faults:
  *
  *   ElectionSafety      an epoch has at most one leader
  *   VoteOnce            a member votes for at most one candidate in an epoch
@@ -10,7 +9,9 @@
  *   CommitInOwnEpoch    a leader advances the high watermark only to a record of its own epoch
  *   NeverBackInTime     while a member runs, its high watermark and the offsets that it applies or reports never fall
  *   CheckQuorum         a leader resigns within `LEASE_MS` if no majority can reach it
- *   SameTree            members have equal trees at the same offset
+ *   SameTree            at the same offset, all members have identical copies of the metadata tree
+ *
+ * The names ElectionSafety and LogMatching come from the Raft paper.
  */
 import { leaderEpoch, offset, type NodeId } from '@odradek/protocol';
 import { encodeSnapshot } from '../tree/snapshot.ts';

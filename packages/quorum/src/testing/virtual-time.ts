@@ -1,6 +1,6 @@
 /**
- * Simulates time for tests of the metadata quorum. The time jumps from one planned event to the next. After each event,
- * all callbacks of settled promises run before time continues. So a simulation with the same random seed always runs
+ * Simulates time for tests of the metadata quorum. The clock jumps from one scheduled event to the next, and all
+ * pending microtasks (promise callbacks) run before each jump. So a simulation with the same random seed always runs
  * the same events in the same order.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Applies the records of the metadata log to the metadata tree, which contains the state of the cluster. The leader
- * checks every change before it writes the change to the log. So a record that cannot be applied is a sign of a bug,
- * and causes an error.
+ * Applies the records of the metadata log to the metadata tree, which contains the state of the cluster. A record that
+ * cannot be applied indicates a bug and causes an error, because the quorum's leader validates every change before
+ * writing it to the log.
  */
 import type { Offset } from '@odradek/protocol';
 import { invariant } from '../errors.ts';

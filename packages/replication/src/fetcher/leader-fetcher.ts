@@ -1,7 +1,7 @@
 /**
- * Replicates the partitions that this broker follows from one leader. The fetcher has at most one Fetch request in
- * flight, which it uses for all of them. If the leader returns an error for a partition, the fetcher backs off for that
- * partition and continues with the others.
+ * A `LeaderFetcher` replicates partitions from one other broker, which is their leader. It fetches all these partitions
+ * together, with at most one Fetch request in flight. If the leader returns an error for a partition, the fetcher backs
+ * off for that partition and continues with the others.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
 import type { FetchResponse, LeaderEpoch, NodeId } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Injects faults that are based on the cluster's internal state, such as disconnecting the leader of a partition from
- * the other brokers. They expose bugs that appear only if a fault happens in the right place at the right moment, which
- * random faults rarely do.
+ * Injects faults whose target is chosen from the cluster's internal state, for example by disconnecting a partition's
+ * current leader from the other brokers. Some bugs appear only if a fault hits the right place at the right moment, and
+ * random faults rarely do that.
  */
 import type { BrokerNode } from '../nodes/broker-node.ts';
 import { once, type FaultContext, type Undo } from './fault-context.ts';

@@ -1,6 +1,6 @@
 /**
- * Lists all known bugs: bugs that tests add to the code on purpose, and that the simulator must find (known-bug.ts).
- * This file also exports the functions that add a known bug to the text of a source file.
+ * To check that the simulator finds bugs, tests insert "known bugs" into Odradek's source code on purpose
+ * (known-bug.ts). This file lists all of them, and exports the functions that insert one into a source file.
  */
 import { BROKER_BUGS } from './broker.ts';
 import { CONSUMER_GROUP_BUGS } from './consumer-groups.ts';

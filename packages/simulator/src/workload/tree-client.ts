@@ -1,8 +1,7 @@
 /**
- * Simulates an application that uses the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes. The
- * application writes unique values, reads them, and takes a lock from time to time. After writing a node, the
- * application directly notifies its other instances. These instances read the node at once, and must not get an older
- * value.
+ * Simulates a client of the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes. The client writes
+ * unique values, reads them, and takes a lock from time to time. After each write, it directly tells the other
+ * simulated clients to read the same node, and they must not see an older value.
  */
 import { Coordination, TreeRefused } from '@odradek/client/coordination';
 import type { TreeCheck } from '../checkers/tree.ts';

@@ -1,6 +1,6 @@
 /**
- * Saves and loads snapshots of a table, which has one row for each key of a topic. A snapshot is saved in the browser's
- * storage whenever enough rows have changed. On the user's next visit, the web page loads it and reads only the newer
+ * A table is a view of a topic with one row per key. This class saves a snapshot of a table to the browser's storage
+ * whenever enough rows have changed. On the user's next visit, the web page loads the snapshot and reads only the newer
  * records from the topic.
  */
 import { serdes } from '@odradek/client/serdes';

@@ -1,8 +1,7 @@
 /**
- * Implements a journal that makes appends to a broker's files in IndexedDB cheap. The files are stored in the object
- * store `extents` (extents.ts), where each append would need several IndexedDB requests. So appended bytes first go to
- * the journal, which needs only one request, and a copy stays in memory. When the journal is full, one transaction
- * moves its contents to `extents`.
+ * A journal that speeds up appends when a broker stores its files in IndexedDB. Appending directly to a file
+ * (extents.ts) takes several IndexedDB requests, whereas appending to the journal takes only one. The journal's
+ * contents are also kept in memory. When the journal is full, a single transaction moves them to the files.
  */
 import { appendBytes, concat } from './extents.ts';
 import { ignoreRejection, type WriteTransaction } from './schema.ts';

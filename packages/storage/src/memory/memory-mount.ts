@@ -1,7 +1,7 @@
 /**
- * Implements `Volume`, the interface through which a broker accesses its files, on a simulated disk in memory
- * (`MemoryDisk`). The file operations set no timers of their own, so they also work in virtual time. A test can delay
- * them with the `pace` option of `MemoryDisk`, or block them with its `hold` method.
+ * Implements `Volume`, the interface through which a broker accesses its files, on top of a simulated in-memory disk
+ * (`MemoryDisk`). Tests can slow down file operations with the disk's `pace` option, or block them with its `hold`
+ * method. The operations set no timers themselves, so they also work with a simulated clock.
  */
 import {
   SMALL_FILE_BYTES_MAX,

@@ -1,7 +1,7 @@
 /**
- * Wraps a file handle of the origin private file system (OPFS) to tell two failures apart. Browsers throw
- * `InvalidStateError` when they have closed the file, but WebKit also throws it when a read, write or flush fails on an
- * open file. After this error, the wrapper therefore checks whether the file is still open.
+ * Wraps a file handle of the origin private file system (OPFS) to distinguish a closed file from an I/O error. A
+ * browser throws `InvalidStateError` if it has closed the file, but WebKit also throws this error when a read, write or
+ * flush fails on an open file. So after this error, the wrapper checks whether the file is still open.
  */
 import { isNamed, type SyncHandle } from './handles.ts';
 

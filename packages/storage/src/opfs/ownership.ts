@@ -1,7 +1,7 @@
 /**
- * Ensures that only one worker owns a broker's files, even if a previous owner hangs and later resumes. Each new owner
- * writes a higher number (a fencing token) to a shared file. After every flush, a worker reads that file, and reports
- * its data as durable only if the file still holds its own number.
+ * Ensures that only one Web Worker owns a broker's files, even if a previous owner hangs and later resumes. Each new
+ * owner increments a fencing token that is stored in a separate file. After every flush, a worker reads the token
+ * again, and reports its data as durable only if the token has not changed.
  */
 import { readUpTo, writeAll, type Directory, type SyncHandle } from './handles.ts';
 import { openHandle } from './open-handle.ts';
@@ -11,8 +11,8 @@ const BYTES = 16;
 
 /**
  * A worker that hangs keeps its files open, and the browser does not close them. So a new owner first writes its
- * number, and then copies the files to a new home (home.ts). The old owner may continue later, and reads the number
- * after its next flush:
+ * number (the fencing token), and then copies the files to a new home (home.ts). The old owner may continue later, and
+ * reads the number after its next flush:
  *
  * - If the number is still its own, the flush was complete before the copy began. So the copy contains the data.
  * - If the number has changed, the old owner does not report the data as durable.

@@ -1,7 +1,7 @@
 /**
- * Reads PKCS #12 files (RFC 7292), which Java's keytool and OpenSSL write. Node's option `pfx` is not used, for two
- * reasons. It cannot read files without a private key. And with `pfx`, a server would trust every certificate in the
- * file as a certificate authority for its clients.
+ * Reads keys and certificates from PKCS #12 files (RFC 7292), as written by Java's keytool and OpenSSL. Node can load
+ * such files through its TLS option `pfx`, but that has two problems: files without a private key cannot be read, and a
+ * server would trust every certificate in the file as a certificate authority for its clients.
  */
 import {
   createDecipheriv,

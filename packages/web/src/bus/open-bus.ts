@@ -1,9 +1,9 @@
 /**
- * Defines `openBus`, which gives a web page its bus: a client of a broker that runs in the browser and is shared by all
- * tabs. With the `upstream` option, the bus also connects to a server.
+ * Defines `openBus`, which connects a web page to a broker that runs in the browser and is shared by all tabs of the
+ * origin. The client that it returns is called a bus. With the `upstream` option, the bus also connects to a server.
  *
- * Most of the code is loaded lazily, so a page needs only this module before it renders. When the page calls `openBus`,
- * the bulk of the client (tab-bus.ts) and the broker's worker are loaded in parallel.
+ * A page needs only this module before it renders. The rest of the client (tab-bus.ts) and the worker that runs the
+ * broker are loaded lazily, in parallel, when the page calls `openBus`.
  */
 import { Cluster } from '@odradek/client/cluster';
 import type { Credentials } from '../credentials/token-source.ts';

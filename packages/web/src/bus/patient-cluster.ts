@@ -1,7 +1,7 @@
 /**
- * A client for web pages that read a server's topics from local copies, which are kept by a broker in the browser. That
- * broker can create a copy only when it can reach the server, and the page may be offline for hours. So if a copy does
- * not exist yet, this client waits for it indefinitely, whereas an ordinary client gives up after a minute.
+ * A broker in the browser can keep local copies of a server's topics, and this client lets a web page read them. A copy
+ * can be created only while the server is reachable, but the page may be offline for hours. So this client waits
+ * indefinitely for a copy that does not exist yet, whereas an ordinary client gives up after a minute.
  */
 import type { ClientHost, ClusterOptions, TopicMetadata } from '@odradek/client';
 import { Cluster } from '@odradek/client/cluster';

@@ -1,7 +1,8 @@
 /**
- * Throws if a message would be silently changed by conversion to JSON, for example because it contains a map, a date, a
- * buffer, or an array with `undefined` in it. The browser's BroadcastChannel accepts all of these values, but Odradek's
- * durable replacement for it (channel.ts) stores messages as JSON, and therefore checks them first.
+ * Checks that a message can be stored as JSON, and throws if the conversion would silently change it. The check is for
+ * Odradek's durable replacement for BroadcastChannel (channel.ts), which stores its messages as JSON. The browser's own
+ * BroadcastChannel also accepts values that JSON cannot represent, such as maps, dates, buffers, and arrays that
+ * contain `undefined`.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

@@ -1,6 +1,7 @@
 /**
- * Elects the sender: the one browser tab that forwards the records published by all tabs to the server (the `upstream`
- * option of `openBus`). The sender holds a Web Lock. If the sender hangs, another tab steals the lock.
+ * A site can be open in several browser tabs, and each tab can publish records for a remote server (the `upstream`
+ * option of `openBus`). Only one tab, the sender, uploads these records. This module elects the sender with a Web Lock.
+ * If the sender hangs, another tab steals the lock.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { AuthenticationFailed } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * Tests what a page is told about the state of the broker that all tabs share. The broker runs in the worker of one
- * tab, and another tab can start a replacement while the old broker is still stopping. In that case, the old broker's
- * problems must not be reported to the page.
+ * Tests the broker status that a browser tab reports to the application. All tabs share one broker, which runs in the
+ * web worker of the leading tab. When another tab takes over, the former leader's broker may still be stopping, and its
+ * problems must no longer be reported.
  */
 import type { BusStatus } from '@odradek/client';
 import { expect, it } from 'vitest';

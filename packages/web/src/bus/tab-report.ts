@@ -1,7 +1,9 @@
 /**
- * Lets a web page observe the state of its client, of the browser's storage, and of the broker that all tabs share.
- * React, Svelte and XState can read this state through `subscribe` and `getSnapshot`. The broker runs in the worker of
- * one tab, and that tab broadcasts the parts of the state that the other tabs cannot see for themselves.
+ * Gives a web page a status report on three things: the page's client, the browser's storage, and the broker that all
+ * tabs share. React, Svelte and XState can observe the report through `subscribe` and `getSnapshot`.
+ *
+ * The broker runs in the worker of one tab, the leading tab. The other tabs cannot see the broker's status directly, so
+ * the leading tab broadcasts it to them.
  */
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot, BusStatus } from '@odradek/client';

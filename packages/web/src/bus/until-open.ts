@@ -1,7 +1,7 @@
 /**
- * The tabs of a site share one broker, which runs in one of them. This module retries a tab's first requests until that
- * broker answers. The broker may still be starting, or another tab may be restarting it because the tab that ran it was
- * closed.
+ * All browser tabs of a site share one broker, which runs in one of the tabs. When a tab connects, the broker may still
+ * be starting, either for the first time or because the tab that ran it was closed. This module retries the connecting
+ * tab's first requests until the broker answers.
  */
 import { ClientError } from '@odradek/client/errors';
 import type { Clock, TimerHandle } from '@odradek/ports';

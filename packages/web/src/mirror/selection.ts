@@ -1,8 +1,6 @@
 /**
- * Decides which of a server's topics are copied (mirrored) to the broker in the browser.
- *
- * That broker must know the selection even before it can reach the server: if a client asks for a selected topic that
- * has not been copied yet, the broker must not create an empty topic of that name.
+ * A broker that runs in the browser can keep copies (mirrors) of a server's topics. This file defines the options that
+ * select these topics, and matches topic names against the selection.
  */
 import { topicSelector } from '@odradek/broker/topic-patterns';
 
@@ -24,5 +22,10 @@ export interface MirrorOptions extends MirrorSelection {
 /** The name of the BroadcastChannel on which the tabs of a bus learn the names of new mirrors. */
 export const newMirrorsChannel = (name: string): string => `odradek/${name}/new-mirrors`;
 
+/**
+ * Returns a function that tells whether a topic is selected. The broker in the browser needs this even before it can
+ * reach the server: if a client asks for a selected topic that has not been copied yet, the broker must not create an
+ * empty topic of that name.
+ */
 export const mirrorSelector = ({ topics }: MirrorSelection): ((topic: string) => boolean) =>
   topicSelector(topics);

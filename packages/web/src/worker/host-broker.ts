@@ -1,7 +1,7 @@
 /**
- * Runs a broker in the current web worker. It is the same broker as on a server, but instead of listening on a port, it
- * gets its connections from the worker. It keeps its data in the storage of the page's origin, either in the origin
- * private file system (OPFS) or in IndexedDB.
+ * Runs a broker in the current web worker. It is the same broker as on a server, but it does not listen on a port: the
+ * caller passes each connection to `accept`. The broker stores its data in the browser, either in the origin private
+ * file system (OPFS) or in IndexedDB.
  */
 import { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

@@ -1,8 +1,8 @@
 /**
- * Counts the starts of the broker that all tabs of a site share. The count, called the epoch, is stored with the
- * broker's data and increases at every start. It serves two purposes:
+ * All tabs of a site share one broker, which can run in the web worker of any tab. This module maintains the epoch: a
+ * counter that is stored with the broker's data and increases each time a worker starts the broker. It has two uses:
  *
- * - The worker of any tab can start the broker. The highest epoch identifies the worker that did so last.
+ * - The highest epoch identifies the worker that started the broker most recently.
  * - If a tab has seen a higher epoch than the stored one, the broker's data must have been deleted.
  */
 import type { Volume } from '@odradek/ports';

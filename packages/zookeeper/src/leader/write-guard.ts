@@ -1,7 +1,6 @@
 /**
  * Checks each operation in a ZooKeeper client's write request against the ACLs and quotas. The leader of the metadata
- * quorum runs these checks before it accepts the write. They see the znodes as they are after all earlier writes,
- * including those that are not committed yet.
+ * quorum runs these checks before it accepts the write.
  */
 import {
   NodePermission,
@@ -40,7 +39,10 @@ export class WriteGuard {
     this.#parts = parts;
   }
 
-  /** Missing nodes and wrong versions pass this check. The tree refuses them afterwards. */
+  /**
+   * `tree` shows the nodes as they are after all earlier writes, including writes that are not committed yet. Missing
+   * nodes and wrong versions pass this check. The tree refuses them afterwards.
+   */
   check(tree: TreeView, op: TreeOp): Code {
     const path = toClient(op.path)!;
     const caller = this.#caller;

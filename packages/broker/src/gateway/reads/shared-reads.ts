@@ -1,7 +1,7 @@
 /**
- * Holds the `SharedPartition` objects of a gateway, a proxy between Kafka clients and a cluster. There is one for each
- * partition and isolation level, created on the first fetch. All clients that read through the same object share the
- * records that it fetches from the cluster.
+ * A gateway is a proxy between Kafka clients and a cluster. Clients that read the same partition with the same
+ * isolation level share the records that the gateway fetches, through one `SharedPartition` object. This class holds
+ * these objects, and creates each one when a client first needs it.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { unavailableRead } from '@odradek/replication';

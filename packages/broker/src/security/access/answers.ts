@@ -1,6 +1,6 @@
 /**
- * Builds the error responses for clients without the necessary rights. A client may lack the rights for only some of
- * the topics in a request. The response then contains errors only for those topics.
+ * Builds the error responses for requests that a client is not authorized to make. If the client is authorized for only
+ * some of the topics in a request, only the other topics get an error.
  */
 import { defaultOf, type Message, type fields } from '@odradek/protocol';
 import { isRefusedByItem, refusalOf, type Refusal } from '../../handlers/refusals.ts';

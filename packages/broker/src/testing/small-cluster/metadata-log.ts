@@ -1,7 +1,7 @@
 /**
- * A substitute for the metadata quorum in tests. The metadata is a tree of versioned nodes, as in ZooKeeper. A proposed
- * change is committed immediately if the nodes have the versions that it expects, and is refused otherwise. All brokers
- * see the commits in the same order.
+ * A substitute for the metadata quorum in tests. The metadata is a tree of versioned nodes, as in ZooKeeper, and a
+ * proposed change can specify the node versions that it expects. If they match, the change is committed immediately.
+ * Otherwise it is refused. All brokers see the commits in the same order.
  */
 import { offset, type Offset } from '@odradek/protocol';
 import type { Proposal, TreeOp } from '@odradek/quorum';

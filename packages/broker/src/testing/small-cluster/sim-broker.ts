@@ -1,7 +1,7 @@
 /**
- * A simulated broker with a replica of the cluster's only partition. The disk is simulated, but the log, the replica,
- * the replica's state machine and the fetcher are the real code. The broker can lose power, be killed, stop cleanly,
- * and start again with the data on its disk.
+ * A simulated broker in a test cluster that has only one partition. The broker holds a replica of that partition. Its
+ * disk is simulated, but the log, the replica with its state machine, and the fetcher are the real code. The broker can
+ * lose power, be killed or stop cleanly, and then start again with the data on its disk.
  */
 import { defaultLogConfig, type LogConfig, type PartitionLog } from '@odradek/log';
 import type { Random } from '@odradek/ports';

@@ -1,6 +1,7 @@
 /**
- * Locks, elections, memberships and counters keep their state in the coordination tree, which works like ZooKeeper's
- * tree of znodes. This file declares the interfaces through which they access the tree, along with helper functions.
+ * Declares the interfaces and helper functions through which the coordination recipes (locks, elections, memberships
+ * and counters) access their state. That state is kept in Odradek's coordination tree, which works like ZooKeeper's
+ * tree of znodes.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { abandoned } from '../../retry.ts';

@@ -1,7 +1,7 @@
 /**
- * Part of the test suite for implementations of `Connection`. The other tests in this folder have a sending and a
- * receiving end, and run once in each direction. For the tests in this file, one run is enough, for example because
- * both ends send at the same time.
+ * Part of the test suite for implementations of `Connection`. In these tests the direction does not matter, for example
+ * because both ends send at the same time. So they run only once, whereas the other tests in this folder run once in
+ * each direction.
  */
 import { expect, it } from 'vitest';
 import type { Connection } from '../../transport.ts';
