@@ -35,6 +35,11 @@ export interface CrewResult {
 const MOST = 0.95;
 /** A member crashes at a random moment up to this time after it has sent a request. */
 const CRASH_DELAY_MS_MAX = 5;
+/**
+ * The crashes end when a record has been delivered this often. Otherwise a record could reach the delivery limit,
+ * and the group would discard it before a member has accepted it.
+ */
+const DELIVERIES_MAX = 6;
 
 /** Starts the members, and waits until the group has no unfinished record. */
 export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
@@ -50,8 +55,12 @@ export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
   const [startedAt, before] = [performance.now(), done()];
   await until(isDone(MOST), 300_000);
   const recordsPerSecond = Math.round((done() - before) / ((performance.now() - startedAt) / 1000));
-  await until(isDone(1));
   const client = await WireClient.connect(endpoint);
+  await until(isDone(1)).catch(async (cause: unknown) => {
+    // With a lag of 0, the broker has discarded the missing records. Otherwise it no longer delivers them.
+    const state = { lag: await lagOf(client, groupId, topic), ...ledger.summary() };
+    throw new Error(`some records were not accepted: ${JSON.stringify(state)}`, { cause });
+  });
   await until(async () => (await lagOf(client, groupId, topic)) === 0);
   client.close();
   crew.stop();
@@ -62,6 +71,7 @@ export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
 class Crew {
   readonly #options: CrewOptions;
   #isOver = false;
+  #mayCrash = true;
   #failure: unknown;
   crashes = 0;
 
@@ -101,7 +111,10 @@ class Crew {
     let acquired: readonly Acquired[] = [];
     while (!this.#isOver || acquired.length > 0) {
       const crashes =
-        requestsPerCrash > 0 && !this.#isOver && random.uint32() % requestsPerCrash === 0;
+        requestsPerCrash > 0 &&
+        this.#mayCrash &&
+        !this.#isOver &&
+        random.uint32() % requestsPerCrash === 0;
       if (crashes) this.crashes += 1;
       // Half of the members crash before they have acknowledged their records, the others while they do it.
       if (crashes && random.uint32() % 2 === 0) return member.crash();
@@ -116,6 +129,7 @@ class Crew {
       ledger.accept(fetched.confirmed);
       ledger.deliver(fetched.acquired);
       acquired = fetched.acquired;
+      if (acquired.some((it) => it.deliveryCount >= DELIVERIES_MAX)) this.#mayCrash = false;
     }
     await member.leave();
   }
