@@ -6,7 +6,7 @@
 // inject faults, such as killed brokers. The exit code is 1 if a campaign found a bug.
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';
 import { CampaignRecord, keepFailedSeeds } from './campaign/record.mjs';
 import { endTurns, runTurn } from './campaign/turn.mjs';
@@ -17,7 +17,7 @@ const PARALLEL_MAX = 2;
 const OUTPUT_LINES_MAX = 80;
 const PROGRESS_EVERY_MS = 1_000;
 
-const { values: given, positionals } = parseArgs({
+const { values: given, positionals } = parseArguments({
   options: {
     minutes: { type: 'string' },
     only: { type: 'string', default: '' },

@@ -7,14 +7,14 @@
 // until one of them finds it. The exit code is 1 if any bug goes undetected.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { KNOWN_BUGS, loadWithKnownBugs } from './known-bugs.mjs';
 import { root } from './tree.mjs';
 
 // The bugs are divided into seven parts, and --part K searches only for the bugs of one part. K may exceed 7, because a
 // campaign counts its turns and passes the number of the turn as K. Part 8 is the same as part 1. --write updates the
 // rows of the selected bugs in the table of docs/simulator.md.
-const { values: given } = parseArgs({
+const { values: given } = parseArguments({
   options: {
     only: { type: 'string' },
     part: { type: 'string' },

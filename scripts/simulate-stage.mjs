@@ -2,7 +2,7 @@
 // which a known bug was added on purpose, and must find that bug. `npm run campaign` runs the same simulations for
 // longer.
 import { availableParallelism } from 'node:os';
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';
 import { failedSeeds } from './campaign/record.mjs';
 import { endTurns, runTurn } from './campaign/turn.mjs';
@@ -11,7 +11,7 @@ import { KNOWN_BUGS } from './known-bugs.mjs';
 
 // --seeds is the number of new seeds for each simulation that must find no bug. --mutants is the number of known bugs
 // to try. --jobs is the number of simulations that run at the same time.
-const { values: given } = parseArgs({
+const { values: given } = parseArguments({
   options: {
     seeds: { type: 'string', default: '1' },
     mutants: { type: 'string', default: '1' },

@@ -6,7 +6,7 @@
 //   [--mutant NAME] [--trace] [--hashes] [--twice]
 //
 // The exit code is 1 if a run breaks a rule.
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { KNOWN_BUGS, loadWithKnownBugs } from './known-bugs.mjs';
 
 // --mutant adds a known bug to the sources, and the runs must find it. So with this option, the exit code is 1 if no
@@ -15,7 +15,7 @@ import { KNOWN_BUGS, loadWithKnownBugs } from './known-bugs.mjs';
 // Some options are for other scripts, such as campaign/turn.mjs. --first is the first seed. With --step 2, only every
 // second seed is used. --also adds a list of single seeds. With --json, the last line of the output contains the
 // figures. --minutes is a time limit, after which no new run begins.
-const { values: given } = parseArgs({
+const { values: given } = parseArguments({
   options: {
     seeds: { type: 'string', default: '20' },
     seconds: { type: 'string', default: '120' },

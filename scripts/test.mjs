@@ -6,7 +6,7 @@
 // of the current git commit. `--part N` runs part N instead, and `--part all` runs all parts.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { commitSeed } from './commit-seed.mjs';
 import { LONG_TESTS } from './long-tests.mjs';
 import { root } from './tree.mjs';
@@ -15,7 +15,7 @@ const seed = Number(process.env.COMMIT_SEED ?? commitSeed());
 // The lowest bits of the seed choose the storage and the browser. Other bits choose the part, so that every part is
 // tested with every storage and browser.
 const partOfCommit = (Math.floor(seed / 16) % LONG_TESTS.length) + 1;
-const { part } = parseArgs({
+const { part } = parseArguments({
   options: { part: { type: 'string', default: String(partOfCommit) } },
 }).values;
 if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
