@@ -9,6 +9,7 @@ import { benchmarks } from './generate/benchmarks.mjs';
 import { command } from './generate/command.mjs';
 import { configuration } from './generate/configuration.mjs';
 import { machineOf } from './generate/lifecycle.mjs';
+import { machineComments } from './generate/machine-comments.mjs';
 import { withFigures } from './generate/readme-figures.mjs';
 import { loadSources } from './generate/load.mjs';
 import { statechart } from './generate/statechart.mjs';
@@ -54,8 +55,9 @@ async function makePages() {
     const source = machineFiles[index];
     const machines = Object.values(module).flatMap(machinesIn);
     if (machines.length === 0) throw new Error(`${source} exports no machine`);
+    const comments = machineComments(join(root, source));
     for (const machine of machines)
-      made.set(`docs/machines/${machine.root.key}.md`, statechart(machine, source));
+      made.set(`docs/machines/${machine.root.key}.md`, statechart(machine, source, comments));
   }
   return made;
 }

@@ -5,7 +5,9 @@
 // build.mjs runs it as: warm-up.cjs BUNDLE FINAL_PATH CACHE
 //
 // BUNDLE is the bundle's current path, and FINAL_PATH is where it will be moved. CACHE is the output file, which is
-// left unchanged if it already exists and V8 accepts it. Stdin must contain the line "warm", the value of the record.
+// left unchanged if it already exists and V8 accepts it.
+//
+// The record that the script sends is read from stdin, which must contain the line "warm".
 'use strict';
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');

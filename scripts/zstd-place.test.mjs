@@ -1,5 +1,5 @@
 // Tests where a web page looks for zstd.wasm, the WebAssembly module of the zstd codec. An application's bundler puts
-// this file next to the page's JavaScript files, so the page must load it from there.
+// zstd.wasm next to the page's JavaScript files, so the page must load it from there.
 import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

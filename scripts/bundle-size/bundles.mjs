@@ -1,5 +1,5 @@
-// Lists the bundles whose sizes are measured (docs/bundle-size.md). The size of each is recorded under its `name` in
-// docs/bundle-size.jsonl, and growth.mjs compares new measurements with that record. Some bundles also have
+// Lists the bundles whose sizes are measured (docs/bundle-size.md). Each bundle's size is saved under its `name` in
+// docs/bundle-size.jsonl, and growth.mjs compares new measurements with the saved sizes. Some bundles also have
 // `promisedKiB`, the maximum gzipped size that the project promises.
 
 const PRODUCER_AND_CONSUMER_KIB = 35;
@@ -19,13 +19,13 @@ export const builtAhead = [
   },
   {
     name: 'client.js with a group',
-    what: 'the same, and the code that is loaded for a consumer with a group',
+    what: 'the first load, plus the code that is loaded when a consumer uses a group',
     entry: 'client',
     take: 'group',
   },
   {
     name: 'client.js, all of it',
-    what: 'also the codecs, which are loaded with the first compressed batch',
+    what: 'the previous row, plus the code for SASL login and the compression codecs. The codecs are loaded with the first compressed batch',
     entry: 'client',
     take: 'all',
   },
@@ -37,13 +37,13 @@ export const builtAhead = [
   },
   {
     name: 'odradek.js, first load',
-    what: 'everything: `connect`, typed topics, admin, status, producer, consumer',
+    what: '`connect`, typed topics, admin, status, producer and consumer',
     entry: 'odradek',
     take: 'first',
   },
   {
     name: 'odradek.js, all of it',
-    what: 'also groups, codecs and coordination, which are loaded at their first use',
+    what: 'the first load, plus the code for consumer groups, compression and coordination (such as locks and elections). Each is loaded at its first use',
     entry: 'odradek',
     take: 'all',
   },
@@ -68,23 +68,23 @@ export const fromSources = [
   },
   {
     name: 'the bus',
-    what: '`connect`, `topic` and the host for a browser: `send`, `consume`, `admin`, typed topics, status',
+    what: '`connect`, `topic` and the host for a browser. This includes `send`, `consume`, `admin`, typed topics and status',
     source: `${host} export { connect, topic } from '@odradek/client';`,
   },
   {
     name: "a page's bus",
-    what: '`openBus`, without the worker and the parts of the client that are loaded at the same time as the worker',
+    what: 'only `openBus`, without the worker and the client code that it loads when it is called',
     source: "export { openBus } from '@odradek/web/bus';",
   },
   {
     name: 'the bus with a collection',
-    what: '`openBus`, `topicCollection` and `createCollection` of TanStack DB',
+    what: "Odradek's `openBus` and `topicCollection`, and TanStack DB's `createCollection`",
     source: collection,
     promisedKiB: BUS_WITH_COLLECTION_KIB,
   },
   {
     name: 'the bus with a collection, and the client',
-    what: 'the same, and the parts of the client that are loaded at the same time as the worker',
+    what: 'the previous row, plus the client code that is loaded when the page calls `openBus`. The worker is not counted',
     source: `${collection} export { TabBus } from './src/bus/tab-bus.ts';`,
   },
 ];
@@ -92,7 +92,7 @@ export const fromSources = [
 export const brokers = [
   {
     name: 'broker, log and client',
-    what: 'a whole broker over OPFS, `Cluster`, `Producer` and `Consumer`',
+    what: "a whole broker that stores its log in OPFS, plus the client's `Cluster`, `Producer` and `Consumer`",
     source: `${host} export { Cluster, Consumer, Producer } from '@odradek/client';
       export { Broker } from '@odradek/broker'; export { openOpfsVolume } from '@odradek/storage/opfs';`,
   },
@@ -101,7 +101,7 @@ export const brokers = [
 export const consoleLoads = [
   {
     name: 'the console, first load',
-    what: 'the page, its program, client and connection',
+    what: 'the HTML page and the code that it loads at its start, including the client and its connection to the broker',
     take: 'first',
     promisedKiB: CONSOLE_FIRST_KIB,
   },

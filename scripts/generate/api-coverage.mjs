@@ -7,7 +7,11 @@ const OWN_KEYS_MIN = 20_000;
 
 /** What a function needs from the cluster behind a gateway, and the first version of Apache Kafka that has it. */
 const NEEDS = [
-  ['client, outbox, mirrors, transactions', 'Fetch 13, Metadata 12, FindCoordinator 4', '3.1'],
+  [
+    "Odradek's client, outbox, mirrors, transactions",
+    'Fetch 13, Metadata 12, FindCoordinator 4',
+    '3.1',
+  ],
   ['consumer groups whose partitions the broker assigns', 'ConsumerGroupHeartbeat 0', '4.0'],
   ['queues', 'ShareGroupHeartbeat 1, ShareFetch 1, ShareAcknowledge 1', '4.2'],
 ];
@@ -24,8 +28,12 @@ export function apiCoverage(handlers, gatewayApis) {
 
 # API coverage
 
-The broker serves these APIs of Kafka, and lists them in its response to ApiVersions. It answers requests for Kafka's
-other APIs with UNSUPPORTED_VERSION. A request for a served API in another version closes the connection, as in Kafka.
+The broker serves the Kafka APIs in the table below, and lists them in its response to ApiVersions. The column
+*versions* shows the versions that Odradek serves, and the next column shows those of Apache Kafka 4.2.
+
+If a client uses an API from this table in a version that Odradek does not serve, the broker closes the connection, as
+Kafka does. If a client uses a Kafka API that Odradek does not serve at all, the broker answers with
+UNSUPPORTED_VERSION.
 
 ${table(
   ['key', 'API', 'versions', 'Kafka 4.2', 'gateway', 'notes'],
@@ -40,7 +48,7 @@ ${table(
       [
         advertisedMin === undefined || advertisedMin === min
           ? ''
-          : `Advertised from ${advertisedMin}.`,
+          : `ApiVersions advertises versions from ${advertisedMin}, but the broker refuses those below ${min}.`,
         notes ?? '',
       ]
         .filter((part) => part !== '')
@@ -50,15 +58,28 @@ ${table(
 
 ## Through a gateway
 
-The column *gateway* shows the APIs that clients can use through a [gateway](gateway.md). A gateway offers the versions
-that it shares with all brokers of its cluster. The cluster must have:
+A [gateway](gateway.md) is a proxy that accepts WebSocket connections from web pages and passes their requests to a
+Kafka cluster. In the table above, the column *gateway* shows the APIs that clients can use this way. The gateway offers
+a version of an API only if both the gateway and every broker of that cluster support it.
+
+So the features that a client can use depend on the cluster. For each feature, the next table shows the APIs that the
+cluster must serve, and the first release of Apache Kafka that has them. Two of the features are specific to Odradek:
+
+- An [outbox](outbox.md) stores records locally until the server can be reached.
+- [Mirrors](mirrors.md) are copies of the server's topics in a browser.
 
 ${table(['for', 'APIs with at least these versions', 'Apache Kafka'], NEEDS)}
 
 ## Additional APIs of Odradek
 
-Kafka has no APIs for these functions ([coordination.md](coordination.md)). They use Kafka's framing and have keys far away
-from Kafka's. Clients that do not support them ignore them.
+Odradek adds APIs for three features that Kafka does not have:
+
+- The [coordination tree](coordination.md) is a tree of nodes like ZooKeeper's.
+- DescribeActors lets a client inspect a running broker.
+- [Links](links.md) copy topics between clusters.
+
+These APIs use Kafka's framing, and their keys are far above Kafka's. A client that does not know these keys
+ignores them when it sees them in the response to ApiVersions.
 
 ${table(
   ['key', 'API', 'versions', 'notes'],

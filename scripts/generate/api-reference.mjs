@@ -13,7 +13,7 @@ const ENTRIES = [
     file: 'odradek.md',
     path: NODE_ENTRIES.index,
     intro:
-      'The client: it sends and reads records, and administers a cluster. It is the same in Node and in a page.',
+      'The client: it sends and reads records, and administers a cluster. It is the same in Node and in a web page.',
     also: [
       'Endpoint',
       'GroupJoined',

@@ -27,15 +27,19 @@ const profiles = (measurements) => {
   return `
 ## Profiles
 
-\`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler, whose own thread counts as
-part of the broker. The machine has ${machineOf(first)}.
+\`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler. The profiler runs in an
+extra thread of the broker's process, so the CPU time shown for the broker includes the profiler's work. The machine
+has ${machineOf(first)}.
 
-This table shows who uses the cores. A core that waits for the disk counts as idle.
+The first table shows how the time of the cores is divided among the processes. The column \`broker\` is the broker that
+is profiled. If the workload uses a cluster, \`followers\` are the other brokers. A core that waits for the disk counts
+as idle.
 
 ${profileTable(measurements, 'cores')}
 
-This table shows what the main thread of the broker does. Native code consists mostly of system calls and checksums. If
-all cores are busy, each share includes time in which the thread waits for a core.
+The second table shows what the main thread of the broker does. Native code consists mostly of system calls and
+checksums. If all cores are busy, the thread sometimes has to wait for a free core. The profiler counts such a delay
+as part of whatever the thread was doing at that moment. So these delays are spread over all columns.
 
 ${profileTable(measurements, 'thread')}
 
@@ -43,16 +47,17 @@ What the profiles show:
 
 - **Kafka's producer without flush** is limited by the tool itself, which uses more CPU time than the broker. The cores
   are almost never idle, and most of the broker's busy time is in native code.
-- **Kafka's producer with flush** waits for the disk after every five requests. With 1 KiB records, the cores are idle
-  for much of the time.
+- **Kafka's producer with flush** sends five requests, and then has to wait until the broker has flushed them to the
+  disk. With 1 KiB records, the cores are idle for much of the time.
 - **Kafka's consumer** sends one request at a time, and then checks and parses the response. The broker's thread waits
   for most of the time.
-- **Three replicas** are three processes on the same cores. Each of them receives, checks and writes every byte, and the
-  leader also sends it twice. So a byte costs more than three times the CPU time that it costs with one replica.
-- **10,000 partitions** keep the broker's main thread busy, and no single part dominates. After a kill, the broker
-  begins a new leader epoch in every partition, and reads, checks and flushes every log. Only then does it accept
-  clients. V8 compiles the code and collects garbage in other threads, which compete with the main thread for the two
-  cores. Node's option \`--v8-pool-size=1\` reduces this competition.
+- **With three replicas,** three broker processes share the same cores. Each of them receives, checks and writes every
+  byte. The leader also sends every byte to each of its two followers. So a byte costs more than three times as much CPU
+  time as with one replica.
+- **10,000 partitions** keep the broker's main thread busy, and no single kind of work takes most of its time. After a
+  kill, the broker begins a new leader epoch in every partition, and reads, checks and flushes every log. Only then does
+  it accept clients. During this work, V8 uses background threads to compile code and to collect garbage. These threads
+  compete with the main thread for the two cores. Node's option \`--v8-pool-size=1\` reduces this competition.
 `;
 };
 
@@ -87,31 +92,55 @@ export const benchmarks = (jsonl) => {
 \`npm run generate\` creates this page from docs/benchmarks.jsonl. To measure again:
 \`npm run bench -- --peer kafka,nats,rabbitmq,zookeeper --out docs/benchmarks.jsonl\`.
 
-- **Method.** The candidates of a table take turns in one run, in ${rounds} rounds of ${windowMs / 1000} s each. The server runs on one
-  core and the client on the other. The tables show medians, and the median of the ratios of all rounds.
-- **Raw** is the limit of the machine for the same bytes, without checks, log and protocol.
-- **Clients.** All candidates are measured with the same client. Only the tables \`client: ...\` compare clients. There
-  all clients use the same broker, which stores its data in memory. Each client is used in the fastest way that its
-  documentation shows.
+- **Method.** Each row of a table is one candidate: a product, a configuration or a baseline. In one round, the
+  candidates of a table are measured one after another. In most tables, there are ${rounds} rounds, a measurement takes
+  ${windowMs / 1000} s, and the server runs on one core and the client on the other.
+- **Columns.** A table shows the median, the lowest and the highest result of the rounds. The ratio compares a
+  candidate with the table's first row. In each round, the candidate's result is divided by that of the first row, and
+  the table shows the median of these ratios. So you may get a different number if you divide the two medians yourself.
+  In two places, the ratio is simply the candidate's median divided by the first row's median: in the tables
+  \`produce latency\`, and in the row \`apache kafka\` of \`cold start to first record\`.
+- **Raw rows.** A row whose name begins with \`raw\` is a baseline that shows the limit of the machine. It is a small
+  program that moves the same bytes as a broker, but does not check them, organize them as a Kafka log or implement the
+  protocol. The name says what the program does:
+  - \`raw grouped append\` appends 64 batches at a time to a file, and flushes after each such write. It does not use
+    the network.
+  - \`raw loopback\` only transfers the bytes over a local connection.
+  - \`raw ping-pong\` answers each request with a small response, and stores nothing.
+  - \`raw loopback+append\` appends each request to a file, and then responds without a flush.
+  - \`raw append+flush\` appends each request to a file, and responds only after a flush.
+- **Flush.** With \`flush on\`, the broker flushes records to the disk before it acknowledges them. With \`flush off\`,
+  it acknowledges them without a flush.
+- **Clients.** A table that compares servers uses the same client for all of them. Only the tables whose titles
+  begin with \`client:\` compare clients. In those tables, all clients use the same broker, which stores its data in
+  memory. Each client is used in the fastest way that its documentation shows.
 - **Apache Kafka** runs with its default settings and a heap of 1 GiB. By default it leaves flushing to the operating
   system.
 - **Replication.** Three broker processes, the client and all three data folders are on one machine. So the disk writes
   each record three times.
-- **Kafka's tools** share both cores with the broker, and the producer tool alone uses most of them. This producer has
-  at most five batches of 16 KiB in flight. So with flush on, it waits for a flush after every 80 KiB. The row \`raw
-  append+flush\` sends the same requests to a minimal server, from a client that needs almost no CPU time.
-- **10,000 partitions.** Every partition has its own XState actor, folder and files. The folder is created by the first
-  write to the partition, so its cost is in \`first write to each\`, not in \`create\`. The row \`raw file calls\` creates,
-  reads and flushes the same files without a broker.
+- **Failover.** The tables \`kill -9 of a leader\` show the time from the kill until a record that was sent after the
+  kill is acknowledged by all in-sync replicas.
+- **Kafka's tools** are \`kafka-producer-perf-test\` and \`kafka-consumer-perf-test\`. They share both cores with the
+  broker, and the producer tool alone uses most of the CPU time. This producer has at most five batches of 16 KiB in
+  flight. So with flush on, it has to wait for the broker's flush after every 80 KiB. The row \`raw append+flush\` shows
+  how fast this machine can be with only five batches in flight. For that row, a minimal server replaces the broker,
+  and the same requests come from a client that needs almost no CPU time.
+- **10,000 partitions.** Every partition has its own XState actor (a running state machine), folder and files. The
+  broker creates the folder only at the first write to the partition. So the time for creating the folders appears in
+  the table \`first write to each\`, not in the table \`create\`. The row \`raw file calls\` creates, reads and flushes
+  the same files without a broker.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.
 - **ZooKeeper.** Three servers and the client share all cores and one disk. The client has 12 connections, four to each
   server. Each connection reads or writes its own node, with 32 requests in flight. The p99 is measured under this load.
-  Apache ZooKeeper 3.9 runs with its default settings, and both products flush a write before they acknowledge it. In
-  each round, each product starts anew and is warmed up until its rates stop growing, while the other one does not run.
-  The raw rows are a single server without replication.
-- **Clients that follow a topic** connect over WebSocket, and each record has 1,000 bytes. The times are measured from
-  the write of a record until its arrival at each client. 10,000 ms stands for ten seconds or more.
+  Apache ZooKeeper 3.9 runs with its default settings, and both products flush a write before they acknowledge it. Only
+  one product runs at a time. So each measurement starts new servers, and first warms them up until their rates stop
+  growing. The raw rows are a single server without replication.
+- **Clients that follow a topic.** These consumers wait at the end of a topic for new records. Each record has 1,000
+  bytes. The times are measured from the write of a record until its arrival at each client. 10,000 ms stands for ten
+  seconds or more. In the row \`kafka over TCP\`, the clients connect directly to Apache Kafka. In all other rows they
+  connect over WebSocket. In the row \`gateway to kafka\`, they reach Apache Kafka through Odradek's
+  [gateway](gateway.md).
 
 Unless a table says otherwise, the machine has ${usual}.
 

@@ -15,9 +15,18 @@ export function configuration({
 
 # Configuration
 
-Keys, types, defaults and ranges are those of Apache Kafka 4.2. If Odradek differs, the description says so. Keys with
-the prefix \`odradek.\` exist only in Odradek. The broker does not start with a key that is not on this page; the error
-names the key.
+Keys, types, defaults and ranges are those of Apache Kafka 4.2. If Odradek differs, the description says so. These keys
+exist only in Odradek:
+
+- all keys with the prefix \`odradek.\`
+- the \`amqp.*\` keys, which configure the broker's support for AMQP clients
+- the \`zookeeper.*\` keys in the table "Broker". A broker can run an embedded server for ZooKeeper clients, and these
+  keys configure that server. They are not the keys with which Kafka 3 connected to ZooKeeper.
+
+If the configuration contains an unknown key, or a key from the section "Not supported", the broker refuses to start,
+and the error names the key. The exception is an environment variable that begins with \`KAFKA_\` but not with
+\`KAFKA_CFG_\`, because it may be meant for another program. In such a variable, an unknown key is ignored, and an
+unsupported key causes only a warning.
 
 Later sources override earlier ones:
 
@@ -27,7 +36,11 @@ Later sources override earlier ones:
    \`KAFKA_LOG_RETENTION_MS\` and \`KAFKA_CFG_LOG_RETENTION_MS\`.
 3. the command line: \`--set log.retention.ms=1000\`, and options such as \`--port\`
 
-The column "changes" shows whether IncrementalAlterConfigs can change the key while the broker runs.
+The column "changes" shows whether IncrementalAlterConfigs can change the key while the broker runs:
+
+- read-only: the key cannot be changed.
+- per-broker: the key can be changed for one broker at a time.
+- cluster-wide: the key can be changed for one broker, or for all brokers at once.
 
 ## Broker
 
@@ -63,8 +76,9 @@ ${table(
 
 ## Group
 
-A group can have these keys even before it has members. If it does not set a key, the value of the broker's key applies.
-The column "allowed" names the keys of the broker with the minimum and the maximum.
+You set these keys for an individual group with IncrementalAlterConfigs, and you can do so before the group has members.
+If a key is not set for a group, the value of the broker's key applies. Where the column "allowed" names two broker
+keys, the first sets the minimum value and the second sets the maximum.
 
 ${table(
   ['key', 'type', "broker's key", 'default', 'allowed', 'what it does'],
@@ -92,10 +106,11 @@ ${table(
 
 ## Not supported
 
-The broker rejects these keys of Apache Kafka with an error that names them.
+The broker rejects these keys of Apache Kafka with an error that names them. An entry such as \`ssl.*\` covers only
+those keys with that prefix that the tables above do not list.
 
 ${table(
-  ['key', 'belongs to'],
+  ['key', 'unsupported feature'],
   unsupportedKeys().map(({ name, what }) => [code(name), what]),
 )}
 `;

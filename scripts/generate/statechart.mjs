@@ -1,21 +1,50 @@
 import { GENERATED, code, table } from './markdown.mjs';
 
-/** Creates docs/machines/<id>.md: a Mermaid diagram of a state machine, and a table with the actions of its states. */
-export function statechart(machine, source) {
+const LEGEND = `The label of an arrow is the event that causes the transition.
+A name in brackets is a guard: a condition that must be true.
+A name after a slash is an action. Four labels are special:
+
+- \`after\` is a timeout.
+- \`always\` needs no event.
+- \`done\` means that the state's task has succeeded. A task is asynchronous work that runs while the state is active.
+- \`failed\` means that this task has failed.`;
+
+const ABOUT_TAGS =
+  'A tag is a name that other code checks to find out what kind of state is active.';
+
+/**
+ * Creates docs/machines/<id>.md: the header of the source file, a Mermaid diagram, and a table of the states.
+ * The last argument is the result of `machineComments`. Throws if the file or a state has no comment.
+ */
+export function statechart(machine, source, { header, commentOf }) {
   const { root } = machine;
+  const states = [...statesOf(root)].filter((node) => node !== root);
+  const unexplained = states.filter(({ path }) => commentOf(path) === undefined);
+  if (header === undefined)
+    throw new Error(`${source} has no header. Begin it with a doc comment.`);
+  if (unexplained.length > 0) {
+    const names = unexplained.map(({ path }) => path.join('.')).join(', ');
+    throw new Error(`${source}: add a doc comment to each of these states: ${names}`);
+  }
   return `${GENERATED}
 
 # ${root.key}
 
-From \`${source}\`.
+${header}
+
+The source is \`${source}\`.
 
 \`\`\`mermaid
 stateDiagram-v2
 ${[...drawChildren(root, '  '), ...drawTransitions(root, '  ')].join('\n')}
 \`\`\`
 
-${table(['state', 'on entry', 'on exit', 'runs', 'tags'], [...statesOf(root)].filter(hasDetails).map(describe))}
-`;
+${LEGEND}
+
+## States
+
+${stateTable(states, commentOf)}
+${states.some(({ tags }) => tags.length > 0) ? `\n${ABOUT_TAGS}\n` : ''}${machineWide(root)}`;
 }
 
 const idOf = (node) => node.path.join('_') || node.machine.root.key;
@@ -38,8 +67,8 @@ function* drawChildren(node, indent) {
 }
 
 /**
- * The diagram leaves out transitions of the whole machine, because they start in no particular state. The table lists
- * them.
+ * The diagram leaves out transitions of the whole machine, because they start in no particular state. A separate
+ * section lists them.
  */
 function* drawTransitions(root, indent) {
   for (const node of statesOf(root)) {
@@ -99,31 +128,42 @@ function guardName(guard) {
   return nameOf(guard);
 }
 
-const hasDetails = (node) =>
-  namesOf([...node.entry, ...node.exit]) !== '' ||
-  node.invoke.length + node.tags.length > 0 ||
-  isMachineWide(node);
-const isMachineWide = (node) => node.parent === undefined && node.transitions.size > 0;
+const DETAILS = {
+  'actions on entry': (node) => namesOf(node.entry),
+  'actions on exit': (node) => namesOf(node.exit),
+  task: (node) => node.invoke.map(({ src }) => nameOf(src)).join(', '),
+  tags: (node) => [...node.tags].join(', '),
+};
 
-function describe(node) {
-  const isRoot = node.parent === undefined;
-  const inAnyState = isRoot
-    ? [
-        ...new Set(
-          transitionsOf(node).map(
-            (transition) =>
-              `${labelOf(transition)}${(transition.target ?? []).map((target) => ` → ${target.key}`).join('')}`,
-          ),
-        ),
-      ]
-    : [];
-  return [
-    isRoot
-      ? `any state${inAnyState.length > 0 ? `: ${inAnyState.join('; ')}` : ''}`
-      : code(node.path.join('.')),
-    namesOf(node.entry),
-    namesOf(node.exit),
-    node.invoke.map(({ src }) => nameOf(src)).join(', '),
-    [...node.tags].join(', '),
-  ];
+/** Leaves out the columns that are empty for all states. */
+function stateTable(states, commentOf) {
+  const columns = Object.entries(DETAILS).filter(([, of]) => states.some((it) => of(it) !== ''));
+  return table(
+    ['state', 'meaning', ...columns.map(([heading]) => heading)],
+    states.map((node) => [
+      code(node.path.join('.')) + (node.type === 'final' ? ' (final)' : ''),
+      commentOf(node.path),
+      ...columns.map(([, of]) => of(node)),
+    ]),
+  );
+}
+
+/** Creates the section about the transitions, actions and tasks that belong to the whole machine. */
+function machineWide(root) {
+  const targetOf = ({ target }) =>
+    target?.map(({ path }) => code(path.join('.'))).join(', ') ?? '(the state does not change)';
+  const rows = new Map(transitionsOf(root).map((it) => [labelOf(it), targetOf(it)]));
+  const details = Object.entries(DETAILS)
+    .filter(([, of]) => of(root) !== '')
+    .map(([heading, of]) => `\nThe whole state machine (${heading}): ${of(root)}.\n`)
+    .join('');
+  if (rows.size === 0) return details;
+  return `
+## Events in any state
+
+The diagram does not show these transitions. They apply until the state machine has reached a final state. If a state
+has its own transition for one of these events, that transition takes precedence.
+
+${table(['event', 'next state'], [...rows])}
+${details}`;
 }

@@ -4,12 +4,13 @@ import { table } from './markdown.mjs';
 
 /** Why tests of kazoo fail with Odradek, by the name of their class. */
 const KAZOO_REASONS = {
-  TestReconfig: 'Odradek does not change its voters with `reconfig`.',
+  TestReconfig:
+    'Odradek does not support the `reconfig` command. To change which servers vote in the quorum, use `odradek cluster` instead.',
   TestReadOnlyMode: 'Odradek has no read-only mode.',
-  TestSASLDigestAuthentication: 'Odradek has no SASL for these clients.',
-  TestLegacySASLDigestAuthentication: 'Odradek has no SASL for these clients.',
+  TestSASLDigestAuthentication: 'Odradek has no SASL for ZooKeeper clients.',
+  TestLegacySASLDigestAuthentication: 'Odradek has no SASL for ZooKeeper clients.',
   TestSSLClient:
-    'The test needs a port with TLS beside a port without TLS. A broker has one of them.',
+    'The test needs two ports, one with TLS and one without. A broker has only one port for ZooKeeper clients, which uses either TLS or plaintext.',
 };
 
 const percent = (passed, of) => `${passed} of ${of}, ${((100 * passed) / of).toFixed(1)} %`;
@@ -30,6 +31,9 @@ export const zookeeperTests = (kazoo, curator) => {
   const curatorRow = (side) => (it) => [side, `Curator: ${it.test}`, it.explanation ?? it.reason];
   return `# The test suites of ZooKeeper's clients
 
+Odradek speaks ZooKeeper's protocol, so it can [replace a ZooKeeper ensemble](zookeeper.md). To check this, the test
+suites of two ZooKeeper client libraries run against it: kazoo (Python) and Curator (Java).
+
 \`npm run generate\` creates this page from docs/zookeeper-kazoo.json and docs/zookeeper-curator.json. These commands
 write the two files. They need Java, Maven and Python, and each takes about half an hour on two cores:
 
@@ -42,12 +46,16 @@ Both suites run completely and unchanged, once with Apache ZooKeeper ${kazoo.ver
 starts the servers is replaced. kazoo's tests get three servers. As in Curator's own build, a failed test of Curator is
 repeated up to two times.
 
+The last column considers only the tests that pass with ZooKeeper. It shows how many of them also pass with Odradek.
+Some of kazoo's tests never connect to a server, and check only kazoo itself. The second row repeats the comparison
+without these tests, so it fills only the last column.
+
 ${table(
   [
     'suite',
     'ZooKeeper: passed; failed; skipped',
     'Odradek: passed; failed; skipped',
-    'passes with Odradek, of those that pass with ZooKeeper',
+    'passed with both servers',
   ],
   [
     [

@@ -1,8 +1,8 @@
 // Lets programs in this checkout import the package `odradek` and always get the current code. To do so, it writes
 // entry points to dist/ that only re-export the source files.
 //
-// `npm install` runs this script. It may use only Node's built-in modules, because scripts/setup.mjs imports it before
-// any dependency is installed.
+// This module is called during `npm install` (by prepare.mjs) and by scripts/setup.mjs. Because setup.mjs runs before
+// any dependency is installed, this module must use only Node's built-in modules.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../tree.mjs';

@@ -1,7 +1,6 @@
 /**
- * Tests that a broker in the browser keeps its records across a restart. `openBus` starts the broker, here with the
- * default storage and web worker, and returns a "bus": a client that is connected to this broker. `npm test` runs this
- * test in every browser.
+ * Tests that a broker in the browser keeps its records across a restart. `openBus` starts the broker and returns a
+ * client that is connected to it, called a bus. `npm test` runs this test in every browser.
  */
 import { openBus } from '@odradek/web/bus';
 import type { TabBus } from '@odradek/web/bus';
@@ -16,6 +15,7 @@ async function read(bus: TabBus, count: number): Promise<readonly unknown[]> {
 
 it('a bus sends and consumes, and has all records when it is opened again', async () => {
   const name = `reopened-${crypto.randomUUID()}`;
+  // With only a name given, the broker uses the default storage and the default web worker.
   const first = await openBus({ name });
   await first.send('events', { value: 'one' });
   expect(await read(first, 1)).toEqual(['one']);

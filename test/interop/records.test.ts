@@ -1,7 +1,8 @@
 /**
  * Tests that every Kafka client can read what every other client writes. The broker stores batches unchanged, so this
- * shows whether the clients agree on the record format. Each client writes the test cases in record-cases.ts with each
- * compression codec. Its adapter in clients/ declares which codecs it supports and which cases it cannot write.
+ * shows whether the clients agree on the record format. Each client produces the sample records from record-cases.ts,
+ * once per compression codec. A client's adapter (in clients/) declares which codecs the client supports and which
+ * cases it cannot write.
  */
 import { spawnSync } from 'node:child_process';
 import { batchesIn } from '@odradek/protocol';

@@ -1,7 +1,9 @@
 /**
- * Tests that Apache Kafka's kafka-dump-log can read the files of Odradek's logs. These tests need Java and Maven
- * (test/support/java.ts), so `npm test` skips them. Run them with `npm run campaign -- --only apache-kafka`. `npm test`
- * checks the file formats without Java: it compares Odradek's files with files that Apache Kafka wrote (test/golden).
+ * Tests that Apache Kafka's kafka-dump-log can read Odradek's log files. These tests need Java and Maven
+ * (test/support/java.ts), so `npm test` skips them. Run them with `npm run campaign -- --only apache-kafka`.
+ *
+ * The tests in test/golden also check the file formats, by comparing Odradek's files with files that Apache Kafka
+ * wrote. They need no Java and are part of `npm test`.
  */
 import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';

@@ -1,7 +1,7 @@
 /**
  * `odradek move` moves topics to a new cluster, and pauses them in the old cluster before clients switch over. These
- * tests check that writes wait during the pause, but that an open transaction can still add records and finish. They
- * also check that producers and consumers continue in the old cluster if the switch is cancelled.
+ * tests check that the pause makes all writes wait except those of an open transaction, which can still add records and
+ * finish. They also check that producers and consumers continue in the old cluster if the switch is cancelled.
  */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import type { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Declares the functions that tests can call in a test page (bundled-application.ts). That page loads the client from
- * its built bundle instead of from the source files.
+ * Declares the functions that tests can call in a test page (bundled-application.ts). That page uses the built bundle
+ * of Odradek's client instead of the client's source files.
  */
 import type { Endpoint } from '@odradek/ports';
 

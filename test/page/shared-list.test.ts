@@ -1,7 +1,6 @@
 /**
- * Tests the application in examples/shared-list. The application imports the built package `odradek`, in the form that
- * users install. Two people change the same list while the server is unreachable. When the server is back, both people
- * must see all changes.
+ * Tests examples/shared-list, a web application in which several people edit one list. In the test, two people change
+ * the list while the server is down. Once the server is back, both must see every change that it has accepted.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +14,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-/** A copy of the example. In this folder, the import `odradek` finds the built package. */
+/** A copy of the example. In this folder, the import `odradek` finds the built package, as users install it. */
 const FOLDER = join(ROOT, '.cache/reader/shared-list');
 
 /** A person with the list open in a tab. */

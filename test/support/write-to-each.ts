@@ -1,4 +1,4 @@
-/** Writes one record to each partition of a topic, so that all its in-sync replicas have a folder with files. */
+/** Writes one record to each partition of a topic, so that every in-sync replica has a log folder with files in it. */
 import { Producer, type Cluster } from '@odradek/client';
 
 export const writeToEach = async (

@@ -1,6 +1,7 @@
 /**
- * Tests that locks-history.ts finds each kind of violation, for example two clients that hold a lock at the same time.
- * The input is a history for each client: a list of events, such as acquiring and releasing the lock.
+ * Tests locks-history.ts, which checks the histories of clients that contend for one lock. A history lists the events
+ * of one client, such as acquiring and releasing the lock. The check must find each way in which locking can go wrong,
+ * for example two clients that hold the lock at the same time.
  */
 import { expect, it } from 'vitest';
 import { violationsOf, type History, type LockEvent } from './locks-history.ts';

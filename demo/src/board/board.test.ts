@@ -1,6 +1,6 @@
 /**
- * Tests the demo's board, on which users add, edit and move cards. Also tests how a card gets its position, the string
- * by which the cards in a column are sorted.
+ * Tests the demo's board, on which users add, edit and move cards. The cards in a column are sorted by a string called
+ * the position. This file also tests how positions are generated.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

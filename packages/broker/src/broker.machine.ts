@@ -1,18 +1,10 @@
 /**
- * Defines the states of a broker.
+ * The lifecycle of a broker, from its start to a clean stop or a failure. A broker is either standalone or a member of
+ * a cluster. It runs inside another program, the host, which opens the listeners and passes client connections to the
+ * broker. Connections that arrive during startup wait until the broker is running.
  *
- *   starting            reads meta.properties, opens the metadata log, joins the quorum
- *   recovering          opens the log of every partition on this broker, and repairs the logs after an unclean stop
- *   awaitingListeners   waits until the listeners are open and their addresses are known
- *   registering         standalone: records the broker and its addresses in the metadata log
- *                       in a cluster: waits to be unfenced (the broker has already registered during `recovering`)
- *   running
- *   controlledShutdown  sends outstanding responses, flushes and closes the logs, writes .kafka_cleanshutdown
- *   stopped
- *   givingUp            after a failure: acknowledges nothing more, closes the connections, releases files and timers
- *   failed
- *
- * If a stop is requested during startup, the broker first finishes the current step.
+ * If a stop is requested during startup, the broker first finishes the current step. The exception is a broker that
+ * still waits for its cluster's metadata quorum: it stops waiting and fails.
  */
 import { assign, fromPromise, setup } from 'xstate';
 import type { ListenerAddress } from './metadata/nodes.ts';
@@ -92,6 +84,10 @@ export const brokerMachine = setup({
     },
   },
   states: {
+    /**
+     * The broker reads `meta.properties`, opens the metadata log and joins the metadata quorum. A member of a cluster
+     * waits until the quorum has a leader and the broker has caught up with the metadata log.
+     */
     starting: {
       on: { 'stop.requested': { actions: 'rememberStop' } },
       invoke: {
@@ -100,6 +96,10 @@ export const brokerMachine = setup({
         onError: failed,
       },
     },
+    /**
+     * The broker opens the log of each of its partitions, and repairs the logs after an unclean stop. A broker in a
+     * cluster first registers with the controller, and stays fenced during the recovery.
+     */
     recovering: {
       on: { 'stop.requested': { actions: 'rememberStop' } },
       invoke: {
@@ -111,9 +111,17 @@ export const brokerMachine = setup({
         onError: failed,
       },
     },
+    /**
+     * The logs are open. The broker waits for the host to report that the listeners are open, and which addresses
+     * clients should use.
+     */
     awaitingListeners: {
       on: { 'listeners.opened': 'registering', 'stop.requested': 'controlledShutdown' },
     },
+    /**
+     * A standalone broker records itself and its addresses in the metadata log. A broker in a cluster has already
+     * registered during `recovering`, and waits for the controller to unfence it.
+     */
     registering: {
       tags: 'takesConnections',
       on: { 'stop.requested': { actions: 'rememberStop' } },
@@ -126,11 +134,18 @@ export const brokerMachine = setup({
         onError: failed,
       },
     },
+    /** The broker serves clients. It also runs retention and compaction, and writes checkpoints. */
     running: {
       tags: ['takesConnections', 'isReady'],
       entry: 'serve',
       on: { 'stop.requested': 'controlledShutdown' },
     },
+    /**
+     * If the broker is in a cluster and `controlled.shutdown.enable` is on, it first lets other brokers take over the
+     * partitions that it leads. In all cases, the broker then sends the outstanding responses, and flushes and closes
+     * its logs. If all logs close cleanly, it writes `.kafka_cleanshutdown`, so that the next start can skip log
+     * recovery.
+     */
     controlledShutdown: {
       tags: 'isEnding',
       // The shutdown still runs to its end. Then the broker reports the failure.
@@ -145,6 +160,11 @@ export const brokerMachine = setup({
         onError: failed,
       },
     },
+    /**
+     * The broker could not start or shut down, or its own copy of the metadata log has failed, for example because of a
+     * disk error. The broker acknowledges nothing more, closes its connections, and releases its files and timers
+     * without a clean shutdown. It waits at most 10 seconds for this cleanup, because the disk may not respond.
+     */
     givingUp: {
       tags: 'isEnding',
       entry: {
@@ -156,7 +176,9 @@ export const brokerMachine = setup({
       invoke: { src: 'abandon', onDone: 'failed', onError: 'failed' },
       after: { abandonTimeout: 'failed' },
     },
+    /** The broker has completed a requested shutdown. Its connections and logs are closed. */
     stopped: { type: 'final', tags: ['isEnding', 'isOver'] },
+    /** The broker has stopped because of an error, and reports the first error to the host. */
     failed: { type: 'final', tags: ['isEnding', 'isOver'] },
   },
 });

@@ -1,7 +1,7 @@
 /**
- * Holds the current configuration of the broker. Each setting comes from the first of these sources that has a value:
- * the metadata log, the configuration with which the broker was started, the default. Settings can change at runtime,
- * so other code reads them from here on each use.
+ * Holds the current configuration of the broker. A value in the metadata log takes precedence over the configuration
+ * with which the broker was started. If neither has a value for a setting, the default applies. Settings can change at
+ * runtime, so other code reads them from here on each use.
  */
 import type { LogConfig } from '@odradek/log';
 import type { ReplicaSettings } from '@odradek/replication';

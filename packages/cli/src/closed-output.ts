@@ -1,7 +1,7 @@
 /**
  * Detects when the program that reads our stdout, such as `head`, closes the pipe. Node notices this only at the next
- * write, which may never come. GNU tail notices it without writing, and exits with SIGPIPE. So this module starts GNU
- * tail as a child process that shares our stdout, and watches for that exit.
+ * write, which may never come. As a workaround, this module starts GNU tail as a child process that shares our stdout,
+ * and waits for it to exit with SIGPIPE. Unlike Node, tail detects a closed pipe without writing to it.
  */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';

@@ -13,15 +13,15 @@ export interface ClientOptions extends ConnectOptions {
 
 const withLoginOptions = (command: Command): Command =>
   command
-    .option('--command-config <file>', "settings of Kafka's clients, such as security.protocol")
-    .option('--tls', 'connect over TLS')
     .option(
-      '--ca <file>',
-      'the authority that signed the certificates of the brokers; implies --tls',
+      '--command-config <file>',
+      'Kafka properties file with connection settings, such as security.protocol',
     )
+    .option('--tls', 'connect over TLS')
+    .option('--ca <file>', "CA certificate for verifying the brokers' certificates; implies --tls")
     .option(
       '--user <name>',
-      'log in as this user; the password is asked for, or in ODRADEK_PASSWORD',
+      'log in as this user; asks for the password unless ODRADEK_PASSWORD is set',
     )
     .option(
       '--sasl-mechanism <name>',
@@ -37,7 +37,7 @@ export const withConnectOptions = (command: Command): Command =>
     )
     .option(
       '--timeout <seconds>',
-      `time limit of an operation with retries, in seconds (default: ODRADEK_TIMEOUT, or ${TIMEOUT_SECONDS_DEFAULT})`,
+      `time limit of an operation, including its retries (default: ODRADEK_TIMEOUT, or ${TIMEOUT_SECONDS_DEFAULT})`,
       positive,
     );
 

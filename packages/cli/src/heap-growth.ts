@@ -1,7 +1,7 @@
 /**
- * Tunes V8 so that a broker with a small heap runs fewer full garbage collections. V8 counts network and disk buffers
- * toward the threshold for a full collection, so a small heap reaches it often. This module raises the threshold for
- * small heaps to four times the size of the live objects.
+ * Tunes V8 so that a broker with a small heap runs fewer full garbage collections. V8 starts a full collection when the
+ * heap has grown by a certain percentage. Network and disk buffers count as growth, so a small heap is collected often.
+ * This module lets a small heap grow to four times the size of its live objects before V8 collects it.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 

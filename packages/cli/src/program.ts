@@ -34,12 +34,13 @@ Examples:
   odradek topic create orders -p 3            create a topic with three partitions
   echo hello | odradek produce orders         send a record
   odradek tail orders                         print the last records, then new ones
-  odradek orders                              the same, or \`produce\` if stdin is a pipe
+  odradek orders                              short for \`tail orders\`, or for \`produce orders\` if stdin is a pipe
 
 Data is printed to stdout, everything else to stderr.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments, 130 interrupted by Ctrl-C, 143 by SIGTERM.
-Commands that run until they are stopped (up, top, tail without an end) then exit with 0.
+Commands that run until you stop them exit with 0 after Ctrl-C or SIGTERM. Examples are up, top
+without --number, and tail without --until, --exit or --number.
 `;
 
 export interface ProgramOptions {

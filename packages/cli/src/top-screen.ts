@@ -1,6 +1,6 @@
 /**
- * Formats the rates that `odradek top` shows, such as records per second: as tables for a terminal, or as one line per
- * topic, group or broker for a file.
+ * Formats the rates that `odradek top` shows, such as records per second. On a terminal, they appear as tables. If the
+ * output is redirected, each topic, group and broker gets one line of text.
  */
 import { formatBytes, plural } from './messages.ts';
 import type { Style } from './style.ts';

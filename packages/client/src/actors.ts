@@ -1,6 +1,7 @@
 /**
- * Asks an Odradek broker to describe the state machines that run inside it. Tools such as the broker's console show
- * these state machines. Few web pages need this module, so it has its own entry point and index.ts does not export it.
+ * Asks an Odradek broker to describe its running state machines, called actors, so that tools such as the web console
+ * can show them. This module is a separate entry point of the client package. It is left out of index.ts because most
+ * web pages that load the client do not need it.
  */
 import { describeActorsRequest, describeActorsResponse } from '@odradek/protocol';
 import { check } from './admin/asking.ts';

@@ -150,7 +150,11 @@ export class BrokerConnection {
 
   /**
    * Sends a request and resolves with its response. Rejects with `RequestTimedOut` after `timeoutMs`, which also closes
-   * the connection. `onPart` is called with each response. It returns true if the broker sends another one.
+   * the connection.
+   *
+   * As an extension of Kafka's protocol, a Fetch request can ask an Odradek broker for several responses
+   * (`answerPartsMs`). To receive them, pass `onPart`, which is called with each response. Your function must return
+   * true if a further response will follow. When it returns false, `request` resolves with that last response.
    */
   async request<In, Out>(
     api: Api<In, Out>,

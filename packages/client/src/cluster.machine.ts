@@ -1,6 +1,7 @@
 /**
- * The state machine that tracks whether this client can reach the cluster. It is driven by events from the connection
- * pool. A lost connection changes the state only if no other connection is open.
+ * The state machine that tracks whether a client can reach the cluster. The client keeps a pool of broker connections,
+ * which it opens when requests need them. The state machine follows the attempts to connect and their results. A lost
+ * connection changes the state only if no other connection is open.
  */
 import type { Machine } from './lifecycle.ts';
 
@@ -38,11 +39,24 @@ export const clusterMachine: Machine<ClusterState, ClusterEvent> = {
   id: 'cluster',
   initial: 'idle',
   states: {
+    /**
+     * No connection is open: the client has not needed one yet, or the last one was lost. The next request opens a
+     * connection.
+     */
     idle: { on: { ...open, 'connection.attempted': 'connecting' } },
+    /**
+     * The client is opening a connection to a broker, and no other connection is open. If an address has failed
+     * recently, the client backs off before it tries that address again.
+     */
     connecting: { on: open },
+    /** At least one connection to a broker is open. Other brokers may still be unreachable. */
     connected: { on: open },
-    /** The next request tries again, after growing pauses. */
+    /**
+     * The client has tried every known broker address and could not connect to any. The next request tries again, after
+     * a backoff that grows with each failed attempt.
+     */
     unreachable: { on: open },
+    /** The application has closed the client. The client has closed its connections and opens no new ones. */
     closed: { type: 'final' },
   },
 };

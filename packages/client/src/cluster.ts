@@ -43,8 +43,8 @@ export interface ClusterOptions {
   readonly clientId?: string;
   /**
    * How long the client waits for one response, in milliseconds. After that it closes the connection and rejects with
-   * `RequestTimedOut`. Some requests allow the broker to wait before it answers, for example for new records. The
-   * client adds this time.
+   * `RequestTimedOut`. Some requests allow the broker to wait before it answers, for example for new records. For such
+   * a request, the client adds the time that the broker may wait to this timeout.
    *
    * @defaultValue 30000
    */
@@ -120,7 +120,7 @@ export class Cluster {
   readonly status: ClusterStatus;
   /** The leaders of partitions. Use `leader`, `leaderOf` and `forgetLeaders`. */
   readonly leadersSeen: LeadersSeen;
-  /** Creates missing topics as the program has described them (described-topics.ts). */
+  /** Creates missing topics with the settings that the program has passed to the function `topic()`. */
   describedTopics?: TopicCreator;
   /** Whether a topic is a mirror: a local copy of a topic of another server. Only the broker may create such a copy. */
   readonly isMirrored?: (topic: string) => boolean;
@@ -246,9 +246,11 @@ export class Cluster {
   }
 
   /**
-   * Remembers the new leader of a partition that a former leader has reported in its response (KIP-951). So the client
-   * need not request Metadata. Returns false if the client still knows no leader with a later epoch than `askedEpoch`.
-   * Call `metadata` then.
+   * Remembers the new leader of a partition. A broker that no longer leads a partition can name the new leader in its
+   * response (KIP-951). Passing that leader to this method saves a Metadata request.
+   *
+   * Returns true if the client now knows a leader whose epoch is greater than `askedEpoch`. Otherwise, call `metadata`
+   * to find the leader.
    *
    * @param endpoints - the addresses of brokers in the same response
    * @param askedEpoch - the leader epoch that the client knew when it sent the request. By default, this is the epoch
@@ -267,7 +269,10 @@ export class Cluster {
     return leader !== undefined && leader.epoch > askedEpoch;
   }
 
-  /** Whether this client knows a leader with a later epoch than `leaderEpoch`, which a response has reported. */
+  /**
+   * Checks whether the leader that a broker has named in a response is out of date. Pass the `leaderEpoch` from that
+   * response. Returns true if this client already knows a leader with a later epoch.
+   */
   knowsNewerLeader(
     topic: string,
     partition: number,
@@ -316,8 +321,9 @@ export class Cluster {
   }
 
   /**
-   * The connection to a broker, if it is open. Requests that are sent over it without an `await` between them stay in
-   * order.
+   * Returns the open connection to a broker, or undefined if there is none. Unlike `connect`, this method is
+   * synchronous, so you can get the connection and send several requests with no `await` in between. The requests are
+   * sent in the order of your calls.
    */
   connectionTo(nodeId: number, lane: string = MAIN_CONNECTION): BrokerConnection | undefined {
     const endpoint = this.#brokers.get(nodeId);
@@ -383,8 +389,8 @@ export class Cluster {
   }
 
   /**
-   * Returns a new name for separate connections. Pass the name as the option `lane` of a request. The client then sends
-   * the request over a connection to the broker that only requests with this name use.
+   * Returns a unique name for a separate set of connections to the brokers. A request uses these connections only if
+   * you pass the name as its option `lane`.
    *
    * A broker answers the requests of a connection in order. So a request that the broker may hold (a fetch that waits
    * for records, a join that waits for other members) delays all requests behind it on the same connection. Send such
@@ -396,7 +402,10 @@ export class Cluster {
     return `${purpose}-${this.#nextConnectionNumber++}`;
   }
 
-  /** Closes the connections with this name. Requests that wait for a response there reject with `ClientClosed`. */
+  /**
+   * Closes the set of connections that has this name (see `newLane`). Requests that are still waiting for a response
+   * on these connections reject with `ClientClosed`.
+   */
   closeLane(lane: string): void {
     this.#connections.closeNamed(lane);
   }

@@ -11,13 +11,10 @@ export interface ClientErrorOptions {
 }
 
 /**
- * The base class of all errors that the client throws or rejects with. Only wrong arguments throw RangeError or
- * TypeError.
- *
- * - `retriable` is true if the same call may succeed later without a change of the program. Most methods have retried
- *   for some time before they reject.
- * - `broker` is the broker that the error is about, as "host:port", where there is one.
- * - `cause` is the error behind this one.
+ * The base class of all errors that the client throws or rejects with, apart from the RangeError or TypeError that it
+ * throws for a wrong argument. The field `retriable` is true if the same call may succeed later without a change of the
+ * program. Most methods have already retried for some time before they reject. If the error is about a particular
+ * broker, `broker` has its address as "host:port". `cause` is the underlying error.
  */
 export abstract class ClientError extends Error {
   abstract readonly retriable: boolean;
@@ -95,8 +92,8 @@ export class ConnectionLost extends ClientError {
 
 /**
  * The broker sent no response within `requestTimeoutMs`, but may have carried out the request. The client has closed
- * the connection, because later responses would have to wait for this one. The error also occurs when too many requests
- * already wait for the connection.
+ * the connection, because later responses would have to wait for this one. The client also uses this error to refuse a
+ * new request when too many requests are already queued on the connection. In that case, the request was not sent.
  */
 export class RequestTimedOut extends ClientError {
   override readonly name = 'RequestTimedOut';
@@ -163,8 +160,8 @@ export class RecordTooLarge extends ClientError {
 }
 
 /**
- * A compression codec could not be loaded. Hosts that load codecs when they are first used, such as browsers, try again
- * at the next use.
+ * A compression codec could not be loaded. In some environments, such as browsers, the client loads a codec only when
+ * it first needs it. If that fails, the client tries again the next time it needs the codec.
  */
 export class CodecUnavailable extends ClientError {
   override readonly name = 'CodecUnavailable';
@@ -226,8 +223,8 @@ export class CommitFailed extends ClientError {
 }
 
 /**
- * The member of a queue no longer has the lock on a message, or cannot renew it. Another member may process the message
- * already.
+ * A consumer that reads a queue has lost its lock on a message, or cannot renew the lock. Another member of its group
+ * might already be processing the message.
  */
 export class LockLost extends ClientError {
   override readonly name = 'LockLost';

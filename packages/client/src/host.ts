@@ -2,8 +2,8 @@
 import type { Clock, Compression, Crc32c, Dial, Random, SubtleCryptoLike } from '@odradek/ports';
 
 /**
- * What the client needs from the environment in which it runs. `createClientHost()` of the package `odradek` returns an
- * object with these functions for Node, browsers and workers.
+ * What the client needs from the environment in which it runs. To get such an object, call `createClientHost()` of the
+ * package `odradek`. The package has one version of that function for Node, and another for browsers and workers.
  */
 export interface ClientHost {
   /** Opens a connection to a broker: over TCP, or over WebSocket. */

@@ -1,6 +1,6 @@
 /**
- * Gets the metadata of a topic to which a partition may just have been added. Some brokers may not know the new
- * partition yet, so the lookup is retried for a short time.
+ * Gets a topic's metadata when the caller needs a particular partition. If that partition was added a moment ago, some
+ * brokers may not know it yet, so the lookup is retried for a short time while the partition is missing.
  */
 import type { Cluster, TopicMetadata } from './cluster.ts';
 import { backoffMs, pause } from './retry.ts';

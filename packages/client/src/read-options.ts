@@ -23,8 +23,9 @@ export interface ReadOptions {
   /** Where to begin, in each partition. */
   readonly from: StartingPoint;
   /**
-   * Where to stop, in each partition: the record at this position is not read. Records that are written after the call
-   * are not read either. Without `until`, reading never ends: it waits for new records.
+   * Where to stop, in each partition: the record at this position is not read. If you set `until`, the reader also
+   * never goes past the point where the log ended when reading began. Without `until`, reading never ends: it waits for
+   * new records.
    */
   readonly until?: StartingPoint;
   /** Ends reading: the generator throws `ClientClosed` before its next request. */
@@ -42,8 +43,10 @@ export interface ReadOptions {
    */
   readonly maxBytes?: number;
   /**
-   * The name of separate connections for reading, see `Cluster.newLane`. Pass one if you call `readTopic` often. By
-   * default, each reader without `until` opens connections of its own, and closes them at the end.
+   * Selects a separate set of connections for reading. Get the name from `Cluster.newLane`.
+   *
+   * If you set neither `lane` nor `until`, each call of `readTopic` opens connections of its own, and closes them when
+   * reading ends. If you make such calls often, pass the same `lane` so that they reuse the connections.
    */
   readonly lane?: string;
 }
@@ -75,8 +78,8 @@ export interface OffsetRange {
 export interface ReadRangesOptions {
   readonly topic: string;
   /**
-   * At most one range for each partition. The offsets must lie within the log. If an offset does not exist yet,
-   * `readRanges` waits for it.
+   * At most one range for each partition. A range must begin within the log. It may end beyond the current end of the
+   * log: `readRanges` then waits until the remaining records are written.
    */
   readonly ranges: readonly OffsetRange[];
   /** Ends reading: the generator throws `ClientClosed` before its next request. */
@@ -87,6 +90,9 @@ export interface ReadRangesOptions {
    * @defaultValue 1048576
    */
   readonly partitionMaxBytes?: number;
-  /** The name of separate connections for reading, see `Cluster.newLane`. By default, all such readers share them. */
+  /**
+   * Selects a separate set of connections for reading. Get the name from `Cluster.newLane`. By default, all calls of
+   * `readRanges` on a cluster share one set.
+   */
   readonly lane?: string;
 }

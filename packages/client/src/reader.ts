@@ -68,8 +68,11 @@ export async function* readTopic(
 }
 
 /**
- * Reads ranges of offsets that are known to be in the log, for example to show a single record. Sends only Fetch
- * requests, and Metadata requests for unknown leaders. Returns records and throws errors as `readTopic` does.
+ * Reads the records in the given ranges of offsets, for example to show a single record. Use it when you already know
+ * that these offsets are in the log, because it does not look up any offsets. It sends only Fetch requests, plus
+ * Metadata requests when it does not know the leader of a partition.
+ *
+ * Like `readTopic`, it yields the records batch by batch, and it throws the same errors.
  */
 export async function* readRanges(
   cluster: Cluster,

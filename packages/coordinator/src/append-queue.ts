@@ -1,7 +1,7 @@
 /**
- * Tracks a coordinator's in-flight appends to one partition, in log order. An append stays in the queue until it is
- * committed or has failed. Committed records are applied to the coordinator's in-memory state before the caller is
- * notified.
+ * A queue of a coordinator's in-flight appends to one partition, in log order. An append stays in the queue until it is
+ * committed or has failed. When an append is committed, the queue applies its records to the coordinator's in-memory
+ * state, and only then reports success to the code that requested the append.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Clock } from '@odradek/ports';

@@ -1,12 +1,11 @@
 /**
- * The state machine of one classic group, with Kafka's five states. The members and their sessions are in
- * group-state.ts.
+ * The state machine of one classic group on its group coordinator. The members of a classic group rebalance with
+ * JoinGroup and SyncGroup requests. Each completed round of joins begins a new generation, in which one member, the
+ * group leader, computes the assignment. A static member (KIP-345) has a `group.instance.id`, and keeps its place in
+ * the group when it restarts.
  *
- * - empty: the group has no members.
- * - preparingRebalance: members join.
- * - completingRebalance: the group leader computes the assignment, and the coordinator writes it to __consumer_offsets.
- * - stable: the members have their assignments.
- * - dead: this broker no longer manages the group.
+ * Clients see Kafka's five states, which are the tags of the state machine: Empty, PreparingRebalance,
+ * CompletingRebalance, Stable and Dead. The members and their sessions are in group-state.ts.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { assign, setup } from 'xstate';
@@ -156,11 +155,18 @@ export const groupMachine = setup({
     },
   },
   states: {
-    /** The state from the log. A stored generation with members continues. */
+    /**
+     * The group was just created or loaded from `__consumer_offsets`, and leaves this state at once. If the group was
+     * loaded with members, it becomes stable without a rebalance, and the members keep their stored assignments.
+     * Otherwise it starts empty.
+     */
     restored: {
       always: [{ guard: 'hasMembers', target: 'generation.stable' }, { target: 'empty' }],
     },
 
+    /**
+     * The group has no members, but may still have committed offsets. The first member that joins starts a rebalance.
+     */
     empty: {
       tags: 'Empty',
       entry: 'stampStateChange',
@@ -172,6 +178,10 @@ export const groupMachine = setup({
       },
     },
 
+    /**
+     * A rebalance has begun, and the coordinator collects JoinGroup requests. It holds back the responses until it
+     * knows the members of the next generation.
+     */
     preparingRebalance: {
       tags: 'PreparingRebalance',
       entry: 'stampStateChange',
@@ -181,6 +191,11 @@ export const groupMachine = setup({
       },
       initial: 'joining',
       states: {
+        /**
+         * The group was empty, so the coordinator waits `group.initial.rebalance.delay.ms` for more members. Members
+         * that start together then need only one rebalance. The wait is extended while new members arrive, up to the
+         * rebalance timeout.
+         */
         gathering: {
           on: {
             'member.joined': {
@@ -202,6 +217,11 @@ export const groupMachine = setup({
             ],
           },
         },
+        /**
+         * The coordinator waits until every member has sent JoinGroup. If it has given a new client a member id
+         * (MEMBER_ID_REQUIRED), it also waits for that client to send JoinGroup again with the id. The time limit for
+         * the wait is the longest rebalance timeout of all members.
+         */
         joining: {
           on: {
             'member.joined': { actions: noteRoster },
@@ -209,7 +229,14 @@ export const groupMachine = setup({
           always: { guard: 'everyoneJoined', target: 'closing' },
           after: { rebalanceTimeout: 'closing' },
         },
-        /** A transient state. The entry action removes absent members and sends one of the three events at once. */
+        /**
+         * The coordinator stops waiting for JoinGroup requests, and removes the members that have not rejoined, except
+         * static members. If at least one member has sent JoinGroup in this rebalance, a new generation begins at once.
+         * If no members are left, the group becomes empty. If the only members left are static members that have not
+         * rejoined, the group returns to `joining` and waits for them again.
+         *
+         * This state is transient: the entry action sends one of the three events at once.
+         */
         closing: {
           entry: 'closeJoinPhase',
           on: {
@@ -224,8 +251,13 @@ export const groupMachine = setup({
       },
     },
 
-    // A member gets a successful join response when a generation starts. A static member also gets one when it returns.
-    // If a member did not receive its response, the same response is sent again.
+    /**
+     * The members and the group leader of the current generation are chosen. The generation lasts until a member joins
+     * or leaves, or something else requires a rebalance.
+     *
+     * A member gets a successful join response when a generation starts. A static member also gets one when it returns.
+     * If a member did not receive its response, the same response is sent again.
+     */
     generation: {
       // Each generation has one time limit for the SyncGroup requests of all members. Members that have not sent their
       // SyncGroup by then are removed, even if the group is already stable.
@@ -246,6 +278,10 @@ export const groupMachine = setup({
       },
       initial: 'completingRebalance',
       states: {
+        /**
+         * The coordinator has answered the JoinGroup requests, and the members ask for their assignments with
+         * SyncGroup. The responses wait until the group leader's assignment is stored.
+         */
         completingRebalance: {
           tags: 'CompletingRebalance',
           entry: ['stampStateChange', 'announceGeneration'],
@@ -256,11 +292,18 @@ export const groupMachine = setup({
           },
           initial: 'awaitingAssignment',
           states: {
+            /**
+             * The group leader computes the assignment. The coordinator waits for the leader's SyncGroup request, which
+             * contains the result.
+             */
             awaitingAssignment: {
               on: { 'assignment.received': 'storingAssignment' },
             },
-            // Successful sync responses are sent only after the assignment is committed in the log. No member may use
-            // an assignment that a crash could undo.
+            /**
+             * The coordinator writes the assignment to `__consumer_offsets`. Members get their assignments only after
+             * the write is committed, because no member may use an assignment that a crash could undo. If the write
+             * fails, a new rebalance begins.
+             */
             storingAssignment: {
               entry: 'storeAssignment',
               on: {
@@ -282,14 +325,28 @@ export const groupMachine = setup({
             },
           },
         },
+        /**
+         * The assignment is stored, and each member gets its part in the response to its SyncGroup request. The members
+         * send heartbeats to stay in the group.
+         */
         stable: {
           tags: 'Stable',
           entry: 'stampStateChange',
           initial: 'settled',
           states: {
+            /**
+             * The group runs with its current members and assignment. This is the normal state of a stable group. If a
+             * static member returns after a restart and its return needs no rebalance, the group moves to
+             * `storingReplacement`.
+             */
             settled: {
               on: { 'replacement.requested': 'storingReplacement' },
             },
+            /**
+             * One or more static members have returned, and get new member ids without a rebalance. The coordinator
+             * writes the new ids to `__consumer_offsets` before it answers these members, so that a crash cannot bring
+             * back the old ids.
+             */
             storingReplacement: {
               entry: 'storeReplacement',
               on: { 'replacement.settled': 'settled' },
@@ -299,6 +356,13 @@ export const groupMachine = setup({
       },
     },
 
+    /**
+     * The state machine has ended, for example because the group was deleted or its partition of `__consumer_offsets`
+     * moved to another broker. It also ends when a consumer group (KIP-848) replaces the classic group. Waiting
+     * JoinGroup and SyncGroup requests get an error. The coordinator also stops the state machine of an empty group
+     * once all changes to the group are stored. This does not delete the group, which gets a new state machine when a
+     * member joins.
+     */
     dead: { type: 'final', tags: 'Dead' },
   },
 });

@@ -1,6 +1,6 @@
 /**
- * Opens a partition's log: recovers its state from the files on disk, then sets up the `Writer`, which writes new
- * batches to disk, and the queues for background tasks.
+ * Opens a partition's log in two steps. `recoverContents` recovers the log's state from the files on disk. `startParts`
+ * then sets up the queues for background tasks and creates the `Writer`, which writes new batches to disk.
  */
 import { FullVolumeRetry } from '@odradek/ports';
 import { offset } from '@odradek/protocol';

@@ -11,8 +11,8 @@ export type { ClientTls } from '@odradek/transport/tcp';
 
 export interface ClientHostOptions {
   /**
-   * Connects over TLS. True trusts the public authorities that Node knows. The host name that the client connects to
-   * must be in the broker's certificate.
+   * Connects over TLS. With `true`, the client trusts the public certificate authorities that Node knows. The host name
+   * that the client connects to must be in the broker's certificate.
    *
    * @defaultValue false
    */

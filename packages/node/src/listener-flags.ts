@@ -1,10 +1,12 @@
 /**
- * Applies command-line flags to the configured listeners, without changing their names or advertised addresses:
+ * Applies command-line flags to the configured listeners, without changing their names or advertised addresses. There
+ * are two kinds of listeners:
  *
- * - --host and --port apply to the PLAINTEXT listeners (Kafka's protocol over TCP).
- * - --host, --http-port and --no-http apply to the WS listeners (HTTP and WebSocket).
+ * - --host and --port apply to listeners for Kafka's protocol over TCP.
+ * - --host, --http-port and --no-http apply to listeners for HTTP and WebSocket.
  *
- * If one of these two transports has only listeners with TLS or SASL, the flags apply to those listeners instead.
+ * Within each kind, the flags change only the listeners without TLS or SASL (PLAINTEXT or WS). If there are none, the
+ * flags change the secured listeners instead.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

@@ -31,8 +31,10 @@ export interface NodeLoggerOptions {
 
 /**
  * Returns a logger for the option `logger` of brokers. It writes to standard error before the call returns, so that the
- * last line before a crash is not lost. This costs little, because brokers do not log single requests. It does not use
- * pino's transports: these write later, from a worker thread that takes 20 ms to start.
+ * last line before a crash is not lost. This costs little, because brokers do not log single requests.
+ *
+ * The logger is built on the logging library pino. It does not use pino's transports, because they write
+ * asynchronously, from a worker thread that takes 20 ms to start.
  */
 export function createNodeLogger(options: NodeLoggerOptions = {}): Logger {
   const isTerminal = process.stderr.isTTY === true;

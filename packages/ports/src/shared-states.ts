@@ -1,7 +1,7 @@
 /**
- * A faster replacement for XState's `machine.provide`, which gives a state machine its implementations, such as
- * actions. XState rebuilds every state node on each call, which took 10 % of the running time of a simulation.
- * `sharingStates` copies only the machine object and reuses its state nodes.
+ * XState's `machine.provide` gives a state machine its implementations, such as actions, and rebuilds every state node
+ * to do so. In a simulation, this rebuilding took 10 % of the running time. `sharingStates` is a faster replacement: it
+ * copies only the machine object and reuses the state nodes.
  */
 interface Machine {
   provide(effects: never): unknown;

@@ -1,7 +1,11 @@
 /**
- * The state machine for the lifecycle and the role of one partition replica. First the replica opens its log. Then, in
- * each leader epoch, it is the leader or a follower, as the cluster's metadata specifies. Appends and reads do not go
- * through this machine: partition-replica.ts handles them directly.
+ * The lifecycle and the role of one partition replica on a broker. First the replica opens its log. Then, in each
+ * leader epoch, it is the leader or a follower, as its assignment specifies. The assignment is the partition's leader,
+ * leader epoch and ISR in the cluster's metadata. The replica of a mirror, which is a read-only copy of a topic in
+ * another cluster, is always a follower.
+ *
+ * A damaged log can be set aside: its files are moved to another folder for inspection, and the replica starts again
+ * with an empty log. Appends and reads do not go through the state machine: partition-replica.ts handles them directly.
  */
 import { VolumeError } from '@odradek/ports';
 import { assign, fromPromise, setup } from 'xstate';
@@ -230,6 +234,10 @@ export const partitionReplicaMachine = setup({
     },
   },
   states: {
+    /**
+     * The replica has just been created, and leaves this state immediately. It goes to `loading`, unless its log is
+     * already open.
+     */
     starting: {
       always: [
         { guard: 'startsClosed', target: 'loading' },
@@ -238,6 +246,10 @@ export const partitionReplicaMachine = setup({
         { target: 'assigning' },
       ],
     },
+    /**
+     * The replica opens its log, and recovers the log if it was not closed cleanly. The replica serves no reads or
+     * writes yet.
+     */
     loading: {
       invoke: {
         src: 'openLog',
@@ -264,6 +276,10 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
+    /**
+     * The replica's deletion was requested while its log was being opened. The replica waits for the opening to succeed
+     * or fail, and then deletes the log.
+     */
     loadingThenDeleting: {
       invoke: {
         src: 'openLog',
@@ -272,6 +288,10 @@ export const partitionReplicaMachine = setup({
         onError: 'deleting',
       },
     },
+    /**
+     * The replica was asked to close while its log was being opened. It waits until the log is open, and then closes
+     * the log.
+     */
     loadingThenClosing: {
       invoke: {
         src: 'openLog',
@@ -286,6 +306,10 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
+    /**
+     * The log is open. If the replica has an assignment, it immediately becomes the leader or a follower, as the latest
+     * assignment specifies. Otherwise it waits in this state for its first assignment.
+     */
     assigning: {
       always: [
         { guard: 'hasFailed', target: 'offline' },
@@ -300,6 +324,10 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
+    /**
+     * The replica leads the partition in the current leader epoch. It accepts writes from producers, and serves fetches
+     * from consumers and followers.
+     */
     leader: {
       tags: ['acceptsWrites', 'servesReads', 'settled'],
       entry: {
@@ -334,6 +362,7 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
+    /** The replica copies the log of the partition's leader. It refuses writes with `NOT_LEADER_OR_FOLLOWER`. */
     follower: {
       tags: ['settled'],
       entry: {
@@ -364,6 +393,10 @@ export const partitionReplicaMachine = setup({
         },
       },
       states: {
+        /**
+         * The replica fetches records from the leader and appends them to its log. If the partition has no leader, the
+         * replica waits for a new assignment.
+         */
         fetching: {
           entry: {
             type: 'startFetching',
@@ -393,6 +426,10 @@ export const partitionReplicaMachine = setup({
           },
         },
         /**
+         * The replica has stopped fetching, and removes the records that diverge from the leader's log. If the leader's
+         * log starts after the end of the replica's log, the replica removes all records and continues at the leader's
+         * log start offset.
+         *
          * The `on` of the whole state machine stores an assignment that arrives during the truncation. The assignment
          * takes effect afterwards.
          */
@@ -413,14 +450,17 @@ export const partitionReplicaMachine = setup({
       },
     },
     /**
-     * If the log fails, the replica is offline until the broker restarts, because after a failed flush the content of
-     * the disk is unknown. There are two exceptions:
+     * The log has failed or is damaged, and the replica answers requests with `KAFKA_STORAGE_ERROR`. If the disk was
+     * full or file descriptors ran out, the replica can reopen its log once the shortage is over. If the log is
+     * damaged, the replica can set it aside and copy the records again from a leader on another broker. After any other
+     * failure the replica stays offline until the broker restarts, because after a failed flush the content of the disk
+     * is unknown.
      *
-     * - The disk was full, or the limit of open files was reached. The log is opened again as soon as files can be
-     *   opened and written. A leader also waits for a new leader epoch, because consumers may have read records that
-     *   are lost now, and new records will get the offsets of the lost ones.
-     * - The log is damaged. It is set aside for inspection when the controller has recorded the loss and another
-     *   replica leads. The replica then starts with an empty log.
+     * Before a leader reopens its log, it also waits for a new leader epoch. Consumers may have read records that are
+     * lost now, and new records will get the offsets of the lost ones.
+     *
+     * A damaged log is set aside only when the controller has recorded the loss and another replica leads. The log of a
+     * mirror is set aside at once.
      */
     offline: {
       tags: ['settled'],
@@ -460,6 +500,9 @@ export const partitionReplicaMachine = setup({
       },
     },
     /**
+     * The replica moves the files of its damaged log to another folder for inspection. It then opens an empty log and
+     * copies all records from the leader again.
+     *
      * A deletion or a close waits until the files have been moved. The `on` of the whole state machine stores the
      * newest assignment.
      */
@@ -481,6 +524,10 @@ export const partitionReplicaMachine = setup({
         'close.requested': 'settingAsideThenClosing',
       },
     },
+    /**
+     * The replica's deletion was requested while its damaged log was being set aside. The replica waits for the move to
+     * end, and then deletes its files, including the moved ones.
+     */
     settingAsideThenDeleting: {
       invoke: {
         src: 'setLogAside',
@@ -489,7 +536,12 @@ export const partitionReplicaMachine = setup({
         onError: 'deleting',
       },
     },
-    /** Keeps its failure, so that the next start recovers the log. */
+    /**
+     * The replica was asked to close while its damaged log was being set aside. It waits for the move to end, and then
+     * closes without opening a new log.
+     *
+     * The replica keeps its `failure`, so that the next start recovers the log.
+     */
     settingAsideThenClosing: {
       invoke: {
         src: 'setLogAside',
@@ -498,6 +550,7 @@ export const partitionReplicaMachine = setup({
         onError: 'closed',
       },
     },
+    /** The replica removes the files of its log from the disk, for example because its topic was deleted. */
     deleting: {
       invoke: {
         src: 'deleteLog',
@@ -512,6 +565,10 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
+    /**
+     * The replica closes its log and keeps the files, for example because the broker stops. After a clean close, the
+     * next start of the broker may skip log recovery.
+     */
     closing: {
       invoke: {
         src: 'closeLog',
@@ -526,12 +583,18 @@ export const partitionReplicaMachine = setup({
         },
       },
     },
-    /** The files could not be removed. The metadata log still has the deletion, and the next start carries it out. */
+    /**
+     * The replica's files could not be removed. The metadata log still records the deletion, and the broker carries it
+     * out at its next start.
+     */
     deletionFailed: { type: 'final' },
+    /** The replica's files are removed, and the replica no longer exists on this broker. */
     deleted: { type: 'final' },
     /**
-     * If there is a `failure`, the log was not closed correctly. The next start of the broker must then recover the
-     * log.
+     * The replica has stopped, and its files remain on the disk. If its log had failed or was not closed correctly, the
+     * next start of the broker must recover the log.
+     *
+     * In that case, `failure` in the context holds the reason.
      */
     closed: { type: 'final' },
   },

@@ -1,10 +1,10 @@
 /**
- * Presents a topic to an application in two layers: the records that are already in the topic, and on top of them the
- * application's own changes that have not reached it yet.
+ * Presents a topic to an application in two layers. The lower layer is the records that are already in the topic. The
+ * upper layer is the application's own changes that have not reached the topic yet.
  *
- * In a web page, both layers are stored in the browser, so reading also works offline. The records come from a local
- * copy of the server's topic. The changes are kept in the outbox (a log that all tabs share) until the server has
- * received them.
+ * If a web page uses a topic on a server, both layers are stored in the browser, so reading also works offline. The
+ * lower layer comes from a local copy of the topic. The changes in the upper layer are kept in the outbox (a log that
+ * all tabs share) until the server has received them.
  */
 import type {
   ConsumerRecord,

@@ -7,8 +7,11 @@ import { BrokerError, asError } from '@odradek/client/errors';
 import type { StateOutbox } from './state-bus.ts';
 
 /**
- * A change that the server has refused. Its record stays in the outbox until you call `discard` or `resend`. A change
- * that could not be stored, because it is too large or the outbox is full, is reported in the same way, but only once.
+ * A change that the server has refused. Its record stays in the outbox, the browser's store of records for the server,
+ * until you call `discard` or `resend`.
+ *
+ * A change is also reported in this form if it could not be stored at all, for example because it is too large or the
+ * outbox is full. Such a change is reported only once.
  */
 export interface RefusedChange<K = string, V = unknown> extends Pick<
   Message<K, V | null>,
@@ -19,9 +22,12 @@ export interface RefusedChange<K = string, V = unknown> extends Pick<
   /** Kafka's name of the error. */
   readonly errorName: string;
   readonly reason: string;
-  /** Deletes the record. Otherwise the change is reported again after the next start. */
+  /**
+   * Deletes the record from the outbox. As long as the record is there, the change is reported again each time the
+   * application starts.
+   */
   readonly discard: () => Promise<void>;
-  /** Sends the record again, after all that wait. */
+  /** Sends the record again, after all records that are already waiting to be sent. */
   readonly resend: () => Promise<void>;
 }
 

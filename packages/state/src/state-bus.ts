@@ -1,13 +1,18 @@
 /**
- * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. This package's tables and
- * views compute their state from the records of a topic, and `StateBus` is the part of a bus that they need for this.
+ * Defines `StateBus`, the interface through which this package's tables and views access a topic. They compute their
+ * state from the topic's records. The interface is a subset of a bus: an application's connection to its topics, as
+ * returned by `openBus` or `connect`.
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';
 
+/**
+ * The part of a bus that views and collections use. The results of `openBus` and `connect` both fit this interface.
+ * Members that not every bus has are optional.
+ */
 export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> {
   readonly admin: Pick<Admin, 'describeConfig' | 'ensureTopic'>;
-  /** The name of the bus. Without it, no snapshots are stored. */
+  /** The name of the bus. Without it, the computed state is not saved in the browser for the next start. */
   readonly name?: string;
   /** The records that wait for the server. Undefined for a bus without a server. */
   readonly outbox?: StateOutbox | undefined;
@@ -17,8 +22,9 @@ export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> 
     message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
   ): Promise<Appended>;
   /**
-   * Whether published messages of the topic return through `cluster`. The default is `cluster.isMirrored`, which is true
-   * for the topics that a browser copies.
+   * Whether the broker that the bus reads from (`cluster`) has a copy of this server topic. Without a copy, the bus
+   * cannot read back the messages that it publishes to the topic. If the bus does not have this method, views and
+   * collections call `cluster.isMirrored` instead, which is true for the topics that a browser copies.
    */
   isMirrored?(topic: string): boolean;
   /** Resolves with true when the copy of a topic has all records of the server, and with false if it cannot get them. */

@@ -1,7 +1,7 @@
 /**
  * Tables and views derive their state from a topic: a table holds the latest record of each key, and a view computes
- * its state from all records. All tables and views of a topic share one consumer (topic-reader.ts). Each of them has
- * its own `TopicFollower`, which passes it the records from that consumer and tracks how far it has read.
+ * its state from all records. All tables and views of a topic share one consumer (topic-reader.ts). A `TopicFollower`
+ * delivers that consumer's records to one table or view, and tracks the position of this table or view in the topic.
  */
 import type { ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import type { StateBus } from './state-bus.ts';

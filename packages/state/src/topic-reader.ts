@@ -1,6 +1,7 @@
 /**
  * An application can derive tables (the latest record of each key) and views (state computed from all records) from a
- * topic. This module reads the topic with a single consumer, and passes the records to all of its tables and views.
+ * topic. This module reads the topic with a single consumer, and passes the records to every table and view that is
+ * derived from this topic.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import { LogTruncated, NoOffset } from '@odradek/client/errors';

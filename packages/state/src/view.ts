@@ -21,17 +21,23 @@ export interface ViewOptions<K, V, State> {
   readonly initial: State;
   /**
    * Returns the state after an event. It must not change the old state, and must return the same result for the same
-   * events. Events that have not arrived in the topic yet have the offset -1.
+   * events. It is also called for events that this browser has published, but that have not arrived in the topic yet.
+   * These events have the offset -1.
    */
   readonly reduce: (state: State, event: Message<K, V>) => State;
   /**
-   * Choose another version when `reduce` gives other results than before. The state is then computed from all events
-   * again. The default is the source text of `reduce`, which does not contain the functions that `reduce` calls.
+   * A label for the state that is stored in the browser. If the stored state has a different version, the state is
+   * computed from all events again. The default is the source text of `reduce`, so an edit of `reduce` itself changes
+   * the version, but an edit of a function that it calls does not. If such an edit changes the results of `reduce`, set
+   * a new version yourself.
    */
   readonly version?: string;
   /** Is called when the server has refused an event. The state is then computed without it. */
   readonly onRefused?: (event: RefusedChange<K, V>) => void;
-  /** Is called for a record that does not fit the topic, or for which `reduce` throws. The record is ignored. */
+  /**
+   * Is called for a record that cannot be decoded as the topic's definition requires, or for which `reduce` throws. The
+   * record is ignored.
+   */
   readonly onInvalid?: (error: Error) => void;
 }
 
@@ -39,12 +45,13 @@ export interface ViewOptions<K, V, State> {
 const EVENTS_PER_SNAPSHOT = 1_000;
 
 /**
- * Computes state from the events of a topic, and keeps it up to date. Events that this browser has published count at
- * once, also offline. The state is stored in the browser, so the next start reads only the events that came later.
+ * Computes state from the events of a topic, and keeps it up to date. When this browser publishes an event, the event
+ * is applied to the state at once, even offline. The state is stored in the browser, so the next start reads only the
+ * events that came later.
  *
  * The events must stay in the topic for as long as new readers need them: use `keep: 'forever'`.
  *
- * @throws RangeError when the bus has a server, and the topic is not in `mirror`
+ * @throws RangeError when the bus has a server, and the topic is not in the `mirror` option of `openBus`
  *
  * @example
  * ```ts
@@ -66,9 +73,12 @@ export const view = <K, V, State>(options: ViewOptions<K, V, State>): View<State
 export interface View<State> {
   /** The present state. It is the same object until an event changes it. */
   readonly getSnapshot: () => State;
-  /** Calls `listener` after each change. Returns a function that ends this. */
+  /** Calls `listener` after each change. Returns a function that removes the listener. */
   readonly subscribe: (listener: () => void) => () => void;
-  /** Resolves when the topic was read to its end. Rejects if the promise `bus` rejects. */
+  /**
+   * Resolves when the topic was read to its end. If you passed a promise as the `bus` option and that promise rejects,
+   * `ready` rejects, too.
+   */
   readonly ready: Promise<void>;
   close(): Promise<void>;
 }

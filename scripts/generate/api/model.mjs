@@ -1,5 +1,5 @@
-// Parses the declarations (.d.ts) of one entry point of the package. The result contains each exported item, its
-// comment, and the types to which the item refers.
+// Parses the type declarations (.d.ts) of one entry point of the package `odradek`, for the API reference. The result
+// contains each exported item, its comment, and the types to which the item refers.
 import { parseSync } from 'rolldown/utils';
 
 /**
@@ -82,8 +82,18 @@ function textOf({ code }, node) {
   }
   text += code.slice(at, node.end);
   const indent = node.start - (code.lastIndexOf('\n', node.start - 1) + 1);
-  return plain(text.replace(/^declare /, '').replaceAll(`\n${' '.repeat(indent)}`, '\n'));
+  const unindented = text.replace(/^declare /, '').replaceAll(`\n${' '.repeat(indent)}`, '\n');
+  return plain(withCommentsAbove(unindented));
 }
+
+/**
+ * In a union, the bundler prints a doc comment at the end of the previous line, where it seems to describe the previous
+ * member. This function gives each such comment its own line, above the member that it describes.
+ */
+const withCommentsAbove = (text) =>
+  text
+    .replaceAll(/^( *)(\S.*;) (\/\*\*.*\*\/)$/gm, '$1$2\n$1$3')
+    .replaceAll(/^( *)\} (\/\*\*.*\*\/) \| \{$/gm, '$1}\n$1$2\n$1| {');
 
 /** Restores names that the bundler has changed: `Name$1`, `_$module.Name`, and the default parameter of Uint8Array. */
 const plain = (text) =>

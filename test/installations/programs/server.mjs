@@ -1,5 +1,5 @@
 // Checks that the installed `odradek` package works in Node, Bun and Deno. This program starts a broker in-process,
-// connects a client to it, and prints whether each of them works.
+// connects a client to it, and prints one result for the broker and one for the client.
 import { connect } from 'odradek';
 import { startBroker } from 'odradek/broker';
 import { Kafka } from 'odradek/kafkajs';

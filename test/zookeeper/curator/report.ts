@@ -10,7 +10,7 @@ import { classOf, shortName, type Results } from './side.ts';
  */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
   TestLeaderSelectorEdges:
-    "The test injects its fault with a subclass of ZooKeeper's server, so the fault cannot occur in another server.",
+    "The test simulates a failure by subclassing ZooKeeper's Java server. Odradek does not run that subclass, so the failure that the test expects never happens.",
   'TestInterProcessSemaphoreCluster#testCluster':
     'The test restarts two of three servers as an ensemble of two. Odradek refuses an even number of voters.',
 };

@@ -1,7 +1,8 @@
 /**
- * Runs the tests of Curator, a ZooKeeper client, against one "side" of the comparison: ZooKeeper or Odradek. The
- * results are kept in .cache/, so you can rerun one side and compare it with the stored results of the other. As in
- * Curator's own build, each test class gets a new JVM, and a failed test is retried up to two times.
+ * The test suite of Curator, a ZooKeeper client, is used to compare Odradek with ZooKeeper. This file runs the suite
+ * against one of the two servers, called a side. The results are kept in .cache/, so you can rerun one side and compare
+ * it with the stored results of the other. As in Curator's own build, each test class gets a new JVM, and a failed test
+ * is retried up to two times.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

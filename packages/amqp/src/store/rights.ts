@@ -3,8 +3,8 @@
  * request anyway, this check is needed for two reasons:
  *
  * - A client gets a clear error as soon as it opens an AMQP link or starts a consumer.
- * - The server stores the definitions of queues and exchanges under its own principal, so the brokers cannot check
- *   these writes against the user's ACLs.
+ * - When a user declares a queue or an exchange, the AMQP server writes the definition to the brokers. It does so as
+ *   itself, not as the user. So the brokers cannot check this write against the user's ACLs.
  */
 import { ErrorCode, metadataRequest, metadataResponse } from '@odradek/protocol';
 import { AmqpError, ignoring } from '../errors.ts';

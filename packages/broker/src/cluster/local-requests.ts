@@ -1,6 +1,6 @@
 /**
- * Lets a node send a request to itself, for example a request for the controller when the node is the controller. The
- * request is handled by the same code as one from another node.
+ * Lets a node send a request to itself, for example when it needs to call the controller and holds that role itself.
+ * The same code handles these local requests and the ones from other nodes.
  */
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { Hello } from '../peers/hello.ts';

@@ -89,7 +89,7 @@ export const groupConfigKeys = {
   'share.auto.offset.reset': ofGroupsOnly(
     string('latest', {
       valid: offsetReset,
-      doc: 'Where a share group begins to read a partition: at its first record (earliest), at its end (latest), or at the records of a duration before now, such as by_duration:PT1H.',
+      doc: 'Where a share group begins to read a partition: at its first record (earliest), at its end (latest), or at a point in the past (by_duration). For example, by_duration:PT1H begins one hour before the current time.',
     }),
   ),
   'share.isolation.level': ofGroupsOnly(

@@ -94,28 +94,28 @@ export const topicKeys = {
   'compression.zstd.level': level(3, -131_072, 22),
   preallocate: ofTopicsOnly(
     boolean(false, {
-      noEffect: 'segment files grow as records are written, because preallocation had no benefit',
-      doc: 'Whether Apache Kafka creates segment files at their full size.',
+      noEffect: 'files grow as records are written; measurements showed no gain from preallocation',
+      doc: 'In Apache Kafka, creates segment files at their full size.',
     }),
   ),
   'odradek.paused': ofTopicsOnly(
     boolean(false, {
       updateMode: 'cluster-wide',
-      doc: 'Whether the topic rests while it moves to another cluster. Producers get an error after which they try again, and consumer groups get none of its partitions.',
+      doc: 'Whether the topic is paused. A topic is paused while it is being moved to another cluster. During the pause, producers get a retriable error, and no partition of the topic is assigned to members of consumer groups.',
     }),
   ),
   'leader.replication.throttled.replicas': ofTopicsOnly(
     list([], {
       updateMode: 'cluster-wide',
       valid: throttledReplicas,
-      doc: 'Replicas for which the leader limits the replication rate, as partition:broker. * selects all replicas. leader.replication.throttled.rate sets the rate. Replicas in the ISR are never throttled.',
+      doc: 'Replicas for which the leader limits the replication rate, as partition:broker, or * for all replicas. leader.replication.throttled.rate sets the rate. Replicas in the ISR are never throttled.',
     }),
   ),
   'follower.replication.throttled.replicas': ofTopicsOnly(
     list([], {
       updateMode: 'cluster-wide',
       valid: throttledReplicas,
-      doc: 'Replicas for which the follower limits the replication rate, as partition:broker. * selects all replicas. follower.replication.throttled.rate sets the rate. Replicas in the ISR are never throttled.',
+      doc: 'Replicas for which the follower limits the replication rate, as partition:broker, or * for all replicas. follower.replication.throttled.rate sets the rate. Replicas in the ISR are never throttled.',
     }),
   ),
 } as const;

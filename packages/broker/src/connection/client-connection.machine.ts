@@ -1,12 +1,6 @@
 /**
- * Defines the states of one client connection. The state machine decides whether the connection accepts new requests,
- * and records why it ends. Bytes and requests do not pass through the machine.
- *
- *   open             the client has connected, but has not sent a valid request yet
- *   authenticating   the listener requires SASL, and the client has not authenticated yet
- *   ready            normal operation, after the first valid request or a successful authentication
- *   draining         reads no more requests; closes after the remaining responses are sent
- *   closed
+ * The lifecycle of one client connection to a broker. The state machine decides whether the connection accepts new
+ * requests, and records why it ends. Bytes and requests do not pass through the state machine.
  */
 import { assign, setup } from 'xstate';
 
@@ -60,6 +54,10 @@ export const clientConnectionMachine = setup({
   context: ({ input }) => ({ id: input.id, isSasl: input.isSasl ?? false, reason: null }),
   initial: 'open',
   states: {
+    /**
+     * The client has connected, but has not sent a valid request yet. If the client must authenticate with SASL, the
+     * connection moves on to `authenticating` immediately.
+     */
     open: {
       tags: 'takesRequests',
       always: { guard: 'isSasl', target: 'authenticating' },
@@ -82,6 +80,11 @@ export const clientConnectionMachine = setup({
         'peer.closed': 'closed',
       },
     },
+    /**
+     * The listener requires SASL, and the client has not authenticated yet. Until it has, its requests must be small
+     * and are handled one at a time. The broker closes the connection if the client does not authenticate within 30
+     * seconds.
+     */
     authenticating: {
       tags: 'takesRequests',
       on: {
@@ -115,6 +118,10 @@ export const clientConnectionMachine = setup({
         },
       },
     },
+    /**
+     * The broker reads the client's requests and answers them in order. A connection that requires SASL enters this
+     * state when the client has authenticated. Any other connection enters it with the client's first valid request.
+     */
     ready: {
       tags: 'takesRequests',
       on: {
@@ -135,6 +142,11 @@ export const clientConnectionMachine = setup({
         'peer.closed': 'closed',
       },
     },
+    /**
+     * The broker reads no more requests, and closes the connection once the remaining responses are sent, or after 10
+     * seconds at the latest. This happens, for example, when the broker stops, the connection has been idle for too
+     * long, or authentication has failed.
+     */
     draining: {
       entry: { type: 'stopReading', params: ({ context }) => ({ ...context }) },
       on: {
@@ -158,6 +170,10 @@ export const clientConnectionMachine = setup({
         },
       },
     },
+    /**
+     * The client or the broker has closed the connection. The broker ends the connection's long polls and releases its
+     * resources.
+     */
     closed: {
       type: 'final',
       entry: { type: 'release', params: ({ context }) => ({ ...context }) },

@@ -1,7 +1,7 @@
 /**
- * A gateway forwards the requests of clients, such as web pages, to a Kafka cluster. This file checks the cluster's
- * responses for error codes that mean that the gateway's metadata is stale, for example because a partition has a new
- * leader.
+ * A gateway forwards the requests of clients, such as web pages, to a Kafka cluster. To route them, it caches which
+ * brokers are the partition leaders and the coordinators. This file detects error codes in the cluster's responses that
+ * show this cache to be stale, for example because a partition has a new leader.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * A gateway is a proxy between clients and a Kafka cluster. This file chooses the connection on which it forwards each
- * request to a broker. Most requests share a few connections. A long-running request, such as JoinGroup, gets a
- * connection of its own, because a broker handles only one request at a time on each connection.
+ * A gateway is a proxy between clients and a Kafka cluster. This file chooses the connection on which the gateway
+ * forwards each request to a broker. Most requests share a few connections. A long-running request, such as JoinGroup,
+ * gets a connection of its own, because a broker handles only one request at a time on each connection.
  */
 
 /** The number of connections to each broker that clients share. */

@@ -1,12 +1,7 @@
 /**
- * Defines the states of a gateway. A gateway forwards the requests of its clients to a Kafka cluster.
- *
- *   connecting  The first attempt to reach the cluster is in progress. New client connections are put on hold.
- *   waiting     The first attempt has failed, and the gateway keeps retrying. Client connections are refused.
- *   running     The gateway forwards the requests of clients.
- *   cutOff      The gateway was running, but has lost the cluster. Clients stay connected, and get retriable errors.
- *   draining    The gateway is stopping, and sends the outstanding responses.
- *   stopped
+ * The lifecycle of a gateway: a proxy that forwards the requests of its clients to a Kafka cluster, and looks to those
+ * clients like a cluster with one broker. The states show whether the gateway can use the Kafka cluster, and so whether
+ * it accepts client connections.
  */
 import { assign, fromPromise, setup } from 'xstate';
 
@@ -51,6 +46,10 @@ export const gatewayMachine = setup({
   context: { problem: null },
   on: { 'stop.requested': { target: '.draining' } },
   states: {
+    /**
+     * The gateway is making its first attempt to reach the cluster. New client connections are put on hold until the
+     * attempt succeeds or fails.
+     */
     connecting: {
       tags: 'isConnecting',
       on: {
@@ -64,6 +63,10 @@ export const gatewayMachine = setup({
         },
       },
     },
+    /**
+     * The first attempt to reach the cluster has failed, and the gateway keeps retrying. It refuses client connections
+     * until an attempt succeeds.
+     */
     waiting: {
       on: {
         'cluster.reached': 'running',
@@ -76,6 +79,7 @@ export const gatewayMachine = setup({
         },
       },
     },
+    /** The gateway has reached the cluster. It accepts client connections and forwards their requests. */
     running: {
       tags: ['takesConnections', 'isReady'],
       entry: ['forgetProblem', 'reportContact'],
@@ -89,6 +93,10 @@ export const gatewayMachine = setup({
         },
       },
     },
+    /**
+     * The gateway was running, but can no longer use the cluster and keeps retrying. Clients stay connected and new
+     * clients can connect, but requests that need the cluster get retriable errors.
+     */
     cutOff: {
       tags: 'takesConnections',
       on: {
@@ -102,10 +110,15 @@ export const gatewayMachine = setup({
         },
       },
     },
+    /**
+     * The gateway is stopping and refuses new connections. It sends the outstanding responses, and then closes its
+     * connections to the clients and to the cluster.
+     */
     draining: {
       invoke: { src: 'drain', onDone: 'stopped', onError: 'stopped' },
       on: { 'stop.requested': {} },
     },
+    /** The gateway has shut down and forwards no more requests. */
     stopped: { type: 'final', tags: 'isOver' },
   },
 });

@@ -37,7 +37,7 @@ export const produce = handler({
   // (KAFKA-18659).
   advertisedMin: 0,
   notes:
-    'Supports acks 0, 1 and all, idempotent producers and transactions. Versions 0 to 2 are advertised but refused, as in Apache Kafka 4.',
+    'Apache Kafka 4 also advertises and refuses versions 0 to 2. Odradek supports acks 0, 1 and all, idempotent producers and transactions.',
   handle(broker, request, context) {
     const acks = request.acks;
     if (acks !== 0 && acks !== 1 && acks !== -1) {

@@ -41,7 +41,7 @@ export const fetch = handler({
   isLongPoll: true,
   versions: [4, 18],
   notes:
-    'Supports long polls, fetch sessions, leader epoch fencing, topic ids and reads from followers (KIP-392). Replicas can fetch only over their connections between brokers.',
+    'Supports long polls, fetch sessions, leader epoch fencing, topic ids and reads from followers (KIP-392). A fetch with a replica id is accepted only on a connection between brokers, never on a client connection.',
   handle: (broker, request, context) => answerFetch(broker, request, context),
 });
 

@@ -50,7 +50,7 @@ export const listOffsets = handler({
   response: listOffsetsResponse,
   versions: [1, 11],
   notes:
-    'There is no tiered storage: earliest-local is the log start offset, and latest-tiered and earliest-pending-upload are -1.',
+    'Odradek has no tiered storage. So a query for the earliest-local offset returns the log start offset. Queries for the latest-tiered and earliest-pending-upload offsets return -1.',
   async handle(broker, request, context) {
     const client = { apiVersion: context.apiVersion, isConsumer: request.replicaId === CONSUMER };
     const isCommitted = request.isolationLevel === 1;

@@ -38,7 +38,7 @@ export const metadata = handler({
   response: metadataResponse,
   versions: [0, 13],
   notes:
-    'Creates missing topics if enabled. Supports topic ids. Returns addresses for the listener of the client.',
+    'Creates missing topics if enabled. Supports topic ids. Returns the broker addresses for the listener on which the request arrived.',
   async handle(broker, request, context) {
     // Version 0 requests all topics with an empty list, later versions with null.
     const isAll =

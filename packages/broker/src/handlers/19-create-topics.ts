@@ -25,7 +25,7 @@ export const createTopics = handler({
   response: createTopicsResponse,
   versions: [2, 7],
   notes:
-    'Uses the broker defaults for partition counts and replication factors of -1. Supports manual assignments and validateOnly.',
+    'If the partition count or the replication factor is -1, the broker uses its default. Supports manual assignments and validateOnly.',
   async handle(broker, request) {
     const { unique, duplicates } = splitDuplicates(request.topics, (it) => it.name);
     const problem = sizeProblem(unique, broker.settings.broker['num.partitions']);

@@ -11,7 +11,8 @@ export const watchTree = handler({
   request: watchTreeRequest,
   response: watchTreeResponse,
   versions: [0, 0],
-  notes: 'Long poll from an offset of the metadata log. Every broker can answer it.',
+  notes:
+    'Returns the changes to the tree since a given offset of the metadata log. If there are none yet, the request waits (a long poll). Every broker can answer it.',
   isLongPoll: true,
   handle: (broker, request, context) => broker.coordination.watch(request, context),
 });

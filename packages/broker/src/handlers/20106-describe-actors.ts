@@ -13,6 +13,6 @@ export const describeActors = handler({
   response: describeActorsResponse,
   versions: [0, 0],
   notes:
-    'Returns the current state of the broker that receives the request. The broker keeps no history.',
+    'The main parts of a broker run as state machines (actors). Returns the current state of each actor in the broker that receives the request. The broker keeps no history.',
   handle: (broker, request) => answer(broker.actors, request),
 });

@@ -30,7 +30,8 @@ export const alterLink = handler({
   request: alterLinkRequest,
   response: alterLinkResponse,
   versions: [0, 0],
-  notes: 'Brokers of a cluster, and brokers in a browser, cannot run links yet.',
+  notes:
+    'Creates, promotes or deletes a link. Promoting ends the copying and makes the copied topics writable. Links need a standalone broker in Node: brokers of a cluster and brokers in a browser cannot run them yet.',
   async handle({ links, access }, request, { clientHost }) {
     // A link makes the broker connect to other machines, so it needs a client that may do that.
     const isTrusted =

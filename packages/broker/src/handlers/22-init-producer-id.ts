@@ -16,7 +16,7 @@ export const initProducerId = handler({
   response: initProducerIdResponse,
   versions: [0, 5],
   notes:
-    'Aborts an open transaction of the previous producer before the response. Apache Kafka returns CONCURRENT_TRANSACTIONS instead.',
+    'If the previous producer with this transactional id left a transaction open, the broker aborts it and then responds. Apache Kafka returns CONCURRENT_TRANSACTIONS instead.',
   isLongPoll: true,
   async handle(broker, request, { apiVersion }) {
     const refused = (errorCode: ErrorCode) => ({ errorCode, producerId: -1, producerEpoch: -1 });

@@ -44,7 +44,7 @@ export const addPartitionsToTxn = handler({
   isLongPoll: true,
   versions: [0, 5],
   notes:
-    'Waits for the end of the previous transaction. Apache Kafka returns CONCURRENT_TRANSACTIONS instead.',
+    'If the previous transaction of this producer is still ending, the broker waits for it, for a limited time. Apache Kafka does not wait, and returns CONCURRENT_TRANSACTIONS.',
   async handle(broker, request, { apiVersion }) {
     if (apiVersion >= MANY_SINCE) {
       const resultsByTransaction = await Promise.all(

@@ -13,7 +13,7 @@ export const writeTxnMarkers = handler({
   response: writeTxnMarkersResponse,
   isLongPoll: true,
   versions: [1, 2],
-  notes: 'The response follows when the markers are committed.',
+  notes: 'The broker responds only after the markers are committed.',
   async handle(broker, { markers }) {
     // An invalid producer id cannot be encoded in the response.
     if (!markers.every(isProducer)) return CLOSE_CONNECTION;

@@ -9,7 +9,8 @@ export const describeAcls = handler({
   request: describeAclsRequest,
   response: describeAclsResponse,
   versions: [1, 3],
-  notes: 'Also works without authorizer.class.name. Apache Kafka returns SECURITY_DISABLED then.',
+  notes:
+    'Works even if authorizer.class.name is not set. Without that setting, Apache Kafka returns SECURITY_DISABLED.',
   handle({ image }, request) {
     const filter = parseAclFilter(request);
     if (!filter.ok)

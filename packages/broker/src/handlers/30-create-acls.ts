@@ -12,7 +12,7 @@ export const createAcls = handler({
   response: createAclsResponse,
   versions: [1, 3],
   notes:
-    'Every broker forwards the request to the controller. Also works without authorizer.class.name. Refuses the first ACLs if their creator could not alter the cluster afterwards.',
+    'Every broker forwards the request to the controller. Works even if authorizer.class.name is not set. Once a cluster has ACLs, every client needs rights. To prevent a lockout, the broker refuses the first ACLs if their creator could not alter the cluster afterwards.',
   async handle(broker, request) {
     const parsed = request.creations.map(parseAcl);
     const valid = parsed.flatMap((it) => (it.ok ? [it.value] : []));

@@ -7,7 +7,8 @@ export const describeLogDirs = handler({
   request: describeLogDirsRequest,
   response: describeLogDirsResponse,
   versions: [1, 5],
-  notes: 'One data folder. Total and free bytes are those of its disk, or -1 without a disk.',
+  notes:
+    'A broker has one data folder. The total and free bytes are those of the disk that holds this folder. Both are -1 if they are unknown, for example because the data is not on a disk.',
   async handle(broker, request) {
     const requested =
       request.topics && new Map(request.topics.map((it) => [it.topic, new Set(it.partitions)]));

@@ -1,6 +1,6 @@
 /**
- * DescribeCluster: returns the cluster id, the controller and the brokers. A broker can have one address per listener.
- * The response contains the addresses for the listener on which the request arrived.
+ * DescribeCluster: returns the cluster id and the brokers. A broker can have one address per listener. The response
+ * contains the addresses for the listener on which the request arrived.
  */
 import {
   ErrorCode,
@@ -23,7 +23,7 @@ export const describeCluster = handler({
   response: describeClusterResponse,
   versions: [0, 2],
   notes:
-    'Brokers describe the brokers of the cluster. A node with only the controller role describes itself. Requests for the other kind of node are refused.',
+    'A client asks for a list of either brokers or controllers. A broker can return only the list of brokers. A node with only the controller role can return only a list of controllers, which contains just that node.',
   handle(broker, request, context) {
     const address = broker.controllerAddress?.(context.listenerName);
     if (address !== undefined) return describeController(broker, request, context, address);
@@ -43,6 +43,7 @@ export const describeCluster = handler({
       errorCode: ErrorCode.NONE,
       endpointType: ENDPOINT_BROKERS,
       clusterId: broker.image.clusterId,
+      // Clients send admin requests to this node. It forwards them to the real controller.
       controllerId: broker.nodeId,
       brokers: addressesOf(broker, context.listenerName).map(({ nodeId, ...address }) => ({
         brokerId: nodeId,

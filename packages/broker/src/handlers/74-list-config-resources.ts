@@ -13,7 +13,7 @@ export const listConfigResources = handler({
   response: listConfigResourcesResponse,
   versions: [0, 1],
   notes:
-    'Returns topics, brokers and groups with a configuration. Client metrics and broker loggers are not supported.',
+    'Returns all topics, all brokers, and those groups that have their own configuration. Client metrics and broker loggers are not supported.',
   handle(broker, request, context) {
     // Version 0 lists only client metrics, which Odradek does not support. So its response is always empty.
     const isAsked = (type: number): boolean =>

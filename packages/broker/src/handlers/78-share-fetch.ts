@@ -41,7 +41,7 @@ export const shareFetch = handler({
   response: shareFetchResponse,
   versions: [1, 2],
   notes:
-    'Queues (KIP-932) with share sessions, acknowledgements, lock renewal and both acquire modes.',
+    'Fetches records from a queue (KIP-932). Supports share sessions, acknowledgements, lock renewal and both acquire modes: whole batches, or a strict record limit.',
   isLongPoll: true,
   async handle(broker, request, context) {
     const problem = senderProblem(request.groupId, request.memberId) ?? renewalProblem(request);

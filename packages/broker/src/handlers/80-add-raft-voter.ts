@@ -9,7 +9,7 @@ export const addRaftVoter = handler({
   response: addRaftVoterResponse,
   versions: [0, 1],
   notes:
-    'Every broker forwards the request to the quorum leader. The response always follows after the change is committed. Without listeners in the request, those of the broker registration are used.',
+    'Every broker forwards the request to the quorum leader. The broker responds only after the change is committed, even if ackWhenCommitted is false. If the request names no listeners, the new voter gets the listeners with which it registered as a broker.',
   async handle(broker, { clusterId, voterId, voterDirectoryId, listeners, timeoutMs }) {
     const voter = { clusterId, id: voterId, directoryId: voterDirectoryId };
     const done = await addVoter(broker, voter, listeners, timeoutMs);

@@ -9,7 +9,7 @@ export const removeRaftVoter = handler({
   response: removeRaftVoterResponse,
   versions: [0, 0],
   notes:
-    'Every broker forwards the request to the quorum leader. The response always follows after the change is committed.',
+    'Every broker forwards the request to the quorum leader. The broker responds only after the change is committed.',
   async handle(broker, { clusterId, voterId, voterDirectoryId }) {
     const done = await removeVoter(broker, {
       clusterId,

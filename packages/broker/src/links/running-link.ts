@@ -1,6 +1,6 @@
 /**
  * A link copies topics between this broker's cluster and another one. This file defines the interface through which the
- * broker reads the state of a running link, lets it finish, or stops it.
+ * broker controls a running link. The broker can read the link's state, have it copy all remaining records, or stop it.
  */
 
 export interface LinkSnapshot {

@@ -1,18 +1,18 @@
 /**
  * The cluster's metadata is a tree of nodes, as in ZooKeeper. This file parses the paths in that tree, and is the only
- * place that builds them. The table shows each path and the value stored there. <nodeId> is the id of a broker.
+ * place that builds them. The table shows each path and the value stored there.
  *
  * /cluster                                {clusterId}
- * /brokers/<nodeId>                       BrokerNode
+ * /brokers/<broker id>                    BrokerNode
  * /topics/<name>                          TopicNode
  * /topics/<name>/<partition>              PartitionAssignment
  * /config/topics/<name>                   {key: value}
- * /config/brokers/<nodeId>                {key: value}     the node id 'default' applies to all brokers
+ * /config/brokers/<broker id>             {key: value}     with the id 'default': the settings for all brokers
  * /config/groups/<group id>               {key: value}     the id is encoded; /config/groups is created when needed
  * /ids/producers                          {nextProducerId}
  * /ids/brokers                            {lastBrokerEpoch}
- * /ids/removed-voters/<nodeId>            {}               an operator removed this voter; it does not rejoin by itself
- * /deletions/<nodeId>/<topicId>           {topic, partitions}   files that the broker still has to remove
+ * /ids/removed-voters/<broker id>         {}               an operator removed this voter; it does not rejoin by itself
+ * /deletions/<broker id>/<topic id>       {topic, partitions}   files that the broker still has to remove
  * /security/acls/<uuid>                   Acl              /security and its children are created when needed
  * /security/scram                         {decoyKey}
  * /security/scram/<mechanism>/<user>      ScramCredentialNode   the name is encoded, see encodeName

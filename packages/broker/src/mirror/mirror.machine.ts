@@ -1,7 +1,12 @@
 /**
- * Defines the state machine that controls the mirroring of topics from another cluster, the source. It regularly checks
- * the source for new and deleted topics, and starts and stops the fetchers that copy the records (feeding.ts). Its
- * states show whether the source is reachable, and whether it is still the cluster from which the copies were made.
+ * Controls the mirroring of topics from another cluster, called the source. A mirror is a local, read-only copy of a
+ * topic of the source, with the same name and offsets. A running instance of this state machine, called the actor,
+ * regularly checks the source for new and deleted topics. It also starts and stops the fetchers that copy the records
+ * (feeding.ts).
+ *
+ * The states show whether the source is reachable, and whether it is still the cluster from which the mirrors were
+ * copied. The host, the program that runs the broker, tells the actor when the network is back and when storage is
+ * nearly full.
  */
 import { fromPromise, setup } from 'xstate';
 
@@ -10,7 +15,7 @@ export type MirrorEvent =
    * The metadata of the source may be outdated: a fetch request failed, or reported another leader or another topic
    * id.
    */
-  | { type: 'source.doubted' }
+  | { type: 'metadata.outdated' }
   /** The host knows that the source has a topic which is not mirrored yet. */
   | { type: 'topic.announced' }
   /** The host reports that the network is back. */
@@ -34,7 +39,7 @@ export const mirrorMachine = setup({
     /** Grows with each failure and has a random part, so that mirrors do not retry at the same time. */
     awayBackoff: 1_000,
     /** Combines the reports of many partitions into one check. */
-    doubtPause: 50,
+    checkDelay: 50,
   },
   guards: {
     isOtherCluster: unprovided('isOtherCluster') as () => boolean,
@@ -49,26 +54,36 @@ export const mirrorMachine = setup({
   },
   actors: {
     /** Requests the cluster id, the topics and their leaders. */
-    lookAtSource: fromPromise<void>(unprovided('lookAtSource')),
+    checkSource: fromPromise<void>(unprovided('checkSource')),
     /** Creates, extends and deletes mirrors. */
     alignTopics: fromPromise<void>(unprovided('alignTopics')),
   },
 }).createMachine({
   id: 'mirror',
-  initial: 'looking',
+  initial: 'checkingSource',
   on: { 'stop.requested': '.stopped', 'space.exhausted': '.full' },
   states: {
-    looking: {
+    /**
+     * The actor requests the source's cluster id, its topics and their partition leaders. Fetchers that are already
+     * running continue during the check.
+     */
+    checkingSource: {
       invoke: {
-        src: 'lookAtSource',
-        onDone: [{ guard: 'isOtherCluster', target: 'refusing' }, { target: 'aligning' }],
+        src: 'checkSource',
+        onDone: [{ guard: 'isOtherCluster', target: 'refused' }, { target: 'aligningTopics' }],
         onError: {
           target: 'away',
           actions: { type: 'noteFailure', params: ({ event }) => ({ error: event.error }) },
         },
       },
     },
-    aligning: {
+    /**
+     * The actor creates mirrors for new topics of the source, adds missing partitions, and replaces mirrors whose topic
+     * was deleted and created again. If a topic is deleted from the source, its mirror is kept. The actor also enters
+     * this state when the source has turned out to be a different cluster and the host has accepted it (see `refused`).
+     * In that case, a mirror from the old cluster is deleted if the new cluster has no topic with the same name.
+     */
+    aligningTopics: {
       invoke: {
         src: 'alignTopics',
         onDone: 'following',
@@ -78,22 +93,46 @@ export const mirrorMachine = setup({
         },
       },
     },
+    /**
+     * The fetchers copy the records of each partition from its leader in the source. The actor checks the source again
+     * after 5 seconds, or sooner if it expects a topic to appear there. It expects one when the host has just announced
+     * a new topic, or when the host has listed the topics to mirror by name and one of them is still missing.
+     */
     following: {
       entry: 'startFetching',
-      after: { refreshInterval: 'looking' },
-      on: { 'source.doubted': 'doubting', 'topic.announced': 'looking' },
+      after: { refreshInterval: 'checkingSource' },
+      on: { 'metadata.outdated': 'checkPending', 'topic.announced': 'checkingSource' },
     },
-    doubting: { after: { doubtPause: 'looking' }, on: { 'topic.announced': 'looking' } },
-    /** The existing copies can still be read. */
+    /**
+     * A fetch has failed, or has shown that the source's metadata has changed. The actor waits 50 ms before it checks
+     * the source, so that one check covers the reports of many partitions.
+     */
+    checkPending: {
+      after: { checkDelay: 'checkingSource' },
+      on: { 'topic.announced': 'checkingSource' },
+    },
+    /**
+     * The source is unreachable, or the mirrors could not be updated to match its topics. The actor stops the fetchers
+     * and retries after an exponential backoff, or as soon as the host reports that the network is back. Clients can
+     * still read the existing mirrors.
+     */
     away: {
       entry: 'stopFetching',
-      after: { awayBackoff: 'looking' },
-      on: { 'source.reachable': 'looking', 'topic.announced': 'looking' },
+      after: { awayBackoff: 'checkingSource' },
+      on: { 'source.reachable': 'checkingSource', 'topic.announced': 'checkingSource' },
     },
-    /** Nothing is copied from this cluster until `cluster.accepted`. */
-    refusing: { entry: 'stopFetching', on: { 'cluster.accepted': 'aligning' } },
-    /** The remaining space is for data that exists only in this cluster. */
-    full: { entry: 'stopFetching', on: { 'space.freed': 'looking' } },
+    /**
+     * The source's cluster id differs from that of the cluster from which the mirrors were copied. Nothing is copied
+     * until the host allows the new cluster's topics to replace the mirrors (`cluster.accepted`).
+     */
+    refused: { entry: 'stopFetching', on: { 'cluster.accepted': 'aligningTopics' } },
+    /**
+     * Local storage is nearly full, so copying pauses until the host reports free space. The pause leaves the remaining
+     * space for data that exists only in the local cluster. That data has priority, because the source's records can
+     * still be copied later.
+     */
+    full: { entry: 'stopFetching', on: { 'space.freed': 'checkingSource' } },
+    /** Mirroring has ended, and all fetchers are stopped. The mirrors keep the records that were copied. */
     stopped: { entry: 'stopFetching', type: 'final' },
   },
 });

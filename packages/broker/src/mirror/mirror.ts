@@ -89,7 +89,7 @@ export class Mirror implements BrokerPlugin {
       beginEpochs: (epochs) => this.#aligner.beginEpochs(epochs),
       onOutdated: (error) => {
         if (error !== undefined) this.#failure = reasonOf(error);
-        this.#send({ type: 'source.doubted' });
+        this.#send({ type: 'metadata.outdated' });
       },
       onTruncated: (truncated) => this.#noteTruncation(truncated),
       onProgress: () => this.#changed(),
@@ -126,7 +126,7 @@ export class Mirror implements BrokerPlugin {
 
   #state(): MirrorSnapshot['state'] {
     const { value } = this.#actor.getSnapshot();
-    if (value === 'refusing') return 'refused';
+    if (value === 'refused') return 'refused';
     if (value === 'full') return 'full';
     // The state machine leaves its state `away` for each new attempt.
     if (this.#awaySinceMs !== undefined) return 'away';
@@ -187,7 +187,7 @@ export class Mirror implements BrokerPlugin {
         stopFetching: () => this.#feeding.stop(),
       },
       actors: {
-        lookAtSource: fromPromise(() => this.#checkSource()),
+        checkSource: fromPromise(() => this.#checkSource()),
         alignTopics: fromPromise(() => this.#align()),
       },
     });

@@ -1,11 +1,14 @@
 /**
- * A mirror is a broker's copy of a topic from another cluster, and that cluster is called the source. The types in this
- * file describe the status of a broker's mirrors as plain data.
+ * The status of a broker's mirrors, as plain data. A mirror is a broker's copy of a topic from another cluster, and
+ * that cluster is called the source.
  */
 export interface MirrorSnapshot {
   /**
-   * `connecting`: the source has not answered yet. `away`: the source is unreachable. `refused`: the mirrors here
-   * belong to another cluster than the current source. `full`: the host has no storage space for more records.
+   * - `connecting`: the source has not answered yet.
+   * - `following`: the source has answered, and the broker copies its records.
+   * - `away`: the source is unreachable.
+   * - `refused`: the stored copies were made from one cluster, but the source is now a different cluster.
+   * - `full`: copying is paused, because the storage that holds the copies is nearly full.
    */
   readonly state: 'connecting' | 'following' | 'away' | 'refused' | 'full';
   /** The wall time at which the source became unreachable. */
@@ -13,17 +16,18 @@ export interface MirrorSnapshot {
   /** Why the source is `away` or `refused`. */
   readonly reason?: string;
   readonly topics: readonly MirroredTopic[];
-  /** The latest notices, oldest first. */
+  /** The latest reports that records disappeared from a mirror, oldest first. */
   readonly notices: readonly MirrorNotice[];
 }
 
+/** The status of one topic that a broker copies from another cluster, the source. */
 export interface MirroredTopic {
   readonly topic: string;
-  /** `missing`: the source does not have the topic, or has it no longer. The copy can still be read. */
+  /** `missing`: the source cluster does not have the topic. If it was copied earlier, the copy can still be read. */
   readonly state: 'mirrored' | 'missing' | 'refused';
   /**
-   * Number of offsets that are committed at the source and cannot be read here yet, as of the last response of the
-   * source.
+   * How many offsets the copy is behind the source. This is the difference between their high watermarks, summed over
+   * the partitions, as of the source's last response.
    */
   readonly lag?: number;
   /** Why the topic cannot be mirrored. */

@@ -1,7 +1,7 @@
 /**
- * A mirror is a local copy of a topic in another cluster, the source. This module keeps the mirrors in line with the
- * source's topics: it creates a mirror for each topic that is selected for mirroring, and adds partitions to a mirror
- * when its source topic gains partitions.
+ * A broker can keep local copies, called mirrors, of another cluster's topics. This module keeps the mirrors in line
+ * with their source topics: it creates a mirror for each topic that is selected for mirroring, and adds partitions to a
+ * mirror when its source topic gains partitions.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { NewEpoch } from '../controller/controller.ts';

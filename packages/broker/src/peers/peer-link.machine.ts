@@ -1,14 +1,8 @@
 /**
- * Defines the states of the connection that this broker opens to another member of the cluster. The state machine
- * decides when to connect, and when to try again after a failure. Requests do not pass through the state machine.
+ * The connection that a broker opens to a peer, which is another member of its cluster. The state machine decides when
+ * to connect, and when to try again after a failure. Requests do not pass through the state machine.
  *
- *   idle            nothing needs the connection
- *   connecting      the transport is opening the connection
- *   authenticating  both sides send a hello, the message that identifies them (hello.ts)
- *   up              requests can be sent
- *   backingOff      the broker waits before it tries again, longer after each failure;
- *                   a new request does not shorten the wait
- *   closed          the connection is closed and will not be opened again
+ * On a new connection, each side first sends a hello: a message that identifies the sender and its cluster (hello.ts).
  */
 import { assign, fromPromise, setup } from 'xstate';
 
@@ -79,7 +73,14 @@ export const peerLinkMachine = setup({
   initial: 'idle',
   on: { 'close.requested': '.closed' },
   states: {
+    /**
+     * There is no connection to the peer. The broker connects on demand, for example when it has a request for the
+     * peer.
+     */
     idle: { on: { 'peer.wanted': 'connecting' } },
+    /**
+     * The broker is opening a network connection to the peer. Requests for the peer wait until the connection is up.
+     */
     connecting: {
       tags: 'isTrying',
       invoke: {
@@ -89,6 +90,10 @@ export const peerLinkMachine = setup({
         onError: failed,
       },
     },
+    /**
+     * The network connection is open, and both sides exchange hellos to identify themselves. Either side can refuse the
+     * other, for example because their cluster ids differ.
+     */
     authenticating: {
       tags: 'isTrying',
       invoke: {
@@ -108,6 +113,7 @@ export const peerLinkMachine = setup({
         },
       },
     },
+    /** Both sides have accepted each other's hello, and the broker can send requests to the peer. */
     up: {
       tags: 'isUp',
       entry: ['forgetFailures', 'tellUp'],
@@ -122,10 +128,16 @@ export const peerLinkMachine = setup({
         },
       },
     },
+    /**
+     * An attempt to connect has failed, and the broker waits before it allows another one. The wait grows with each
+     * consecutive failure, up to 2 seconds. During the wait, a request for the peer fails immediately instead of
+     * triggering a new attempt to connect.
+     */
     backingOff: {
       entry: { type: 'tellDown', params: ({ context }) => ({ reason: context.reason }) },
       after: { backoff: 'idle' },
     },
+    /** The broker has closed the connection and will not open it again. Waiting and new requests for the peer fail. */
     closed: {
       type: 'final',
       entry: ['hangUp', { type: 'tellDown', params: () => ({ reason: 'the broker stops' }) }],

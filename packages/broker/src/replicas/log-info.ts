@@ -1,6 +1,6 @@
 /**
- * Summarizes the log of a replica: where it ends, and whether records may be missing. The controller compares these
- * summaries to elect a leader when it does not know which replica, if any, has all committed records (KIP-966).
+ * Summarizes the log of a replica: where it ends, and whether records may be missing. When the controller must elect a
+ * leader but knows of no replica that has all committed records, it chooses by comparing these summaries (KIP-966).
  */
 import type { LogEnd } from '@odradek/log';
 import type { VolumeTraits } from '@odradek/ports';

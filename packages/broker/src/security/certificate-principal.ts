@@ -1,9 +1,10 @@
 /**
  * Derives a client's principal from the subject of its certificate. The setting `ssl.principal.mapping.rules` holds a
- * list of rules, and the first one that matches the whole subject is applied. In this example, the first rule extracts
- * the common name (CN) in lower case. If it does not match, DEFAULT uses the subject unchanged:
+ * list of rules, and the first one that matches the whole subject is applied. For example:
  *
  *   RULE:^CN=(.*?),OU=.*$/$1/L,DEFAULT
+ *
+ * Here, RULE extracts the common name (CN) in lower case. DEFAULT matches any other subject and uses it unchanged.
  */
 import { ANONYMOUS, type Principal } from './principal.ts';
 

@@ -22,8 +22,9 @@ The options are those of Kafka's kafka-acls.sh. Operations: all, read, write, cr
 describe, cluster-action, describe-configs, alter-configs, idempotent-write. The name * stands for all
 topics, groups or transactional ids.
 
-The first ACL closes the cluster: from then on, users need an ACL for everything that they do. So the
-broker refuses it unless its creator can alter the cluster afterwards.
+As soon as the first ACL exists, users need an ACL for everything that they do. This could lock you
+out, so the broker accepts the first ACLs only if you can still alter the cluster afterwards. Either add
+them as a super user, or begin with an ACL that allows your own user the operation alter on the cluster.
 `;
 
 const REMOVE_HELP = `
@@ -44,7 +45,7 @@ export function addAclCommands(program: Command, world: World, action: Action): 
       .option('--cluster', 'the cluster')
       .option(
         '--resource-pattern-type <type>',
-        'how names are compared: literal or prefixed; for list and remove also match or any (default: literal)',
+        'whether the resource name is a whole name ("literal", the default) or a prefix ("prefixed"). `acl list` and `acl remove` also accept "any" (ACLs of either type with exactly this name) and "match" (all ACLs that apply to the resource)',
       );
   const withEntryOptions = (command: Command): Command =>
     command
@@ -55,7 +56,10 @@ export function addAclCommands(program: Command, world: World, action: Action): 
       .option('--operation <name>', 'an operation; repeatable (default: all)', collect)
       .option('--producer', 'the operations that a producer needs')
       .option('--consumer', 'the operations that a consumer needs; needs --topic and --group')
-      .option('--idempotent', 'with --producer: also the operation for idempotent producers');
+      .option(
+        '--idempotent',
+        'with --producer: include the operation idempotent-write on the cluster',
+      );
 
   add('list')
     .alias('ls')
@@ -73,7 +77,7 @@ export function addAclCommands(program: Command, world: World, action: Action): 
 
   withEntryOptions(add('remove', REMOVE_HELP))
     .description('delete ACLs')
-    .option('-y, --yes', 'do not ask for confirmation (only terminals are asked)')
+    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((options: ChangeAclOptions) =>
       action(async () => (await import('../acl.ts')).remove(world, options)),
     );

@@ -8,11 +8,13 @@ import type { World } from '../world.ts';
 import type { Action } from './add-commands.ts';
 
 const HELP = `
-Serves clients of AMQP 1.0 and AMQP 0-9-1 in front of Apache Kafka 4.2 or newer, or of Odradek. It stores
-nothing. An Odradek broker can also serve them itself: odradek up --set amqp.port=5672
+The AMQP gateway lets clients of AMQP 1.0 and AMQP 0-9-1 use a cluster of Apache Kafka 4.2 or newer, or
+an Odradek cluster. The gateway stores nothing. An Odradek broker can also serve these clients without a
+gateway: odradek up --set amqp.port=5672
 
-The options for a login, such as --user, are for the connection to the cluster. On a listener with SASL,
-the gateway logs in to the cluster with the name and the password of each client (docs/amqp.md).
+Options such as --user say how the gateway itself logs in to the cluster. By default, all clients share
+that login. If you configure the gateway's listener with SASL, each client sends its own name and
+password, and the gateway uses these to log in to the cluster for that client (docs/amqp.md).
 
 Examples:
   odradek amqp --brokers kafka-1:9092,kafka-2:9092
@@ -21,7 +23,7 @@ Examples:
 
 export function addAmqpCommand(program: Command, world: World, action: Action): void {
   withConnectOptions(program.command('amqp'))
-    .description('serve AMQP and JMS clients in front of another Kafka cluster')
+    .description('run a gateway that connects AMQP and JMS clients to another Kafka cluster')
     .option('-p, --port <n>', 'port for AMQP; 0 takes a free port (default: 5672)', port)
     .option(
       '--host <address>',

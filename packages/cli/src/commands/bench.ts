@@ -10,8 +10,9 @@ import { examplesHelp } from './examples.ts';
 const HELP = `
 Without a topic, the command creates one and deletes it at the end.
 
-All clients run in this process, which has one thread. So --clients shows how evenly the broker serves
-several clients, not its highest throughput.
+With --clients, produce and consume divide the work among several clients. All of them run in this
+process, on one thread. Such a run shows how evenly the broker serves them, but not the broker's
+highest throughput.
 `;
 const EXAMPLES = [
   'odradek bench produce --records 1000000 --size 100',
@@ -48,7 +49,9 @@ export function addBenchCommands(program: Command, world: World, action: Action)
       action(async () => (await import('../bench-produce.ts')).benchProduce(world, topic, options)),
     );
   withClients(add('consume', 'all of the topic, or 100000 in a new topic'))
-    .description('measure how fast records are read; a new topic is filled first')
+    .description(
+      'measure how fast records are read; if no topic is given, create and fill one first',
+    )
     .action((topic: string | undefined, options: BenchOptions) =>
       action(async () => (await import('../bench-consume.ts')).benchConsume(world, topic, options)),
     );

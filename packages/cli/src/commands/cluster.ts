@@ -59,7 +59,7 @@ const addReassign = (command: Command, world: World, action: Action): Command =>
     .option('-p, --partition <n>', 'one partition of the topic (default: all)', integer)
     .option(
       '--to <ids>',
-      'brokers for the replicas, such as 1,2,3, preferred leader first; the list rotates from partition to partition',
+      'brokers for the replicas, preferred leader first. The list is rotated for each partition to spread the leaders: with "1,2,3", the second partition gets "2,3,1" and the third "3,1,2"',
       brokerIds,
     )
     .option('--remove-broker <id>', 'move all replicas of this broker to other brokers', integer)
@@ -97,7 +97,7 @@ function addVoterCommands(add: (name: string) => Command, world: World, action: 
       .argument('<id>', 'node id', integer)
       .option(
         '-D, --directory-id <id>',
-        'directory id of the node; needed only if the quorum knows several for this node id',
+        'directory id of the node; needed only if the quorum lists this node id with several directory ids',
       )
       .action((nodeId: number, _: VoterOptions, self: Command) =>
         action(async () =>

@@ -3,8 +3,8 @@ import type { World } from '../world.ts';
 import type { Action } from './add-commands.ts';
 
 const HELP = `
-The script also completes topics and groups. It asks the broker of -b or ODRADEK_BROKERS for them, and
-waits for at most half a second.
+The script also completes the names of topics and groups. It gets them from the broker given with -b in
+the command that you are typing, or in ODRADEK_BROKERS. It waits at most half a second for the answer.
 
 Examples:
   source <(odradek completion bash)                     in ~/.bashrc

@@ -17,9 +17,9 @@ const EXAMPLES = [
 ];
 
 const PRINT_HELP = `
-Without --topic, --broker, --all-brokers and --group, the settings of this command are printed. Each
-one comes from the first of these sources that has it: its option, the environment, the settings file,
-the default. Passwords are not printed.
+If you give none of --topic, --broker, --all-brokers and --group, this prints the settings with which the
+odradek command connects to a cluster. Each setting comes from the first of these sources that has it:
+a command-line option, the environment, the settings file, the default. Passwords are not printed.
 
 Variables: ODRADEK_BROKERS, ODRADEK_TIMEOUT, ODRADEK_TLS, ODRADEK_CA, ODRADEK_USER, ODRADEK_PASSWORD,
 ODRADEK_SASL_MECHANISM, and ODRADEK_COMMAND_CONFIG for the path of the settings file.
@@ -42,20 +42,20 @@ export function addConfigCommands(program: Command, world: World, action: Action
       .option('--broker <id>', 'configuration of this broker', integer)
       .option(
         '--all-brokers',
-        'configuration of all brokers; a value of a single broker overrides it',
+        'configuration that all brokers share; a value set with --broker overrides it',
       )
       .option('-g, --group <name>', 'configuration of this consumer or share group');
 
   add('print', PRINT_HELP)
     .description('print a configuration as key=value')
     .option('--origin', 'show where each value comes from')
-    .option('--all', 'include defaults; topics and groups show only their own values otherwise')
+    .option('--all', 'also show default values, and the values that a topic or group inherits')
     .action((options: PrintConfigOptions) =>
       action(async () => (await work()).print(world, options)),
     );
 
   add('set <key=value...>')
-    .description('set configuration keys; the others do not change')
+    .description('set the given configuration keys, and leave all other keys unchanged')
     .option('--dry-run', 'check the change on the broker without making it')
     .action((pairs: readonly string[], options: ChangeOptions) =>
       action(async () => (await work()).set(world, pairs, options)),

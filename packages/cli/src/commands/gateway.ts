@@ -8,11 +8,13 @@ import type { World } from '../world.ts';
 import type { Action } from './add-commands.ts';
 
 const HELP = `
-A gateway serves web pages over WebSocket in front of Apache Kafka 3.1 or newer, or of any cluster that
-speaks its protocol. It stores nothing. Start several gateways, and give pages the addresses of all.
+A gateway is a proxy for clients that run in web pages. They connect to it over WebSocket, and it passes
+their requests to Apache Kafka 3.1 or newer, or to any cluster that speaks Kafka's protocol. It stores
+nothing, so you can start several gateways and give the clients the addresses of all of them.
 
-The options for a login, such as --user, are for the connection to the cluster. Listeners, logins of
-pages and limits are configured with the keys of a broker (docs/configuration.md).
+Options such as --user say how the gateway itself logs in to the cluster. To configure the gateway's
+listeners, its limits and how clients log in to it, use --config or --set. The keys are the same as for
+a broker (docs/configuration.md).
 
 Examples:
   odradek gateway --brokers kafka-1:9092,kafka-2:9092
@@ -22,7 +24,7 @@ Examples:
 
 export function addGatewayCommand(program: Command, world: World, action: Action): void {
   withConnectOptions(program.command('gateway'))
-    .description('serve web pages in front of another Kafka cluster')
+    .description('run a proxy that connects browser clients to another Kafka cluster')
     .option(
       '--http-port <n>',
       'port of HTTP and WebSocket; 0 takes a free port (default: 9094)',
@@ -35,12 +37,12 @@ export function addGatewayCommand(program: Command, world: World, action: Action
     )
     .option(
       '--forward-logins',
-      'log in to the cluster as each client, with its password (PLAIN) or token (OAUTHBEARER)',
+      "use each client's own password (PLAIN) or token (OAUTHBEARER) to log in to the cluster for that client",
     )
     .option('--acls <file>', 'access rules for clients, as `odradek acl list --json` prints them')
     .option(
       '--pause <topic,...>',
-      'keep clients away from topics that move to another cluster; * stands for any text',
+      'topics to pause while you move them to another cluster (* in a name matches any text). Clients cannot write to a paused topic, and consumer groups stop reading it',
     )
     .option('-c, --config <file>', 'configuration file of the gateway; repeatable', collect)
     .option('-s, --set <key=value>', 'set one configuration key; repeatable', collect)

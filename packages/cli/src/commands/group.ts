@@ -32,9 +32,10 @@ const collectType = (text: string, before: ListOptions['type'] = []): ListOption
 ];
 
 const DESCRIBE_HELP = `
-The lag of a queue is the number of its records that are not finished. --deliveries leaves out the
-records before the start offset, and those that members hold at the moment. It needs the right
-ClusterAction if the brokers check rights.
+The lag of a queue (a share group) is the number of records that it has yet to acknowledge or archive.
+
+--deliveries leaves out the records before the group's start offset, and those that members hold at the
+moment. If the brokers enforce ACLs, this option requires permission for the operation ClusterAction.
 `;
 
 const RESET_HELP = `
@@ -78,7 +79,7 @@ export function addGroupCommands(program: Command, world: World, action: Action)
     .option('--state', 'show the state, the coordinator and the assignor instead')
     .option(
       '--deliveries',
-      'show which records of a queue are delivered again, and which were accepted or given up, instead',
+      'instead of offsets, show the delivery state of records in a queue: available (will be delivered again), acknowledged, or archived (no more attempts)',
     )
     .action((names: readonly string[], options: DescribeOptions) =>
       action(async () => (await import('../group-describe.ts')).describe(world, names, options)),
@@ -96,7 +97,7 @@ export function addGroupCommands(program: Command, world: World, action: Action)
     );
 
   add('reset <group>', RESET_HELP)
-    .description('change the offsets at which a group without members continues')
+    .description('change the offsets at which a group continues; the group must have no members')
     .option('--to <position>', `new position: ${POSITIONS}`, parsePosition)
     .option('--shift-by <n>', 'move forward by this many records, or back if negative', integer)
     .option(
@@ -105,7 +106,10 @@ export function addGroupCommands(program: Command, world: World, action: Action)
       collect,
     )
     .option('--all-topics', 'reset all topics for which the group has offsets')
-    .option('--queue', 'create a share group, if the group does not exist yet')
+    .option(
+      '--queue',
+      'if the group does not exist yet, create it as a share group instead of a consumer group',
+    )
     .option('--execute', 'commit the new offsets')
     .option('--dry-run', 'only show the new offsets (the default)')
     .action((name: string, options: ResetOptions) =>
@@ -114,7 +118,7 @@ export function addGroupCommands(program: Command, world: World, action: Action)
 
   add('delete <group...>')
     .description('delete groups without members, and their offsets')
-    .option('-y, --yes', 'do not ask for confirmation (only terminals are asked)')
+    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await import('../group.ts')).remove(world, names, options)),
     );

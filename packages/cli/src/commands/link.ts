@@ -24,17 +24,21 @@ until the link is promoted. In names, * stands for any characters.
 
 const PROMOTE_HELP = `
 Stop the producers of the other cluster first. The command waits until all their records are copied.
-With --force it does not wait for records that cannot be copied, and says what may be missing.
+If that is impossible, for example because the other cluster is lost, use --force. The command then
+promotes the link with the records that were copied, and reports what may be missing.
 `;
 
 const DELETE_HELP = `
-The copies stay, and clients still cannot write to them. A new link continues with the same copies.
+The copies stay, and clients still cannot write to them. If you later create a link to the same
+source cluster, it continues to update these copies.
 `;
 
 export function addLinkCommands(program: Command, world: World, action: Action): void {
   const link = program
     .command('link')
-    .description('copy topics of another cluster to this broker, and move to the copies')
+    .description(
+      'manage links, which copy topics from another cluster to yours, so that clients can switch to the copies',
+    )
     .addHelpText('after', examplesHelp(EXAMPLES));
   const add = (name: string, details = ''): Command =>
     withClientOptions(link.command(name)).addHelpText(
@@ -49,7 +53,7 @@ export function addLinkCommands(program: Command, world: World, action: Action):
     .option('--groups <name,...>', 'consumer groups whose committed offsets are copied, too')
     .option(
       '--source-config <file>',
-      "settings of Kafka's clients for the login to the other cluster, such as security.protocol",
+      'Kafka properties file with settings for logging in to the other cluster, such as security.protocol',
     )
     .action((name: string, options: CreateOptions) =>
       action(async () => (await import('../link.ts')).create(world, name, options)),
@@ -76,8 +80,8 @@ export function addLinkCommands(program: Command, world: World, action: Action):
     );
 
   add('delete <name...>', DELETE_HELP)
-    .description('end the copying, and keep the copies as they are')
-    .option('-y, --yes', 'do not ask for confirmation (only terminals are asked)')
+    .description('delete links; the copied topics remain, and stay read-only')
+    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await import('../link.ts')).remove(world, names, options)),
     );

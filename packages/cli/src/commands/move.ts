@@ -7,12 +7,14 @@ import type { Action } from './add-commands.ts';
 
 const HELP = `
 Copies the topics and the offsets of their consumer groups from an Odradek broker to Apache Kafka, or to
-another Odradek cluster, while programs go on. Start the command again after a crash: it continues where
-it was, and copies each record once.
+another Odradek cluster, while programs keep using them. After a crash, run the command again. It
+continues where it stopped, so no record is copied twice.
 
-When the copy has caught up, the command asks whether to switch. It then pauses the topics at the source
-and copies the rest. Afterwards a gateway takes the address of the source, and programs reach the target
-there (docs/move.md).
+When the copy has caught up, the command asks whether to switch to the target. If you agree, it pauses
+the topics at the source and copies the rest.
+
+You do the last step yourself: stop the source broker, and start \`odradek gateway\` at the address that the
+broker had. Programs keep using that address, and the gateway connects them to the target (docs/move.md).
 
 Examples:
   odradek move orders payments --to kafka-1:9092
@@ -30,12 +32,18 @@ export function addMoveCommand(program: Command, world: World, action: Action): 
       `brokers of the source (default: ODRADEK_BROKERS, or ${BROKERS_DEFAULT})`,
     )
     .option('--groups <name,...>', 'consumer groups to move; * stands for any text', '*')
-    .option('--to-config <file>', "settings of Kafka's clients for the target, such as a login")
-    .option('--from-config <file>', "settings of Kafka's clients for the source")
-    .option('-y, --yes', 'switch without a question when the copy has caught up')
+    .option(
+      '--to-config <file>',
+      'Kafka properties file for connecting and logging in to the target',
+    )
+    .option(
+      '--from-config <file>',
+      'Kafka properties file for connecting and logging in to the source',
+    )
+    .option('-y, --yes', 'switch to the target as soon as the copy has caught up, without asking')
     .option(
       '--timeout <seconds>',
-      `time limit of an operation with retries, in seconds (default: ODRADEK_TIMEOUT, or ${TIMEOUT_SECONDS_DEFAULT})`,
+      `time limit of an operation, including its retries (default: ODRADEK_TIMEOUT, or ${TIMEOUT_SECONDS_DEFAULT})`,
       positive,
     )
     .addHelpText('after', HELP)

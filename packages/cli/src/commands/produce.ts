@@ -14,7 +14,8 @@ const HELP = `
 Text must be UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it. Other encodings are
 refused. With --format bytes, the bytes between line feeds are sent unchanged.
 
-JSON is one object per line, or one list of objects, as \`odradek tail --json\` prints them:
+With --format json, the input is one object per line, or a single array of objects. Each object is a
+record, in the form that \`odradek tail --json\` prints:
   {"key": "a", "value": {"any": "JSON"}, "headers": {"name": "text"}, "timestamp": 1700000000000}
 Binary data is base64 in keyBase64 and valueBase64. "value": null is a tombstone.
 

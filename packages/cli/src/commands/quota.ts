@@ -19,12 +19,13 @@ const SET_HELP = `
 Quotas of users and client ids:
   producer_byte_rate         bytes that clients may produce in a second
   consumer_byte_rate         bytes that clients may fetch in a second
-  request_percentage         part of each second for which a broker works for clients, in percent
+  request_percentage         time that a broker may spend on the clients' requests, in percent of each second
   controller_mutation_rate   partitions that clients may create and delete in a second
 Quota of addresses:
   connection_creation_rate   connections that clients may open in a second
 
-Each broker measures for itself. The most specific quota counts.
+Each broker measures usage and enforces quotas separately. If several quotas match a client, the most
+specific one applies. For example, a quota set with --for-user overrides one set with --for-every-user.
 `;
 
 const REMOVE_HELP = `
@@ -40,11 +41,11 @@ export function addQuotaCommands(program: Command, world: World, action: Action)
     withClientOptions(quota.command(name))
       .addHelpText('after', details + examplesHelp(EXAMPLES, `quota ${name.split(' ')[0]}`))
       .option('--for-user <name>', 'a user')
-      .option('--for-every-user', 'all users without a quota of their own')
+      .option('--for-every-user', 'the default for each user without a quota of its own')
       .option('--for-client-id <id>', 'a client id; may be combined with a user')
-      .option('--for-every-client-id', 'all client ids without a quota of their own')
+      .option('--for-every-client-id', 'the default for each client id without a quota of its own')
       .option('--for-ip <address>', 'an IP address')
-      .option('--for-every-ip', 'all IP addresses without a quota of their own');
+      .option('--for-every-ip', 'the default for each IP address without a quota of its own');
 
   add('list')
     .alias('ls')
@@ -54,7 +55,7 @@ export function addQuotaCommands(program: Command, world: World, action: Action)
     );
 
   add('set <key=value...>', SET_HELP)
-    .description('set quotas; the others do not change')
+    .description('set the given quotas, and leave all other quotas unchanged')
     .action((pairs: readonly string[], options: QuotaOptions) =>
       action(async () => (await import('../quota.ts')).set(world, pairs, options)),
     );

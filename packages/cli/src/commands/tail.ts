@@ -77,7 +77,7 @@ export function addTailCommand(program: Command, world: World, action: Action): 
     .option('-g, --group <name>', 'read as a member of this consumer group')
     .option(
       '--queue',
-      'read the topic as a queue: the members of the share group --group share its records; with --exit, stop when all records are finished',
+      'read the topic as a queue: join the share group named by --group, whose members divide the records among them; with --exit, stop when the group has no records left to process',
     )
     .addHelpText('after', HELP)
     .action((topic: string, options: Omit<TailOptions, 'from'> & Given) =>

@@ -18,7 +18,7 @@ export function addTopCommand(program: Command, world: World, action: Action): v
     .option('-n, --number <n>', 'stop after this many measurements', positive)
     .option(
       '--metrics <url>',
-      'metrics of the broker if the cluster has only one (default: http://HOST:9094/metrics of each broker)',
+      "URL of the broker's metrics; ignored if the cluster has several brokers (default: http://HOST:9094/metrics on each broker)",
     )
     .addHelpText('after', HELP)
     .action((options: TopOptions) =>

@@ -82,7 +82,7 @@ export function addTopicCommands(program: Command, world: World, action: Action)
 
   add('delete <topic...>')
     .description('delete topics with all their records')
-    .option('-y, --yes', 'do not ask for confirmation (only terminals are asked)')
+    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await work()).remove(world, names, options)),
     );

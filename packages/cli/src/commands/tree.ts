@@ -27,7 +27,9 @@ const work = () => import('../tree.ts');
 export function addTreeCommands(program: Command, world: World, action: Action): void {
   const tree = program
     .command('tree')
-    .description("read, change and watch nodes of the cluster's coordination tree")
+    .description(
+      'read, change and watch the coordination tree, a ZooKeeper-like store in the cluster',
+    )
     .addHelpText('after', HELP + examplesHelp(EXAMPLES));
   const add = (name: string): Command =>
     withClientOptions(tree.command(name)).addHelpText(
@@ -51,7 +53,7 @@ export function addTreeCommands(program: Command, world: World, action: Action):
 
   add('create <path> [value]')
     .description('create a node, and print its path')
-    .option('--sequential', 'append ten digits to the path, which grow from node to node')
+    .option('--sequential', 'append a ten-digit sequence number to the path, as ZooKeeper does')
     .option('-p, --parents', 'create missing parent nodes')
     .action((path: string, value: string | undefined, options: CreateOptions) =>
       action(async () => (await work()).create(world, path, value ?? '', options)),
@@ -84,10 +86,14 @@ export function addTreeCommands(program: Command, world: World, action: Action):
     .command('import [path]')
     .description('copy a node (default: /) and everything below it from a running ZooKeeper')
     .requiredOption('--from <servers>', 'the ZooKeeper, as host:port with commas between servers')
-    .option('--to <servers>', 'the zookeeper.port of the brokers', 'localhost:2181')
+    .option(
+      '--to <servers>',
+      'the brokers, as host:port; use their port for ZooKeeper clients (configuration key zookeeper.port)',
+      'localhost:2181',
+    )
     .option(
       '--digest <user:password>',
-      'log in on both sides; repeatable (also: ZOOKEEPER_DIGEST)',
+      'log in to both ZooKeeper and the brokers; repeatable; also read from the environment variable ZOOKEEPER_DIGEST',
       collect,
     )
     .option('--json', 'print the result as one line of JSON')

@@ -16,8 +16,10 @@ Ctrl-C stops the broker cleanly. A second Ctrl-C ends the process at once.
 
 With --brokers 3, the brokers have the node ids 1 to 3. They use --port and the next two ports for
 Kafka's protocol, and --http-port and the next two ports for HTTP (default: --port + 100). Their data
-is in broker-1 to broker-3 of the data folder. \`odradek up --node-id N\` with the same --data-dir
-starts one of them again.
+is in broker-1 to broker-3 of the data folder.
+
+To restart one of these brokers, run \`odradek up --node-id N\` with the --data-dir of the whole
+cluster. The command reads the cluster's ports and settings from a file there.
 
 Examples:
   odradek up                                   a broker on 127.0.0.1:9092, with data in ./.odradek

@@ -40,7 +40,7 @@ export function addUserCommands(program: Command, world: World, action: Action):
       )
       .option(
         '--iterations <n>',
-        'how often the password is hashed, from 4096 to 16384 (default: 4096)',
+        'number of iterations of the password hash, from 4096 to 16384 (default: 4096)',
         integer,
       );
 
@@ -65,7 +65,7 @@ export function addUserCommands(program: Command, world: World, action: Action):
 
   add('remove <name...>')
     .description('delete users; their open connections stay open')
-    .option('-y, --yes', 'do not ask for confirmation (only terminals are asked)')
+    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((names: readonly string[], options: RemoveOptions) =>
       action(async () => (await import('../user.ts')).remove(world, names, options)),
     );

@@ -295,9 +295,12 @@ export class Admin {
   }
 
   /**
-   * How far a group is behind: the committed offset, the end of the log and the lag of each partition. Partitions
-   * without a committed offset and without a member are left out. If the group reads a queue, `committedOffset` is the
-   * offset of the first message that is not finished.
+   * How far a group is behind: the committed offset, the end of the log and the lag of each partition. The result
+   * includes each partition that has a committed offset or is assigned to a member of the group.
+   *
+   * For a share group, which reads a topic as a queue (see `Bus.queue`), `committedOffset` is the offset of the first
+   * message that is not finished. A message is finished when the group will not deliver it again, for example because a
+   * member has accepted or rejected it.
    *
    * @throws BrokerError GROUP_ID_NOT_FOUND
    */
@@ -330,14 +333,18 @@ export class Admin {
     );
   }
 
-  /** The offsets at which the group of a queue continues, sorted by topic and partition. */
+  /**
+   * Lists the start offsets of a share group, sorted by topic and partition. A share group reads a topic as a queue
+   * (see `Bus.queue`). In each partition, the group has finished all messages before the start offset, and will not
+   * deliver them again.
+   */
   listShareGroupOffsets(groupId: string): Promise<readonly ShareGroupOffset[]> {
     return this.#call((functions, cluster) => functions.listShareGroupOffsets(cluster, groupId));
   }
 
   /**
-   * Sets the offsets at which the group of a queue continues. The group then delivers all messages from these offsets
-   * on, even finished ones. The group must have no members: stop them before this call.
+   * Sets the start offsets of a share group (see `listShareGroupOffsets`). The group then delivers all messages from
+   * these offsets on, even finished ones. The group must have no members: stop them before this call.
    *
    * @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND
    */
@@ -348,7 +355,8 @@ export class Admin {
   }
 
   /**
-   * Makes a group forget which messages of these topics are finished. The group must have no members.
+   * Deletes the offsets that a share group has stored for these topics. The group then no longer knows which of their
+   * messages it has finished, for example by accepting or rejecting them. The group must have no members.
    *
    * @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND
    */

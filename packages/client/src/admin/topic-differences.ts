@@ -4,7 +4,7 @@ import { configsOf } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster.ts';
 import { describeConfig } from './configs.ts';
 
-/** A setting of an existing topic that is not as described. */
+/** A setting whose value in an existing topic differs from the value that you gave to `topic()`. */
 export interface TopicDifference {
   /** Kafka's configuration key, such as 'cleanup.policy', or 'partitions'. */
   readonly name: string;

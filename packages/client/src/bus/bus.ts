@@ -1,7 +1,7 @@
 /**
  * The entry point for applications: `connect` returns a `Bus`, which sends messages to one cluster and consumes
- * messages from it. A bus has one producer and any number of consumers. To give the keys and values of a topic
- * TypeScript types, declare the topic with `topic()` (topic.ts).
+ * messages from it. A bus has one producer and any number of consumers. For typed keys and values, declare the topic
+ * with `topic()` (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';
@@ -67,7 +67,8 @@ const PORT_DEFAULT = 9092;
 
 /**
  * Connects to a cluster. Resolves with a bus when a broker has answered. Rejects as soon as every address has failed
- * once. To wait until a broker starts, call `connect` again. A bus that has lost its connection reconnects by itself.
+ * once. If the broker may still be starting, catch the error and call `connect` again until it succeeds. Once you have
+ * a bus, it reconnects by itself when it loses its connection.
  *
  * @throws NoBrokerReachable when no address can be reached
  * @throws AuthenticationFailed when a broker rejects the login in `sasl`
@@ -140,8 +141,9 @@ export class Bus {
    * Sends a message. Resolves when the broker has acknowledged the record. By default, all in-sync replicas have the
    * record then (see `acks` of the producer).
    *
-   * If you send many messages, do not await each call: then the messages share batches. In each partition they keep the
-   * order of the calls, unless a schema validates them asynchronously.
+   * To send many messages quickly, call `send` for each of them without waiting for the previous call to resolve. This
+   * lets the producer put several messages into one batch. In each partition they keep the order of the calls, unless a
+   * schema validates them asynchronously.
    *
    * The producer repeats a failed request for up to `deliveryTimeoutMs`. The broker recognises repeated requests, so
    * the record is written only once.
@@ -151,7 +153,7 @@ export class Bus {
    * @throws SchemaMismatch when the key or value does not fit the topic
    * @throws BrokerError when the broker rejects the record, for example because the topic does not exist
    * @throws NoBrokerReachable when the topic cannot be looked up within `maxBlockMs`
-   * @throws BufferFull when there is no buffer space for `maxBlockMs`
+   * @throws BufferFull when the producer's buffer is still full after the message has waited for `maxBlockMs`
    * @throws DeliveryTimedOut when the record is not acknowledged in time
    * @throws ClientClosed when the bus is closed or `signal` is aborted. The record may still be written.
    *
@@ -191,10 +193,11 @@ export class Bus {
    * are processed, so the next run of the program continues after them. Without a group, the consumer reads all
    * partitions, and stores nothing.
    *
-   * The option `from` sets where a consumer begins if it has no group, or if the group has no committed offset. By
-   * default ('latest'), it reads only messages that are sent from now on.
+   * `options.from` sets where a consumer begins if it has no group, or if the group has no committed offset. By default
+   * ('latest'), it reads only messages that are sent from now on.
    *
-   * @param from - a topic from `topic()`, or a name. With a name, keys are strings and values are JSON.
+   * @param from - the topic to read (unrelated to `options.from`): a result of `topic()`, or a name. With a name, keys
+   * are strings and values are JSON.
    *
    * @example
    * ```js
@@ -350,9 +353,9 @@ export class Bus {
   }
 
   /**
-   * Opens the cluster's coordination tree, for locks, elections, group membership and counters. Only Odradek brokers
-   * have such a tree. Closing the bus closes the connection to the tree. A web page loads the code for the tree when it
-   * first calls this method.
+   * Opens the cluster's coordination tree, a store of nodes like ZooKeeper's. It provides locks, elections, group
+   * membership and counters. Only Odradek brokers have such a tree. Closing the bus closes the connection to the tree.
+   * A web page loads the code for the tree when it first calls this method.
    *
    * @throws ConnectionLost when this code cannot be loaded
    */
@@ -370,7 +373,7 @@ export class Bus {
   /**
    * Sends all messages that were passed to `send`, commits the offsets of processed messages, leaves the groups and
    * closes all connections. Loops over `consume` end. `close` does not wait for messages that are still being
-   * processed, so you can call it while you process a message. The group delivers these messages again.
+   * processed, so you can call it while you process a message. The group delivers every unfinished message again.
    *
    * Closes the producer and the consumers of the bus, but not consumers that `newConsumer` has returned.
    *

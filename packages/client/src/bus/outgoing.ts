@@ -11,7 +11,10 @@ import type { Topic } from './topic.ts';
 
 /** A message to send. */
 export interface OutgoingMessage<K, V> {
-  /** Records with the same key go to the same partition. Without a key, the records of a batch go to one partition. */
+  /**
+   * Records with the same key go to the same partition. Records without a key all go to one partition until the
+   * producer has sent a batch to it. The producer then picks another partition at random.
+   */
   readonly key?: K | null;
   readonly value: V;
   /** An object of names and values, or a list if names repeat. Strings are sent as UTF-8. */
@@ -23,8 +26,8 @@ export interface OutgoingMessage<K, V> {
 }
 
 /**
- * Encodes a message for a topic. Returns a promise only if the topic has a schema. Throws or rejects with
- * `SchemaMismatch`.
+ * Encodes a message for a topic. If the topic was described with a schema, the message is validated first. A schema can
+ * validate asynchronously, so the result may then be a promise. An invalid message causes `SchemaMismatch`.
  */
 export function toRecord<K, V>(
   to: Topic<K, V, unknown, unknown> | string,

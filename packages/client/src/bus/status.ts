@@ -1,7 +1,7 @@
 /**
- * `BusStatus` lets an application observe a `Bus`, the client's main class. It reports the state of the connection, the
- * producer and the consumers through `subscribe` and `getSnapshot`, the two functions that React, Svelte and XState
- * expect.
+ * `Bus` is the client's main class, and `BusStatus` lets an application observe the state of its connection, producer
+ * and consumers. `BusStatus` provides `subscribe` and `getSnapshot`, the two functions that React, Svelte and XState
+ * expect from an external store.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterState } from '../cluster.machine.ts';

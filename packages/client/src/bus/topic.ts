@@ -17,7 +17,7 @@ import type { Keep, TopicSettings } from './topic-settings.ts';
  * - a serde of your own,
  * - a schema of zod, valibot, arktype or another library with Standard Schema: JSON that is checked when it is sent and
  *   received,
- * - `{ serde, schema }`: another format that is checked.
+ * - `{ serde, schema }`: for data that is not JSON. `serde` encodes and decodes it, and `schema` checks it.
  */
 export type Format =
   | SerdeName
@@ -81,7 +81,7 @@ export interface TopicOptions<
   readonly tombstones?: T;
 }
 
-/** The options of a topic whose types are given: `topic<string, Note>('notes')`. */
+/** The options of `topic` when you pass type arguments instead of formats, as in `topic<string, Note>('notes')`. */
 export interface TypedTopicOptions extends TopicSettings {
   /**
    * Whether values may be null. In a compacted topic, a null value (a tombstone) deletes its key.
@@ -117,10 +117,15 @@ type OrNull<V, T extends boolean | undefined, L extends Keep | undefined> = T ex
  * Describes a topic: its name, the formats of its keys and values, and which records it keeps. TypeScript then knows
  * the types of messages that are sent and received.
  *
- * `topic` only describes the topic, and does not create it on the broker. A missing topic is created by `publish`, and
- * by `send` and `consume` with the option `mayCreateTopics`, which a bus of `openBus` always has. Pass the description
- * to these calls, not the name. Then the new topic has your settings `keep` and `partitions`, and is created even if
- * the broker's `auto.create.topics.enable` is off.
+ * `topic` only describes the topic, and does not create it on the broker. These calls create a topic if it is missing:
+ *
+ * - `send` and `consume`, if the option `mayCreateTopics` is set. The browser bus that `openBus` returns (see
+ *   `odradek/bus`) sets this option for you.
+ * - `publish`, which only the bus from `openBus` has. It stores a message in the browser, and sends it to the server
+ *   when the server can be reached.
+ *
+ * Pass the description to these calls, not the name. Then the new topic has your settings `keep` and `partitions`, and
+ * is created even if the broker's `auto.create.topics.enable` is off.
  *
  * An existing topic does not change. `Admin.topicDifferences` compares it with the description. Without `keep`, the
  * broker's settings apply: most brokers delete records after a week (`log.retention.hours`).

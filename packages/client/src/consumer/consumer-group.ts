@@ -1,7 +1,7 @@
 /**
  * The part of a consumer that deals with its consumer group: it joins the group, commits offsets, starts reading
- * assigned partitions and gives up revoked ones. When to take on or give up a partition is decided by a separate state
- * machine, whose interface is in group-membership.ts.
+ * assigned partitions and gives up revoked ones. A separate state machine decides when to take on or give up a
+ * partition. That machine's interface is in group-membership.ts.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

@@ -150,8 +150,9 @@ export interface ConsumerOptions extends RebalanceListener {
    */
   readonly metadataMaxAgeMs?: number;
   /**
-   * Called when the fetched data ends with a part that has no records for this consumer. Such a part contains
-   * transaction markers, or records of aborted transactions.
+   * The consumer skips offsets that hold transaction markers or records of aborted transactions. If the data fetched
+   * from a partition ends with such offsets, the position advances although no record is returned. This function is
+   * then called with the range of offsets that was skipped.
    */
   readonly onPassedOver?: (piece: PassedOver) => void;
 }
@@ -159,7 +160,7 @@ export interface ConsumerOptions extends RebalanceListener {
 /** A part of a partition that has no records for the consumer. */
 export interface PassedOver extends TopicPartition {
   readonly firstOffset: number;
-  /** The first offset after that part. */
+  /** The first offset after the range that the consumer has skipped. */
   readonly nextOffset: number;
   readonly highWatermark: number;
 }

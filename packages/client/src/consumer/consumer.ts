@@ -37,8 +37,8 @@ export interface PolledBatch extends TopicPartition {
   /** The offset after the last record that all in-sync replicas have. */
   readonly highWatermark: number;
   /**
-   * Whether this consumer has kept the partition since it returned the batch. False if the group has taken the
-   * partition away in the meantime, even if the consumer has the partition again.
+   * Whether the partition is still assigned to this consumer. Once the group has taken the partition away, the result
+   * stays false for this batch, even if the consumer later gets the partition back.
    */
   isStillOurs(): boolean;
 }
@@ -110,8 +110,9 @@ export class Consumer {
   }
 
   /**
-   * Joins the group, which assigns partitions of these topics to the members. Resolves when the topics are known,
-   * before partitions are assigned. Call it again to change the topics.
+   * Joins the group, which assigns partitions of these topics to the members. The promise resolves once the consumer
+   * has loaded the metadata of the topics. It does not wait until the group has assigned partitions. To change the
+   * topics, call `subscribe` again.
    *
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic, unless `mayCreateTopics` is set
    * @throws RangeError without a `group`
@@ -247,7 +248,10 @@ export class Consumer {
     return state && this.#collector.takeOne(state);
   }
 
-  /** Resolves when `take` may return a record again, or when `signal` is aborted. Never rejects. */
+  /**
+   * Call this method when `take` has returned undefined. It resolves when it is worth calling `take` again, or when
+   * `signal` is aborted. There is no guarantee that `take` then has a record. The promise never rejects.
+   */
   wait(signal?: AbortSignalLike): Promise<void> {
     return this.#changed(signal, Infinity);
   }
@@ -264,8 +268,11 @@ export class Consumer {
   }
 
   /**
-   * In each partition, goes back to the first record that is not marked as processed. The consumer returns this record
-   * and all later ones again, even those that are marked. Rebalances and `close` do not wait for them.
+   * Gives up the records that the consumer has returned but that you have not passed to `finished`. Rebalances and
+   * `close` no longer wait for these records to be processed.
+   *
+   * In each partition, the consumer goes back to the first such record. It returns that record and all later ones
+   * again, even those that you have already passed to `finished`.
    */
   abandon(): void {
     for (const state of this.#consumerState.states)

@@ -1,6 +1,6 @@
 /**
- * Declares the Kafka APIs that the client uses for consumer groups. Many web pages do not use groups, so these APIs are
- * kept separate from `api.ts`, which lets a bundler omit them.
+ * Declares the Kafka APIs that the client uses for consumer groups. They are kept separate from `api.ts` so that a
+ * bundler can omit them from the many web pages that do not use groups.
  */
 import {
   consumerGroupHeartbeatRequest,

@@ -1,7 +1,10 @@
 /**
- * A state machine that sends a group member's heartbeats to the coordinator at fixed intervals. The heartbeats continue
- * while the application processes records, so a slow application stays in its group. The machine reports errors to its
- * parent, the state machine that manages the group membership.
+ * The state machine that sends a group member's heartbeats to the group coordinator at regular intervals. The
+ * heartbeats continue while the application processes records, so a slow application stays in its group.
+ *
+ * A running instance of a state machine is called an actor. The heartbeat actor is started by its parent, the state
+ * machine that manages the group membership. The actor tells its parent about rebalances and about errors that a retry
+ * cannot solve.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
 import { setup } from '../machine.ts';
@@ -59,10 +62,18 @@ export const heartbeatMachine = setup({
   context: ({ input }) => ({ ...input, failures: 0 }),
   initial: 'waiting',
   states: {
+    /**
+     * The actor waits for the heartbeat interval to pass. If the member has something to report, such as a changed
+     * subscription in a KIP-848 group, the actor sends the next heartbeat at once.
+     */
     waiting: {
       after: { heartbeatInterval: 'beating' },
       on: { 'heartbeat.requested': 'beating' },
     },
+    /**
+     * The actor sends a heartbeat and waits for the coordinator's response. If the response announces a rebalance, the
+     * actor tells its parent and goes on sending heartbeats.
+     */
     beating: {
       invoke: {
         src: 'sendHeartbeat',
@@ -100,7 +111,18 @@ export const heartbeatMachine = setup({
         ],
       },
     },
+    /**
+     * The last heartbeat failed with a retriable error, for example because the coordinator has moved or cannot be
+     * reached. The actor backs off before it tries again. The backoff grows with each failure, up to a limit.
+     *
+     * The limit is `intervalMs` of the input.
+     */
     pausing: { after: { retryPause: 'beating' } },
+    /**
+     * A heartbeat has failed with a fatal error, or the coordinator no longer accepts the member. The coordinator
+     * rejects a member that was removed from the group, or whose generation id or member epoch is out of date. The
+     * actor has reported the error to its parent and sends no more heartbeats.
+     */
     refused: { type: 'final' },
   },
 });

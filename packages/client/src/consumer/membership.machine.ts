@@ -1,7 +1,10 @@
 /**
- * Contains the state machine of a consumer's membership in a group with the classic protocol. The machine decides when
- * the member joins, rebalances and leaves. membership.ts sends the requests, and tells the consumer which partitions
- * are assigned or revoked.
+ * The state machine of a consumer's membership in a group with the classic protocol (JoinGroup and SyncGroup). It
+ * decides when the member joins, rebalances and leaves. An eager member gives up all its partitions before each
+ * rebalance. A cooperative member gives up only the partitions that are missing from its new assignment. A member is
+ * cooperative if all its assignors are.
+ *
+ * membership.ts sends the requests, and tells the consumer which partitions are assigned or revoked.
  */
 import { assign, fromPromise } from 'xstate';
 import { asError } from '../errors.ts';
@@ -129,24 +132,39 @@ export const membershipMachine = setup({
   initial: 'idle',
   on: { 'leave.requested': '.leaving' },
   states: {
+    /** The consumer has not started to join the group, and has sent no request to the group coordinator. */
     idle: { on: { 'group.joined': 'findingCoordinator', 'leave.requested': 'left' } },
+    /** The member looks up which broker is the group's coordinator, unless it knows the coordinator already. */
     findingCoordinator: {
       tags: ['rebalancing'],
       invoke: { src: 'findCoordinator', onDone: 'joining', onError: onRefusal },
     },
+    /**
+     * The member sends JoinGroup with its subscription, and waits while the coordinator gathers the members of the next
+     * generation. An eager member can still own partitions here, for example if it comes straight from `adopting`
+     * because its subscription changed during the rebalance. It then commits and gives them up before it sends
+     * JoinGroup.
+     */
     joining: {
       tags: ['rebalancing'],
       entry: 'forgetToRejoin',
       on: { 'rejoin.requested': rejoinLater },
       invoke: { src: 'join', onDone: 'syncing', onError: onRefusal },
     },
+    /**
+     * The member sends SyncGroup and waits for its assignment. If the member is the group leader, it first computes the
+     * assignments of all members and includes them in the request.
+     */
     syncing: {
       tags: ['rebalancing'],
       on: { 'rejoin.requested': rejoinLater },
       invoke: { src: 'sync', onDone: 'member', onError: onRefusal },
     },
-    // Heartbeats continue in all states of a member. Otherwise the group would remove a member that processes records
-    // for longer than a session.
+    /**
+     * The consumer belongs to a generation of the group and sends heartbeats. Processing records can take longer than
+     * the session timeout, and the coordinator removes a member that is silent for that long. The heartbeats therefore
+     * continue in all three substates: `adopting`, `stable` and `revoking`.
+     */
     member: {
       entry: 'clearFailures',
       invoke: { src: 'heartbeat', input: ({ context }) => context.heartbeat },
@@ -171,6 +189,11 @@ export const membershipMachine = setup({
       },
       initial: 'adopting',
       states: {
+        /**
+         * The member applies its new assignment: it gives up the partitions that are no longer assigned to it, and
+         * takes over the new ones. A cooperative member that gave up partitions then joins again, so that the group can
+         * assign those partitions to other members.
+         */
         adopting: {
           tags: ['rebalancing'],
           on: { 'rejoin.requested': rejoinLater },
@@ -191,6 +214,10 @@ export const membershipMachine = setup({
             onError: onRefusal,
           },
         },
+        /**
+         * The member owns its assigned partitions and consumes them. It stays in this state until the group rebalances,
+         * or until its subscription or the partition count of a topic changes.
+         */
         stable: {
           tags: ['stable'],
           on: {
@@ -211,14 +238,27 @@ export const membershipMachine = setup({
             },
           },
         },
-        // The member gives back the partitions that it must give back. Only then does it join again.
+        /**
+         * The member prepares to join again for a rebalance. An eager member first waits for the records that are being
+         * processed, commits, and gives up all its partitions. A cooperative member keeps its partitions and joins at
+         * once.
+         */
         revoking: {
           tags: ['rebalancing'],
           invoke: { src: 'revoke', onDone: '#membership.joining', onError: onRefusal },
         },
       },
     },
+    /**
+     * A step of joining or rebalancing has failed with a retriable error, for example because the coordinator has
+     * moved. The member waits for a backoff that grows with each failure, and then starts again by finding the
+     * coordinator.
+     */
     backingOff: { tags: ['rebalancing'], after: { retryPause: 'findingCoordinator' } },
+    /**
+     * The member waits for the records that are being processed, commits, and sends LeaveGroup. A static member sends
+     * no LeaveGroup, so that it can return to its partitions within the session timeout (KIP-345).
+     */
     leaving: {
       tags: ['leaving'],
       // Heartbeats continue, because only a member can commit the last records.
@@ -228,7 +268,16 @@ export const membershipMachine = setup({
       ],
       on: { 'leave.requested': {} },
     },
+    /**
+     * The membership has ended, and the member sends no more requests. If the consumer had joined the group and no
+     * LeaveGroup reached the coordinator, the coordinator still counts it as a member until the session timeout
+     * expires.
+     */
     left: { tags: ['over'], type: 'final' },
+    /**
+     * A fatal error has stopped the member, for example because another consumer uses the same group instance id. The
+     * member sends no heartbeats and does not join again. It can only leave.
+     */
     failed: { tags: ['failed', 'over'], on: { 'leave.requested': 'leaving' } },
   },
 });

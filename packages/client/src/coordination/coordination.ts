@@ -58,8 +58,9 @@ const WAITING_CHANGES_MAX = 1_000;
  * read never returns an older state than this client has already seen, whichever broker answers. With `fresh: true`, a
  * read also contains all writes that were finished before the call.
  *
- * Methods retry for up to `retry.timeoutMs` of the client (a minute by default) while no broker can answer. If the
- * result of a write is lost, the method does not repeat the write, and rejects with OutcomeUnknown.
+ * Methods retry for up to `retry.timeoutMs` of the client (a minute by default) while no broker can answer. But if a
+ * write was sent and its response is lost, the write may have taken effect. So the method does not repeat it, and
+ * rejects with OutcomeUnknown.
  *
  * @example
  * ```js
@@ -90,7 +91,9 @@ export class Coordination implements AsyncDisposable {
     this.#tree.session.subscribe(listener);
 
   /**
-   * Opens the session now. Without this call, the first ephemeral node, lock, election or membership opens the session.
+   * Opens this client's session with the cluster now. As in ZooKeeper, heartbeats keep the session alive, and the
+   * client's ephemeral nodes and locks last only as long as the session. Without this call, the first ephemeral node,
+   * lock, election or membership opens the session.
    */
   async connect({ signal }: WaitingOptions = {}): Promise<SessionSnapshot> {
     await this.#tree.session.open(signal);
@@ -123,10 +126,10 @@ export class Coordination implements AsyncDisposable {
   }
 
   /**
-   * Creates a node. Its parent must exist. Resolves with the path, which has additional digits if the node is
-   * sequential.
+   * Creates a node. Its parent must exist. Resolves with the path of the new node. With the option `sequential`, this
+   * is `path` followed by a ten-digit sequence number.
    *
-   * @throws TreeRefused `nodeExists`, `noParent`
+   * @throws TreeRefused with the code `nodeExists` if the node already exists, or `noParent` if its parent does not
    */
   async create(
     path: string,
@@ -143,7 +146,8 @@ export class Coordination implements AsyncDisposable {
   /**
    * Replaces the value of a node.
    *
-   * @throws TreeRefused `noNode`, `badVersion`
+   * @throws TreeRefused with the code `noNode` if the node does not exist, or `badVersion` if its version differs from
+   * `expectedVersion`
    */
   async set(
     path: string,
@@ -158,7 +162,8 @@ export class Coordination implements AsyncDisposable {
   /**
    * Deletes a node, which must not have children.
    *
-   * @throws TreeRefused `noNode`, `badVersion`, `notEmpty`
+   * @throws TreeRefused with the code `noNode` if the node does not exist, `badVersion` if its version differs from
+   * `expectedVersion`, or `notEmpty` if it has children
    */
   async delete(path: string, { expectedVersion, signal }: VersionOptions = {}): Promise<void> {
     const expected = expectedVersion === undefined ? {} : { expectedVersion };
@@ -181,8 +186,11 @@ export class Coordination implements AsyncDisposable {
   }
 
   /**
-   * Returns each change, in order. Watching begins when the loop begins, and ends when `signal` is aborted. If you also
-   * read the node, begin the loop before you read it. Otherwise you can miss a change. `observe` does both.
+   * Returns an async iterable that yields each change, in order. Watching begins only when your `for await` loop
+   * begins, and ends when `signal` is aborted.
+   *
+   * If you also read the node, begin the loop first. Otherwise you can miss a change between the read and the start of
+   * the loop. `observe` does both for you.
    *
    * A change of the kind `unknown` means that changes were missed: read everything again.
    */
@@ -198,20 +206,21 @@ export class Coordination implements AsyncDisposable {
   }
 
   /**
-   * Returns the present node, and then the new node after each change. Returns undefined while the node does not exist.
-   * A slow loop can miss states in between, but never the latest state. The loop ends when `signal` is aborted.
+   * Returns an async iterable that yields the node as it is now, and again after each change. It yields undefined if
+   * the node does not exist. A slow `for await` loop can miss intermediate states, but never the latest state. The loop
+   * ends when `signal` is aborted.
    */
   observe(path: string, { signal }: WaitingOptions = {}): AsyncIterable<TreeNode | undefined> {
     return this.#latest(() => this.get(path), { path, scope: 'node' }, signal);
   }
 
   /**
-   * Acquires a lock. Waits until all earlier requests for the lock are finished. If `signal` is aborted, the call gives
-   * up its place in the queue. The path is created if necessary.
+   * Acquires a lock. Callers wait in a queue, and get the lock in the order in which they asked for it. If `signal` is
+   * aborted, the call gives up its place in the queue. The path is created if necessary.
    *
    * The lock is held until `release`, or until the session ends because the cluster received no heartbeat for
-   * `sessionTimeoutMs`. The number `fence` is larger for each new holder. If you send it with writes to another system,
-   * this system can reject the writes of a former holder.
+   * `sessionTimeoutMs`. The returned lock has a fencing token, `fence`: a number that is larger for each new holder. If
+   * you send it with writes to another system, this system can reject the writes of a former holder.
    *
    * @throws SessionLost if the session ends while the call waits.
    *
@@ -236,7 +245,8 @@ export class Coordination implements AsyncDisposable {
 
   /**
    * Takes part in a leader election. Resolves when this candidate is the leader. It remains the leader until `release`,
-   * or until its session ends. Then `lost` resolves, and the next candidate takes over.
+   * or until its session ends. Then the next candidate takes over. The returned object has a property `lost`, a promise
+   * that resolves when the leadership ends.
    *
    * @throws SessionLost if the session ends while the call waits.
    *
@@ -262,8 +272,8 @@ export class Coordination implements AsyncDisposable {
   }
 
   /**
-   * Returns the present leader of an election, and then each new leader. Returns undefined while there is no leader.
-   * The loop ends when `signal` is aborted.
+   * Returns an async iterable that yields the current leader of an election, and then each new leader. It yields
+   * undefined when there is no leader. The iteration ends when `signal` is aborted.
    */
   leaders(path: string, { signal }: WaitingOptions = {}): AsyncIterable<ElectedLeader | undefined> {
     const changes = this.#latest(() => this.leader(path), { path, scope: 'subtree' }, signal);
@@ -296,8 +306,8 @@ export class Coordination implements AsyncDisposable {
   }
 
   /**
-   * Returns the members of a group, sorted by name, and then the new list after each change. The loop ends when
-   * `signal` is aborted.
+   * Returns an async iterable that yields the list of a group's members, sorted by name, and then the new list after
+   * each change. The iteration ends when `signal` is aborted.
    */
   members(path: string, { signal }: WaitingOptions = {}): AsyncIterable<readonly Member[]> {
     const { wire } = this.#tree;

@@ -1,7 +1,7 @@
 /**
  * Turns a callback-based source of values into an async iterable. Values that arrive while the body of the `for await`
- * loop is running are queued. The caller passes a function that decides which queued values to keep, such as `latest`,
- * which keeps only the newest.
+ * loop is running are queued. The caller passes a function that decides which queued values to keep. For example, the
+ * function `latest` keeps only the newest value.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 

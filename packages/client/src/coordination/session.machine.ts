@@ -1,7 +1,9 @@
 /**
- * Contains the state machine of a client's session in the coordination tree, Odradek's equivalent of ZooKeeper's tree
- * of nodes. As in ZooKeeper, the locks that a client holds belong to its session. The client renews the session
- * regularly, and each renewal begins a lease: a period during which the client may rely on its locks.
+ * The state machine of a client's session in the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes.
+ * As in ZooKeeper, a client's locks and ephemeral nodes belong to its session and end with it. The client renews the
+ * session regularly. Opening the session and each successful renewal begin a lease, which lasts for one session
+ * timeout. During the lease, the client may rely on its locks. After a failed renewal, however, the client cannot tell
+ * whether the session still exists, so it should not rely on the locks until a renewal succeeds.
  */
 import { assign, fromPromise } from 'xstate';
 import { setup } from '../machine.ts';
@@ -78,7 +80,15 @@ export const sessionMachine = setup({
   initial: 'none',
   on: { 'close.requested': '.closed' },
   states: {
+    /**
+     * The client has no session yet. It opens one when a lock or an ephemeral node needs it, or when the application
+     * calls `connect`.
+     */
     none: { on: { 'session.wanted': 'opening' } },
+    /**
+     * The client asks the cluster for a new session, and retries after retriable errors. Calls that need the session
+     * wait for the result.
+     */
     opening: {
       invoke: {
         src: 'openSession',
@@ -86,18 +96,29 @@ export const sessionMachine = setup({
         onError: { target: 'refused', actions: { type: 'noteReason', params: reasonOf } },
       },
     },
-    /** No session could be opened. The next request for a session tries again. */
+    /**
+     * No session could be opened, because of a fatal error or because the time for retries ran out. The next call that
+     * needs a session tries again.
+     */
     refused: { on: { 'session.wanted': 'opening' } },
     /**
-     * The session is connected while `reason` is undefined. Otherwise it may have ended, so the owner should not rely
-     * on it.
+     * The client has a session whose lease has not ended, and renews the session regularly. If a renewal fails, the
+     * client cannot tell whether the session still exists in the cluster. The application should then not rely on its
+     * locks until a later renewal succeeds.
+     *
+     * `Session` reports the status `connected` while `reason` is undefined, and `suspended` otherwise.
      */
     open: {
       initial: 'resting',
       after: { leaseEnd: { target: 'lost', actions: 'noteSilence' } },
       on: { 'close.requested': 'closing' },
       states: {
+        /**
+         * A lease has just begun. The client waits for a third of the session timeout before it renews the session,
+         * which leaves time for retries before the lease ends.
+         */
         resting: { after: { renewalInterval: 'renewing' } },
+        /** The client sends a renewal and waits for the response. A successful renewal begins a new lease. */
         renewing: {
           invoke: {
             src: 'renewSession',
@@ -118,11 +139,22 @@ export const sessionMachine = setup({
             ],
           },
         },
+        /**
+         * The last renewal has failed, and the client does not know whether the session still exists. The client backs
+         * off briefly and then tries again, as long as the lease lasts.
+         */
         pausing: { after: { retryPause: 'renewing' } },
       },
     },
-    /** The nodes and locks of the session are deleted or will be. Another session can be opened. */
+    /**
+     * The cluster has reported the end of the session, or the lease has ended without a successful renewal. The
+     * session's ephemeral nodes and locks are deleted or will be. The next call that needs a session opens a new one.
+     */
     lost: { on: { 'session.wanted': 'opening' } },
+    /**
+     * The client asks the cluster to end the session, which releases the session's locks and deletes its ephemeral
+     * nodes. If the request does not succeed before the lease ends, the session ends by its timeout.
+     */
     closing: {
       invoke: {
         src: 'closeSession',
@@ -132,6 +164,10 @@ export const sessionMachine = setup({
       },
       on: { 'close.requested': {} },
     },
+    /**
+     * The application has called `close`, either on the object that `bus.coordination()` returned or on the whole
+     * client. The client renews no session and cannot open another one.
+     */
     closed: { type: 'final' },
   },
 });

@@ -44,8 +44,8 @@ export interface SessionOptions {
  *
  * - `none`: nothing has needed a session yet.
  * - `opening`, `refused`: a session is being opened, or could not be opened.
- * - `connected`: the session is renewed.
- * - `suspended`: the last renewal failed. The session may have ended, so do not rely on it.
+ * - `connected`: the session is open, and the client keeps it alive with heartbeats.
+ * - `suspended`: the last heartbeat failed. The session may have ended, so do not rely on it.
  * - `lost`: the session has ended. Its locks are released, and its ephemeral nodes are deleted.
  * - `closing`, `closed`: `close` was called.
  */

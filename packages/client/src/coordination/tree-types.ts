@@ -11,8 +11,8 @@ export interface TreeStat {
   readonly childrenVersion: number;
   readonly childCount: number;
   /**
-   * Positions in the log of all changes to the tree. A later change has a larger number, even if it concerns another
-   * node.
+   * All changes to the tree are written to one log, so a later change has a larger offset, even if it concerns another
+   * node. `createdAt` and `modifiedAt` are offsets in that log, not timestamps.
    */
   readonly createdAt: number;
   readonly modifiedAt: number;
@@ -26,7 +26,7 @@ export interface TreeNode extends TreeStat {
 
 /** Several nodes from the same state of the tree. */
 export interface TreeState {
-  /** The offset of the first change that this state does not include. */
+  /** An offset in the log of all changes to the tree. This state includes exactly the changes before that offset. */
   readonly offset: number;
   /** The nodes that exist, by path. */
   readonly nodes: ReadonlyMap<string, TreeNode>;
@@ -55,9 +55,9 @@ export type TreeOp =
   /** Fails unless the node exists and has `expectedVersion`, if set. */
   | { readonly op: 'check'; readonly path: string; readonly expectedVersion?: number };
 
-/** The result of one operation, in the order of the operations. */
+/** The result of one operation. `Written.results` has one for each operation, in the order of the operations. */
 export interface OpDone {
-  /** The path of the node. A sequential node has its digits. */
+  /** The path of the node. For a sequential node, it includes the ten digits that were appended. */
   readonly path: string;
   /** Undefined after a deletion. */
   readonly stat: TreeStat | undefined;

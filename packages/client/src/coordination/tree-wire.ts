@@ -36,8 +36,8 @@ const EMPTY = new Uint8Array(0);
 
 export interface ReadOptions {
   /**
-   * Reads nothing older than this call. Otherwise the broker returns its present state, which may be behind, but never
-   * older than what this client has seen before.
+   * If true, the result contains all writes that were finished before this call. Otherwise the broker returns its
+   * present state, which may be behind, but never older than what this client has seen before.
    *
    * @defaultValue false
    */

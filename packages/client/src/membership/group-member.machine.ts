@@ -1,7 +1,8 @@
 /**
  * The state machine for a member of a share group (KIP-932), or of a consumer group that uses the new protocol
- * (KIP-848). In both kinds of group, the broker assigns the partitions and sends the assignment in its heartbeat
- * responses. The machine only decides what the member does next, and group-member.ts carries it out.
+ * (KIP-848). In both kinds of group, the group coordinator assigns the partitions and sends the assignment in its
+ * heartbeat responses. The member also uses heartbeats to join and to leave. The state machine only decides what the
+ * member does next, and group-member.ts carries it out.
  */
 import { assign, fromPromise, sendTo } from 'xstate';
 import { heartbeatMachine } from '../consumer/heartbeat.machine.ts';
@@ -87,8 +88,12 @@ export const groupMemberMachine = setup({
   initial: 'idle',
   on: { 'leave.requested': '.leaving' },
   states: {
+    /** The consumer has not started to join the group, and sends no heartbeats yet. */
     idle: { on: { 'group.joined': 'member', 'leave.requested': 'left' } },
-    /** Heartbeats continue while records are processed, because this may take longer than the session timeout. */
+    /**
+     * The consumer sends heartbeats to join the group and to stay in it. The heartbeats continue while records are
+     * processed, because processing may take longer than the session timeout.
+     */
     member: {
       invoke: {
         id: 'heartbeat',
@@ -118,13 +123,15 @@ export const groupMemberMachine = setup({
       },
       initial: 'joining',
       states: {
+        /** The member sends a heartbeat with member epoch 0 to join the group, and waits for its first assignment. */
         joining: {
           tags: ['rebalancing'],
           on: { 'assignment.received': 'reconciling' },
         },
         /**
-         * The member applies one assignment at a time. If a newer assignment arrives meanwhile, the member applies it
-         * afterwards.
+         * The member applies an assignment: it gives up the partitions that are no longer assigned to it, takes over
+         * the new ones, and sends a heartbeat after each change. The member applies one assignment at a time. If a
+         * newer assignment arrives meanwhile, the member applies it afterwards.
          */
         reconciling: {
           tags: ['rebalancing'],
@@ -149,12 +156,21 @@ export const groupMemberMachine = setup({
             ],
           },
         },
-        /** The topics of some partitions are not known yet, or a function of the program has failed for now. */
+        /**
+         * The member could not apply its whole assignment because of a retriable error. One such error is an unknown
+         * topic id: the member needs each topic's name, but the assignment gives only the id, and the metadata may not
+         * list that topic yet. The error can also come from another step, such as a callback of the application. The
+         * member tries again after a backoff, or as soon as a new assignment arrives.
+         */
         backingOff: {
           tags: ['rebalancing'],
           after: { retryPause: 'reconciling' },
           on: { 'assignment.received': 'reconciling' },
         },
+        /**
+         * The member has applied its latest assignment and consumes the assigned partitions. It stays in this state
+         * until a heartbeat response brings a different assignment.
+         */
         stable: {
           tags: ['stable'],
           entry: 'clearFailures',
@@ -163,14 +179,20 @@ export const groupMemberMachine = setup({
       },
     },
     /**
-     * The group has removed the member. Other members may own its partitions already. So the member gives up all its
-     * partitions before it joins again.
+     * The group has removed the member or rejected its member epoch, so other members may own its partitions already.
+     * The member drops all its partitions without committing, and joins again. If this happens several times in a row,
+     * the member backs off before it joins.
      */
     fenced: {
       tags: ['rebalancing'],
       entry: 'loseEverything',
       after: { rejoinPause: 'member' },
     },
+    /**
+     * The member finishes its work on its partitions and gives them up. It then sends a last heartbeat to tell the
+     * coordinator that it is leaving. It skips that heartbeat if the coordinator has not yet accepted its request to
+     * join.
+     */
     leaving: {
       tags: ['leaving'],
       // Heartbeats continue, because only a member can commit the last records.
@@ -180,7 +202,15 @@ export const groupMemberMachine = setup({
       ],
       on: { 'leave.requested': {} },
     },
+    /**
+     * The membership has ended, and the member sends no more heartbeats. If the coordinator could not be told, the
+     * group keeps the member until the session timeout expires.
+     */
     left: { tags: ['over'], type: 'final' },
+    /**
+     * A heartbeat, or the attempt to apply an assignment, has failed with a fatal error. The member sends no heartbeats
+     * and does not join again. It can only leave.
+     */
     failed: { tags: ['failed', 'over'], on: { 'leave.requested': 'leaving' } },
   },
 });

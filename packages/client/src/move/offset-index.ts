@@ -2,8 +2,9 @@
  * When a topic moves to another cluster (docs/move.md), its records can get different offsets there. `OffsetIndex`
  * translates offsets in the source cluster to offsets in the target cluster.
  *
- * The transactions that copy the records also write this mapping to a separate topic in the target cluster, the index
- * topic. So the mapping survives a restart, and does not depend on the copied records, which compaction may remove.
+ * This mapping is stored in the target cluster, in a separate topic called the index topic. Records are copied in
+ * transactions, and each transaction also writes the mapping for its records. So the mapping survives a restart, and
+ * does not depend on the copied records, which compaction may remove.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

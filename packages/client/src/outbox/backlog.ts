@@ -30,7 +30,7 @@ export interface BacklogSnapshot {
   readonly sent: number;
   /** How many records the server has refused since the outbox was created. */
   readonly refused: number;
-  /** The latest notices, at most 20. */
+  /** The latest unusual events that the outbox has reported (see `Notice`), at most 20. */
   readonly notices: readonly Notice[];
 }
 

@@ -1,7 +1,7 @@
 /**
  * An outbox stores records on a local broker, for example in a browser tab, until they can be sent to a server. This
  * module defines how they are stored: each one gets an extra header that names its destination topic on the server.
- * `toLocalRecord` adds this header, and `toEntry` splits what was stored into the original record and its destination.
+ * `toLocalRecord` adds this header. `toEntry` does the reverse, and returns the original record and its destination.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';

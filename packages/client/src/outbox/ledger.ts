@@ -86,7 +86,9 @@ export type NoticeKind =
   | 'storageCleared';
 
 /**
- * An event that a person may have to know about. Only 'storageCleared' means that unsent records may be lost.
+ * An unusual event that the outbox reports, for example that a topic on the server was deleted and created again. If
+ * `kind` is 'storageCleared', the storage of the local broker was cleared, and unsent records may be lost. No other
+ * kind means such a loss.
  */
 export interface Notice {
   readonly kind: NoticeKind;

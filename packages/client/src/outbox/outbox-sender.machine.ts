@@ -1,7 +1,7 @@
 /**
- * Contains the state machine of an outbox's sender (docs/outbox.md). An outbox stores records on a local broker, and
- * the sender uploads them to a server. The sender keeps its own state in a local topic (the journal), and repeats three
- * steps:
+ * The state machine of an outbox's sender (docs/outbox.md). An outbox stores records on a local broker, and the sender
+ * uploads them to a remote cluster. That cluster is called the server here. The sender keeps its own state in a local
+ * topic (the journal), and repeats three steps:
  *
  * 1. It writes a plan to its journal. The plan groups the records into batches (planner.ts).
  * 2. It sends the planned batches to the server.
@@ -64,6 +64,10 @@ export const outboxSenderMachine = setup({
   initial: 'recovering',
   on: { 'close.requested': '.closed' },
   states: {
+    /**
+     * The sender creates the outbox's local topics if they are missing, and reads the journal to learn where the last
+     * sender stopped. If the journal has an unfinished plan, the sender delivers that plan first.
+     */
     recovering: {
       entry: { type: 'remember', params: { step: 'recovering' } },
       invoke: {
@@ -82,6 +86,7 @@ export const outboxSenderMachine = setup({
         },
       },
     },
+    /** No record is left to send. The sender waits for the application to add a record to the outbox. */
     empty: {
       invoke: {
         src: 'awaitEntry',
@@ -92,9 +97,15 @@ export const outboxSenderMachine = setup({
         },
       },
     },
+    /** The sender works through the records in the outbox, one plan at a time, until no record is left to send. */
     draining: {
       initial: 'planning',
       states: {
+        /**
+         * The sender reads the next unsent records, groups them into batches, and writes this plan to the journal. The
+         * plan is stored before any batch is sent, so that a restarted sender can finish the plan without creating
+         * duplicates.
+         */
         planning: {
           entry: { type: 'remember', params: { step: 'planning' } },
           invoke: {
@@ -113,6 +124,11 @@ export const outboxSenderMachine = setup({
             },
           },
         },
+        /**
+         * The sender sends the planned batches to the server, and waits for the result of each batch. A repeated batch
+         * keeps its sequence numbers, so that the server recognises a duplicate. If the server refuses a batch of
+         * several records, a later plan sends them in smaller batches.
+         */
         delivering: {
           entry: { type: 'remember', params: { step: 'delivering' } },
           invoke: {
@@ -124,6 +140,11 @@ export const outboxSenderMachine = setup({
             },
           },
         },
+        /**
+         * The sender copies any refused records to a local dead-letter topic, and writes the plan's results to the
+         * journal. When enough accepted or refused records have accumulated, the sender deletes them from the outbox.
+         * It keeps the latest accepted batches, so that it can send them again if the server is restored from a backup.
+         */
         settling: {
           entry: { type: 'remember', params: { step: 'settling' } },
           invoke: {
@@ -137,6 +158,10 @@ export const outboxSenderMachine = setup({
         },
       },
     },
+    /**
+     * A step has failed, and the sender decides whether a retry can help or a person must intervene. The sender leaves
+     * this state at once.
+     */
     failed: {
       always: [
         {
@@ -146,12 +171,25 @@ export const outboxSenderMachine = setup({
         { target: 'pending' },
       ],
     },
-    /** The server cannot be reached, or cannot accept records. Entries wait. */
+    /**
+     * The server or the local broker cannot be reached, or cannot accept records for now. The records stay in the
+     * outbox. The sender tries again after a growing backoff, or as soon as the application reports that the network is
+     * back.
+     */
     pending: {
       after: { retryBackoff: 'resuming' },
       on: { 'upstream.reachable': 'resuming' },
     },
+    /**
+     * The sender has stopped because of an error that waiting does not solve. For example, the server reports a
+     * different cluster id than before, or another sender has taken over the outbox. The records stay in the outbox,
+     * and the sender waits for the application to call `resume`.
+     */
     stalled: { on: { 'resume.requested': 'resuming' } },
+    /**
+     * After a failure, the sender returns to the step that failed. If the failure happened in `empty`, while the sender
+     * was waiting for new records, it goes to `draining.planning` instead. The sender leaves this state at once.
+     */
     resuming: {
       always: [
         { guard: 'isRecovering', target: 'recovering' },
@@ -160,6 +198,7 @@ export const outboxSenderMachine = setup({
         { target: 'draining.planning' },
       ],
     },
+    /** The application has closed the sender. Unsent records stay in the outbox for the next sender. */
     closed: { type: 'final' },
   },
 });

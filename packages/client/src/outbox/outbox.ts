@@ -66,7 +66,7 @@ const MAX_PENDING_BYTES = 256 * 1024 * 1024;
 /**
  * Stores records on a local broker until a server has them. The records survive a restart of the tab, the program and
  * the local broker, and the server gets each of them once and in order. An `OutboxSender` sends the records, so it must
- * run as well. In a web page use `openBus({ upstream })`, which contains both.
+ * run as well. In a web page, call `openBus({ upstream })` instead: it sets up the outbox and the sender for you.
  *
  * @example
  * ```js
@@ -134,8 +134,11 @@ export class Outbox {
    * Appends a record for a topic of the server. Resolves when the local broker has stored the record. After that, the
    * record is not lost if the tab is closed or the network fails. To wait for the server, call `settled`.
    *
+   * If the server does not have the topic yet, the options `keep` (which records the topic retains) and `partitions`
+   * (how many partitions it has) say how to create it.
+   *
    * @throws OutboxFull when too many records are pending
-   * @throws RangeError when the topic's name, `keep` or `partitions` is not allowed
+   * @throws RangeError when the topic's name is invalid, or when `keep` or `partitions` has an invalid value
    * @throws ClientClosed when the outbox is closed or `signal` is aborted. The record may still be in the outbox.
    */
   async append(
@@ -169,8 +172,8 @@ export class Outbox {
   readonly getSnapshot = (): BacklogSnapshot => (this.#snapshot ??= this.#backlog.snapshot());
 
   /**
-   * Calls `listener` when the snapshot or the result of a record may have changed. Returns a function that removes the
-   * listener.
+   * Calls `listener` when the snapshot, or what `fateOf` returns for a record, may have changed. Returns a function
+   * that removes the listener.
    */
   readonly subscribe = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
@@ -179,13 +182,17 @@ export class Outbox {
 
   /**
    * Reports the records of a topic that wait for the server, from all tabs: first the records that already wait, then
-   * each new record. Also reports the result of each record. Returns a function that removes the listener.
+   * each new record. Later it also reports whether each record was sent or refused. Returns a function that removes the
+   * listener.
    */
   watch(topic: string, listener: BacklogListener): Promise<() => void> {
     return this.#backlog.watch(topic, listener);
   }
 
-  /** The result of a record, as far as it is known. The outbox remembers the last 100,000 results. */
+  /**
+   * Returns the result of an appended record: whether it is pending, was sent or was refused. Returns undefined if the
+   * outbox does not know. It remembers the last 100,000 results.
+   */
   fateOf(appended: Appended): Fate | undefined {
     return this.#backlog.fateOf(appended.localOffset, this.#moments.get(appended));
   }

@@ -55,8 +55,9 @@ export interface ProducerOptions {
    */
   readonly batchBytes?: number;
   /**
-   * How long a batch waits for more records. Batches also fill while earlier requests are pending, so 0 is a good
-   * value.
+   * How long a batch waits for more records before it is sent. 0 is a good value, because records are batched even
+   * then: the producer limits the number of unanswered requests, and while it is at that limit, it adds new records to
+   * the batches that are waiting.
    *
    * @defaultValue 0
    */
@@ -69,7 +70,8 @@ export interface ProducerOptions {
    */
   readonly deliveryTimeoutMs?: number;
   /**
-   * The total size of unacknowledged records. At this limit `send` waits.
+   * The size of the buffer that holds records until they are acknowledged. If a new record does not fit, `send` waits
+   * for space.
    *
    * @defaultValue 33554432
    */
@@ -81,9 +83,10 @@ export interface ProducerOptions {
    */
   readonly maxBlockMs?: number;
   /**
-   * About how large a request may become. When a request has reached this size, the producer adds no more batches. If
-   * you set this option, `send` rejects larger records with `RecordTooLarge`. Otherwise only the broker limits the size
-   * of records.
+   * About how large a request may become. When a request has reached this size, the producer adds no more batches.
+   *
+   * If you set this option explicitly, it also limits the size of a single record: `send` rejects a larger record with
+   * `RecordTooLarge`. If you leave it out, only `bufferMemoryBytes` and the broker limit the size of a record.
    *
    * @defaultValue 1048576
    */

@@ -1,7 +1,9 @@
 /**
- * Contains the state machine of a producer. An idempotent producer requests a producer id and epoch before it sends its
- * first batch, and requests a new id if a broker later rejects the current one. A producer that has been fenced can no
- * longer send.
+ * The state machine of a producer. An idempotent producer requests a producer id and epoch before it sends its first
+ * batch, and requests a new id if a broker later rejects the current one. A producer that is not idempotent needs no
+ * id. When the application closes a producer, the producer drains: it accepts no new records, but still sends the
+ * buffered ones. After a fatal error the producer can no longer send. Its state is then called `fenced`, whatever the
+ * error was.
  */
 import type { Machine } from '../lifecycle.ts';
 
@@ -74,7 +76,15 @@ export const producerMachine: Machine<ProducerState, ProducerEvent, ProducerEffe
   id: 'producer',
   initial: 'idle',
   states: {
+    /**
+     * The producer accepts records and has not needed a producer id yet. An idempotent producer requests an id when it
+     * has a batch to send. A producer that is not idempotent stays in this state while it sends.
+     */
     idle: { tags: ['accepts'], on: { ...open, 'identity.needed': 'initialising' } },
+    /**
+     * The producer has requested a producer id with InitProducerId, and waits for the response. It accepts and buffers
+     * records, but sends no batches.
+     */
     initialising: {
       tags: ['accepts'],
       entry: 'requestIdentity',
@@ -84,19 +94,28 @@ export const producerMachine: Machine<ProducerState, ProducerEvent, ProducerEffe
         'identity.postponed': 'backingOff',
       },
     },
-    /** Batches wait in this state, each until its own deadline. */
+    /**
+     * The request for a producer id has failed with a retriable error, and the producer backs off before it asks again.
+     * It still accepts records. Each batch waits until the producer has an id or the batch's delivery timeout expires.
+     */
     backingOff: {
       tags: ['accepts'],
       entry: 'startPause',
       exit: 'cancelPause',
       on: { ...open, 'pause.elapsed': 'initialising' },
     },
+    /**
+     * The producer has a producer id and epoch. It accepts records and sends them to the partition leaders in batches.
+     */
     ready: {
       tags: ['accepts', 'sends'],
       entry: 'sendWhatIsReady',
       on: { ...open, 'identity.lost': 'initialising' },
     },
-    /** No new records are accepted. Those that were accepted are still sent. */
+    /**
+     * The application has called `close`, so the producer rejects new records. It sends the buffered records without
+     * lingering, and waits until every batch is acknowledged or has failed.
+     */
     draining: {
       tags: ['sends'],
       entry: 'sendWhatIsReady',
@@ -106,17 +125,33 @@ export const producerMachine: Machine<ProducerState, ProducerEvent, ProducerEffe
         'identity.needed': 'drainingInitialising',
       },
     },
+    /**
+     * The producer is closing, but needs a producer id to send its remaining batches. It has sent InitProducerId and
+     * waits for the response.
+     */
     drainingInitialising: {
       entry: 'requestIdentity',
       on: { ...draining, 'identity.given': 'draining', 'identity.postponed': 'drainingBackingOff' },
     },
+    /**
+     * The producer is closing, and its request for a producer id has failed with a retriable error. It backs off before
+     * it asks again. Each remaining batch fails if its delivery timeout expires.
+     */
     drainingBackingOff: {
       entry: 'startPause',
       exit: 'cancelPause',
       on: { ...draining, 'pause.elapsed': 'drainingInitialising' },
     },
-    /** Rejects all waiting and new records. Only `close` leaves this state. */
+    /**
+     * The producer can no longer send: a broker has returned a fatal error, the request for a producer id has failed
+     * permanently, or the `Cluster` that holds the producer's broker connections was closed. The producer rejects all
+     * buffered and new records. Only `close` leaves this state.
+     */
     fenced: { tags: ['fenced'], entry: 'failEverything', on: fenced },
+    /**
+     * The producer has finished closing and rejects new records. Every record that it accepted was acknowledged or has
+     * failed.
+     */
     closed: { type: 'final' },
   },
 };

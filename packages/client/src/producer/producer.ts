@@ -78,8 +78,9 @@ export class Producer {
   }
 
   /**
-   * Sends a record, and resolves when the broker has acknowledged it (see `acks`). If you send many records, do not
-   * await each call: then the records share batches.
+   * Sends a record, and resolves when the broker has acknowledged it (see `acks`). To send many records, call `send`
+   * for each of them without waiting for the previous call to resolve. This lets the producer put several records into
+   * one batch.
    *
    * If the buffer is full (`bufferMemoryBytes`), the record waits for up to `maxBlockMs`. The producer repeats failed
    * requests until `deliveryTimeoutMs` is over. If `signal` is aborted, `send` rejects, but the record may still be
@@ -94,8 +95,9 @@ export class Producer {
    */
   send(topic: string, record: ProducerRecord, options?: WaitOptions): Promise<RecordMetadata>;
   /**
-   * Sends several records. When all of them are acknowledged, the promise resolves with their partitions and offsets.
-   * If a record fails, the promise rejects with the first error, although other records may have been written.
+   * You can also pass an array of records to `send`. When all of them are acknowledged, the promise resolves with their
+   * partitions and offsets. If a record fails, the promise rejects with the first error, although other records may
+   * have been written.
    */
   send(
     topic: string,

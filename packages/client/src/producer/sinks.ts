@@ -14,7 +14,10 @@ export interface RecordMetadata {
   readonly timestampMs: number;
 }
 
-/** Where consecutive records were written. */
+/**
+ * A range of consecutive offsets in one partition to which records were written. When you pass an array of records to
+ * `Producer.send`, it resolves with a list of these ranges.
+ */
 export interface Delivery {
   readonly partition: number;
   /** The offset of the first record; -1 when not known. */

@@ -55,8 +55,9 @@ export class QueueMessage<K = unknown, V = unknown> implements Message<K, V> {
   }
 
   /**
-   * Renews the lock on the message. The client also renews the lock by itself while the message is processed. Call
-   * `renew` before a step that must not happen twice: when it resolves, this member still has the lock.
+   * Renews the lock on the message. The client renews the lock by itself while the message is processed, but the lock
+   * can still be lost. So before a step that must not happen twice, await `renew` as a check. If the promise resolves,
+   * this member still has the lock.
    *
    * @throws LockLost when this member no longer has the lock. Another member may already process the message.
    */

@@ -1,6 +1,6 @@
 /**
- * The options for logging in to brokers that require SASL: the mechanism, the credentials and the timing. The timing
- * options set the timeout of login requests, and how early the client renews a SASL session that is about to expire.
+ * The timing options of a SASL login, which are part of `SaslOptions`. They set the timeout of login requests, and how
+ * early the client renews a SASL session that is about to expire.
  */
 export interface LoginTiming {
   /**
@@ -8,8 +8,10 @@ export interface LoginTiming {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * How many milliseconds before the end of a session the client logs in again. The client never does so in the first
-   * half of the session. By default, the client logs in again when 5 to 15 % of the session are left.
+   * A broker can limit how long a login is valid. This period is called a session. The option sets how many
+   * milliseconds before the end of the session the client logs in again. If the value is more than half of the session,
+   * the client logs in again halfway through. By default, the client logs in again when 5 to 15 % of the session are
+   * left.
    */
   readonly renewBeforeMs?: number | undefined;
 }
@@ -28,7 +30,10 @@ export type SaslOptions = LoginTiming &
       }
     | {
         readonly mechanism: 'oauthbearer';
-        /** Returns a valid token. It is called for each connection, and again before a session ends. */
+        /**
+         * Returns a valid token. The client calls this function each time it opens a connection. If the broker limits
+         * how long a login is valid, the client calls it again to renew the login before it expires.
+         */
         readonly token: () => Promise<string>;
       }
   );

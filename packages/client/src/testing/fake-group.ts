@@ -1,6 +1,6 @@
 /**
- * A fake group coordinator, for tests of groups in which the broker assigns the partitions. A test sets the member's
- * epoch and assignment, and the coordinator reports them to the member in its heartbeat responses.
+ * A fake group coordinator, for tests of groups in which the broker assigns the partitions. It serves a single member.
+ * A test sets that member's epoch and assignment, and the coordinator returns them in heartbeat responses.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -46,8 +46,9 @@ const TIMEOUT_MS = 60_000;
  *
  * The transactions of a `Transactions` object run one after the other.
  *
- * If two processes use the same id, the broker accepts only the process that began the latest transaction. It aborts an
- * open transaction of the earlier process, whose calls then reject with ProducerFenced.
+ * If two processes use the same transactional id (the `id` option), the broker accepts only the process that began the
+ * latest transaction. It aborts an open transaction of the earlier process, whose calls then reject with
+ * ProducerFenced.
  *
  * @example
  * ```js
@@ -145,8 +146,9 @@ export class Transactions {
    * database, can happen more than once.
    *
    * One transaction covers several messages (see `batchRecordsMax`). After a temporary failure or a rebalance, the
-   * transaction is aborted, and the group reads its messages again. If `handler` throws an error, the transaction is
-   * aborted, and `each` rejects with this error. Otherwise `each` runs until `signal` is aborted, and then resolves.
+   * transaction is aborted, and the messages of that transaction are read again. If `handler` throws an error, the
+   * transaction is aborted, and `each` rejects with this error. Otherwise `each` runs until `signal` is aborted, and
+   * then resolves.
    *
    * Each process of the group needs its own transactional id.
    *

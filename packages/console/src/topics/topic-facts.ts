@@ -1,6 +1,6 @@
 /**
  * Fetches the data for the web console's list of topics, such as the partition count and the size of each topic. All
- * topics are queried together, so more topics do not cause more requests.
+ * topics are queried together, so the number of requests does not grow with the number of topics.
  */
 import type { Admin, TopicMetadata } from '@odradek/client';
 

@@ -1,6 +1,9 @@
 /**
- * The state machine of one consumer group (KIP-848), with the same states as in Kafka. consumer-group.ts sends the
- * machine an event when the members of the group have changed.
+ * The state machine of one consumer group (KIP-848) on its group coordinator, with the same states as in Kafka. The
+ * coordinator computes a target assignment, which says which partitions each member should own. The members then move
+ * to that assignment through their heartbeats.
+ *
+ * consumer-group.ts sends the state machine an event when a change of the group affects its state.
  */
 import { assign, setup } from 'xstate';
 import type { ConsumerGroupPhase } from './group-state.ts';
@@ -43,15 +46,30 @@ export const consumerGroupMachine = setup({
     'group.closed': '.dead',
   },
   states: {
+    /** The group has no members. It may still have committed offsets. */
     empty: { tags: 'Empty' },
-    // The group may wait for a short time before it computes the next target assignment. If several members join or
-    // leave within this time, the group computes only one assignment for all of them.
+    /**
+     * The members, their subscriptions or the subscribed topics have changed, so the group needs a new target
+     * assignment. The coordinator computes one when `consumer.assignment.interval.ms` has passed since the previous
+     * one. If several members join or leave during this wait, one assignment covers all of them.
+     */
     assigning: {
       tags: 'Assigning',
       after: { assignmentDelay: { actions: 'computeTarget' } },
     },
+    /**
+     * The target assignment is up to date, but some members have not reached it yet. A member gets a new partition only
+     * after the previous owner has given that partition up.
+     */
     reconciling: { tags: 'Reconciling' },
+    /** Every member owns exactly the partitions that the target assignment gives it. No rebalance is in progress. */
     stable: { tags: 'Stable' },
+    /**
+     * The state machine has ended, for example because the group was deleted or its partition of `__consumer_offsets`
+     * moved to another broker. The coordinator also stops the state machine of an empty group once all changes to the
+     * group are stored. That group still exists and clients see it as Empty. It gets a new state machine when a member
+     * joins.
+     */
     dead: { type: 'final', tags: 'Dead' },
   },
 });

@@ -1,7 +1,7 @@
 /**
- * Consumer groups that use the new protocol (KIP-848) are stored in __consumer_offsets. This file defines the records
- * that store these groups. Each record replaces the whole previous value for its key. A record with a null value
- * deletes the key.
+ * Defines the records in __consumer_offsets that store consumer groups of the new protocol (KIP-848). A record's key
+ * identifies one part of a group's state, such as the group epoch or one member's assignment. A later record with the
+ * same key replaces that part completely, or deletes it if the value is null.
  */
 import type { Protocol } from '../member.ts';
 import type { OwnedPartitions, Partitions } from './partitions.ts';

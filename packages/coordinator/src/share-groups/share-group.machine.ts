@@ -1,6 +1,9 @@
 /**
- * The state machine of one share group. As in Kafka, a group with members is always Stable. There is no rebalance,
- * because several members can read the same partition. The group's data, such as the list of members, is in
+ * The state machine of one share group (KIP-932) on its group coordinator. As in Kafka, a group with members is always
+ * Stable. There is no rebalance, because several members can read the same partition.
+ *
+ * A partition can be assigned to members only after the share coordinator has created a delivery state for it, which
+ * records how far the group has read that partition. The group's data, such as the list of members, is in
  * share-group-state.ts.
  */
 import { setup } from 'xstate';
@@ -33,19 +36,31 @@ export const shareGroupMachine = setup({
   initial: 'empty',
   on: { 'group.closed': '.dead' },
   states: {
+    /**
+     * The group has no members. The share coordinator keeps the group's delivery states, so later members continue
+     * where earlier ones stopped.
+     */
     empty: {
       tags: 'Empty',
       on: { 'members.present': 'stable' },
     },
+    /** The group has at least one member. The members get their assignments in the responses to their heartbeats. */
     stable: {
       tags: 'Stable',
       on: { 'members.gone': 'empty' },
       initial: 'ready',
       states: {
+        /**
+         * The group is not creating any delivery states. It starts to create them when a heartbeat finds a subscribed
+         * partition that has none.
+         */
         ready: {
           on: { 'partitions.missing': 'initializing' },
         },
-        /** The group creates the delivery states of new partitions at the share coordinator. */
+        /**
+         * The group coordinator asks the share coordinator to create the missing delivery states, and records the
+         * result in `__consumer_offsets`. Meanwhile, the members keep reading the partitions that they already have.
+         */
         initializing: {
           entry: 'initializePartitions',
           on: {
@@ -53,11 +68,19 @@ export const shareGroupMachine = setup({
             'initialization.failed': 'pausing',
           },
         },
+        /**
+         * Some delivery states could not be created. The group waits for two seconds before a heartbeat may start the
+         * next attempt.
+         */
         pausing: {
           after: { pause: 'ready' },
         },
       },
     },
+    /**
+     * This broker no longer manages the group. The group was deleted, or its partition of `__consumer_offsets` moved to
+     * another broker.
+     */
     dead: { type: 'final', tags: 'Dead' },
   },
 });

@@ -3,8 +3,7 @@
  * records with the same state are kept as one range, and there are no gaps between the ranges. acquire.ts and
  * acknowledge.ts decide how the states change.
  *
- * A record is "finished" once its final state (acknowledged or archived) has been written to storage. Finished records
- * at the start are dropped, so the first range always holds unfinished records.
+ * A record is "finished" once its final state (acknowledged or archived) has been written to storage.
  */
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';
@@ -151,7 +150,10 @@ export class Deliveries {
     this.join(range);
   }
 
-  /** Moves the start offset over finished records. */
+  /**
+   * Moves the start offset over finished records and drops their ranges, so the first range always holds unfinished
+   * records.
+   */
   advance(): void {
     for (let range = this.#ranges.first; range !== undefined; range = this.#ranges.first) {
       if (!isFinal(range.state) || range.write !== STORED) {

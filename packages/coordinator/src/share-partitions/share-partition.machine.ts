@@ -1,11 +1,7 @@
 /**
  * The state machine of one share partition. A share partition tracks the delivery of one partition's records to the
- * members of one share group (KIP-932). The state machine runs on the leader of the partition, and has these states:
- *
- * - loading: the leader reads the stored delivery state of the records.
- * - active: records are delivered to the members.
- * - fenced: this broker has stopped delivering, for example because another broker now leads the partition.
- * - failed: the stored delivery state could not be read.
+ * members of one share group (KIP-932), and runs on the leader of that partition. The share coordinator stores the
+ * delivery state, which says where the group continues to read and which records are already acknowledged.
  *
  * The states `fenced` and `failed` are final. The next fetch creates a new state machine.
  */
@@ -62,6 +58,11 @@ export const sharePartitionMachine = setup({
     },
   },
   states: {
+    /**
+     * The partition leader reads the delivery state from the share coordinator, and delivers no records yet. If the
+     * group has never read the partition, the leader also chooses a start offset and stores it, so that a later leader
+     * begins at the same offset.
+     */
     loading: {
       tags: 'loading',
       entry: 'loadState',
@@ -70,9 +71,23 @@ export const sharePartitionMachine = setup({
         'state.unreadable': { target: 'failed', actions: noteError },
       },
     },
-    // Deliveries are too frequent to send each one to the state machine as an event.
+    /**
+     * Members fetch records and acknowledge them. A delivered record is locked for one member until that member
+     * acknowledges the record or leaves, or until the lock expires.
+     *
+     * Deliveries are too frequent to send each one to the state machine as an event.
+     */
     active: { tags: 'active' },
+    /**
+     * This broker has stopped delivering records and has dropped all record locks. This happens when the partition gets
+     * another leader or is deleted. It also happens when the delivery state is reset, or when no member reads the
+     * partition any more.
+     */
     fenced: { type: 'final', tags: 'fenced' },
+    /**
+     * The delivery state could not be read, or the first start offset could not be determined or stored. Members get an
+     * error, and the next fetch tries again with a new state machine.
+     */
     failed: { type: 'final', tags: 'failed' },
   },
 });

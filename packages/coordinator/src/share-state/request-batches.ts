@@ -1,7 +1,7 @@
 /**
- * Batches the requests to share coordinators, so that they get fewer and larger requests. Each call of `send` concerns
- * one share partition (a topic partition as read by one share group). Calls for the same coordinator and the same group
- * are combined into one request.
+ * Batches requests so that each share coordinator receives fewer, larger ones. Each call of `send` concerns one share
+ * partition (a topic partition as read by one share group). Calls for the same coordinator and the same group are
+ * combined into one request.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * The share coordinator stores the progress of share groups in the topics that they read (KIP-932). This state is kept
- * in __share_group_state, and each broker is the coordinator for the partitions of __share_group_state that it leads.
- * The coordinator's requests, such as WriteShareGroupState, come only from brokers.
+ * The share coordinator stores how far each share group has processed its topics (KIP-932). This state is kept in
+ * __share_group_state, and each broker is the coordinator for the partitions of __share_group_state that it leads. Only
+ * brokers send requests, such as WriteShareGroupState, to the share coordinator.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type {

@@ -1,7 +1,7 @@
 /**
- * The share coordinator's in-memory view of one partition of __share_group_state. The table holds the state of each
- * share partition (a topic partition as read by one share group) that is stored there. It builds each state by
- * replaying a snapshot record and the update records that follow it.
+ * The share coordinator stores the state of each share partition (a topic partition as read by one share group) in the
+ * topic __share_group_state. A `StateTable` holds in memory all states from one partition of that topic. It builds each
+ * state by replaying a snapshot record and the update records that follow it.
  */
 import type { Uuid } from '@odradek/protocol';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';

@@ -1,7 +1,7 @@
 /**
- * Compiles a parsed regular expression into a program for matching. The program is a list of instructions, called
- * steps, each of which does something simple, such as testing one character, and points to its possible successors.
- * Repetitions are unrolled, so `a{1000}` becomes a thousand steps. A program may have at most 10,000 steps.
+ * Compiles a parsed regular expression into a program for matching. A program is a list of simple steps, such as
+ * testing one character. Each step points to the steps that can follow it. Repetitions are unrolled, so `a{1000}`
+ * becomes a thousand steps. A program may have at most 10,000 steps.
  */
 import type { CharSet } from './char-set.ts';
 import type { Assertion, PatternNode } from './parse-pattern.ts';

@@ -14,23 +14,25 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
    */
   readonly host?: ClientHost;
   /**
-   * Connects over TLS: true for a certificate of a public authority, otherwise the certificates to use. `host` must
-   * not be set then.
+   * Connects over TLS. Pass `true` if the broker's certificate is signed by a public certificate authority. Otherwise,
+   * pass an object with the certificates to use. You cannot combine this option with `host`: if you create the host
+   * yourself, pass `tls` to `createClientHost` instead.
    *
    * @defaultValue false
    */
   readonly tls?: boolean | ClientTls;
   /**
-   * Logs in with the tokens that this function returns (SASL OAUTHBEARER). The function is called for each connection,
-   * and again before a session ends. This option is the same as `sasl: { mechanism: 'oauthbearer', token }`.
+   * Logs in with the tokens that this function returns (SASL OAUTHBEARER). The client calls the function each time it
+   * opens a connection. If the broker limits how long a login is valid, the client calls it again to renew the login
+   * before it expires. This option is the same as `sasl: { mechanism: 'oauthbearer', token }`.
    */
   readonly credentials?: () => Promise<string>;
 }
 
 /**
  * Connects to a cluster over TCP. Resolves with a bus when a broker has answered. Rejects as soon as every address has
- * failed once. To wait until a broker starts, call `connect` again. A bus that has lost its connection reconnects by
- * itself.
+ * failed once. If the broker may still be starting, catch the error and call `connect` again until it succeeds. Once
+ * you have a bus, it reconnects by itself when it loses its connection.
  *
  * @throws NoBrokerReachable when no address can be reached
  * @throws RangeError when an address is not `host:port`

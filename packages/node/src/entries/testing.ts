@@ -7,8 +7,8 @@ export type { BrokerOptions, EmbeddedBroker } from './broker.ts';
 const FOR_TESTS = { 'group.initial.rebalance.delay.ms': 0 };
 
 /**
- * Starts a broker for a test: by default in memory, on a free port, and without a log. It takes the options of
- * `startBroker`. Consumer groups start without delay. Resolves when the broker accepts requests.
+ * Starts a broker for a test: by default in memory, on a free port, and with logging turned off. It takes the options
+ * of `startBroker`. Consumer groups start without delay. Resolves when the broker accepts requests.
  *
  * @example
  * ```js

@@ -1,7 +1,8 @@
 /**
  * Contains functions that declare the fields of a protocol message, such as a request or a response. Each declaration
- * is plain data: the field's type, its default value, and the versions in which it exists. TypeScript infers the
- * message types from these declarations, so they need no code generator, unlike Kafka's JSON message definitions.
+ * is plain data: the field's type, its default value, and the versions in which it exists. Kafka generates code from
+ * its JSON message definitions. Here no generator is needed, because TypeScript infers the message types from the
+ * declarations.
  */
 import type { ErrorCode } from '../error-codes.ts';
 import type { Uuid } from '../ids.ts';

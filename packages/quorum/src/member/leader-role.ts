@@ -1,7 +1,7 @@
 /**
  * Creates a `Leadership` (leadership.ts) when this member of the metadata quorum is elected, and stops it when the
- * member no longer leads. The `Leadership` does the leader's actual work. This class forwards its events, such as a new
- * high watermark, to the rest of the member.
+ * member no longer leads. The `Leadership` does the leader's actual work and reports events, such as a new high
+ * watermark. `LeaderRole` forwards these events to the member's other components.
  */
 import type { LeaderEpoch, NodeId, Offset } from '@odradek/protocol';
 import { asError, QuorumError } from '../errors.ts';

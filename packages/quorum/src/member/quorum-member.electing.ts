@@ -14,7 +14,11 @@ import {
 } from './quorum-member.shared.ts';
 import { member } from './quorum-member.setup.ts';
 
-/** Asks the other members for a leader and waits. */
+/**
+ * The member is a voter that knows no leader, and asks the other members who leads. If it finds no leader within the
+ * election timeout, it starts a pre-vote. A member that has just started waits only for a short random time if the
+ * answers show that a majority of the voters knows no leader. The member counts itself toward that majority.
+ */
 export const unattached = member.createStateConfig({
   entry: startFetching,
   exit: stopFetching,
@@ -23,7 +27,11 @@ export const unattached = member.createStateConfig({
   after: { electionTimeout: 'prospective' },
 });
 
-/** Asks for pre-votes, so that it does not disturb the others with a new epoch if it would not be elected. */
+/**
+ * The member asks the other voters for pre-votes, and becomes a candidate if a majority agrees. A pre-vote begins no
+ * new epoch, so a voter that cannot win an election does not disturb the quorum. If the pre-vote fails or times out,
+ * the member goes back to following or looking for a leader.
+ */
 export const prospective = member.createStateConfig({
   entry: [
     'standForPreVote',
@@ -41,12 +49,21 @@ export const prospective = member.createStateConfig({
   after: { electionTimeout: 'joining' },
 });
 
+/**
+ * The member has won the pre-vote. It begins a new epoch, votes for itself and tries to become the leader of that
+ * epoch.
+ */
 export const candidate = member.createStateConfig({
   entry: 'startElection',
   initial: 'persistingVote',
   states: {
-    // No timeout here: leaving this state would not stop the write, and the member must not vote again before the write
-    // has ended.
+    /**
+     * The candidate writes the new epoch and its own vote to the disk before it asks for votes. So it cannot vote for
+     * another candidate in the same epoch after a crash.
+     *
+     * This state has no timeout: leaving it would not stop the write, and the member must not vote again before the
+     * write has ended.
+     */
     persistingVote: {
       invoke: {
         src: 'persistElection',
@@ -55,6 +72,10 @@ export const candidate = member.createStateConfig({
         onError: failed,
       },
     },
+    /**
+     * The candidate has sent Vote requests to the other voters and waits for a majority. If the election is still
+     * undecided after the election timeout, the member starts another pre-vote.
+     */
     collectingVotes: {
       entry: { type: 'sendVoteRequests', params: ({ context }) => peersOf(context) },
       always: [
@@ -70,8 +91,9 @@ export const candidate = member.createStateConfig({
       after: { electionTimeout: '#quorumMember.prospective' },
     },
     /**
-     * The member has lost the election: another candidate has won and will announce it, or two candidates have split
-     * the votes. In the second case the random back-off decides which of them asks first.
+     * So many voters have refused their vote or failed to answer that the candidate can no longer win. The votes may be
+     * split, voters may be unreachable, or another candidate may have won and will announce it. The member waits for a
+     * random time before its next pre-vote, so that competing candidates do not try again at the same moment.
      */
     backingOff: { after: { electionBackoff: '#quorumMember.prospective' } },
   },

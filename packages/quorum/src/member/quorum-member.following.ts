@@ -18,14 +18,21 @@ import type { VoterSet } from './voters.ts';
 /** The states that followers and observers have in common. `leaderIsSilent` is the transition on a fetch timeout. */
 const fetchingStates = <const Lost>(leaderIsSilent: Lost) =>
   ({
+    /**
+     * The member sends Fetch requests to the leader and appends the returned records to its own log. When the member
+     * asks for the records from some offset, the leader concludes that the member has stored all earlier records. The
+     * member therefore flushes its log to the disk before each new fetch.
+     */
     fetching: {
       entry: startFetching,
       exit: stopFetching,
       initial: 'waiting',
       states: {
         /**
-         * Waits for responses of the leader. The first one restarts the timer. Later ones are checked when the timer
-         * fires.
+         * The member waits for the leader's Fetch responses. If none arrives within the fetch timeout, the next step
+         * depends on the member's role: a follower starts a pre-vote, whereas an observer looks for another leader.
+         *
+         * The first response restarts the timer. Later ones are checked when the timer fires.
          */
         waiting: {
           on: {
@@ -63,7 +70,12 @@ const fetchingStates = <const Lost>(leaderIsSilent: Lost) =>
         },
       },
     },
-    // No timeouts in these two states: leaving them would not stop the work on the disk.
+    /**
+     * The leader has reported that the member's log diverges from the leader's log. The member removes the diverging
+     * records from the end of its log, and then fetches again.
+     *
+     * This state has no timeout: leaving it would not stop the work on the disk.
+     */
     truncating: member.createStateConfig({
       invoke: {
         src: 'truncateLog',
@@ -72,6 +84,12 @@ const fetchingStates = <const Lost>(leaderIsSilent: Lost) =>
         onError: failed,
       },
     }),
+    /**
+     * The leader's log no longer reaches back far enough for the member to catch up. The member downloads the leader's
+     * snapshot of the metadata, replaces its own log with that snapshot, and then fetches again.
+     *
+     * This state has no timeout: leaving it would not stop the work on the disk.
+     */
     installingSnapshot: member.createStateConfig({
       invoke: {
         src: 'installSnapshot',
@@ -87,6 +105,11 @@ const changeVoters = {
   params: ({ event }: { event: { readonly voters: VoterSet } }) => ({ voters: event.voters }),
 } as const;
 
+/**
+ * The member is a voter that knows the leader and copies the leader's log. Its copy counts toward the majority that
+ * commits a record. If the leader is silent or unreachable, the member starts a pre-vote. When the leader resigns, it
+ * sends the voters a list of preferred successors. The follower that is first on that list starts a pre-vote at once.
+ */
 export const follower = member.createStateConfig({
   tags: ['settled', 'follows'],
   entry: 'awaitLeader',
@@ -119,7 +142,10 @@ const leaderIsGone = {
   actions: 'forgetLeader',
 } as const;
 
-/** Follows the log without a vote. */
+/**
+ * The member copies the leader's log, but is not a voter. It takes no part in elections, and its copy does not count
+ * toward committing a record.
+ */
 export const observer = member.createStateConfig({
   tags: ['settled'],
   initial: 'searching',
@@ -131,11 +157,19 @@ export const observer = member.createStateConfig({
     },
   },
   states: {
+    /**
+     * The observer knows no leader, and asks the other members in turn who leads. An observer that already knows the
+     * leader leaves this state at once.
+     */
     searching: {
       always: { guard: 'knowsLeader', target: 'following' },
       entry: startFetching,
       exit: stopFetching,
     },
+    /**
+     * The observer knows the leader and copies the leader's log. If the leader resigns, is silent or cannot be reached,
+     * the observer looks for a leader again.
+     */
     following: {
       tags: ['follows'],
       entry: 'awaitLeader',

@@ -1,6 +1,11 @@
 /**
- * The state machine for a member's role in the metadata quorum, such as leader or follower. The state machine
- * implements Raft with pre-vote, and has the states of KRaft (KIP-595, KIP-853, KIP-996).
+ * The state machine for a member's role in the metadata quorum, such as leader or follower. The quorum replicates the
+ * log of the cluster's metadata. The state machine implements Raft with pre-vote, and has the states of KRaft (KIP-595,
+ * KIP-853, KIP-996).
+ *
+ * Voters are the members that elect the leader, and observers only copy the log. An epoch is Raft's term, and has at
+ * most one leader. In a pre-vote, a voter asks whether it would be elected, without beginning a new epoch. A proposal
+ * is a request to change the metadata.
  *
  * Invariants:
  *
@@ -80,7 +85,11 @@ export const quorumMemberMachine = member.createMachine({
     'shutdown.requested': '.closed',
   },
   states: {
-    /** Selects the role that fits the voters and the known leader. */
+    /**
+     * The member selects its role and leaves this state at once. A voter that knows a leader becomes a follower. A
+     * voter that knows no leader looks for one in the state `unattached`. If it is the only voter, it skips that search
+     * and starts an election. A member that is not a voter becomes an observer.
+     */
     joining: {
       always: [
         { guard: 'isVoterUnderLeader', target: 'follower' },
@@ -96,7 +105,10 @@ export const quorumMemberMachine = member.createMachine({
     leader,
     follower,
     observer,
-    /** Stores a new epoch or a vote before the member acts on it or answers. */
+    /**
+     * The member has learned of a newer epoch or a new leader, or has decided to vote for a candidate. It writes this
+     * change to the disk before it acts or answers, so that a crash cannot make it forget the epoch or vote twice.
+     */
     persistingEpoch: {
       invoke: {
         src: 'persistElection',
@@ -107,7 +119,12 @@ export const quorumMemberMachine = member.createMachine({
     },
     resigned,
     retired,
+    /** The member was shut down while it was not the leader. It no longer votes or fetches. */
     closed: { type: 'final' },
+    /**
+     * The member has stopped because it could not write to its disk or process its log. A member that cannot store its
+     * votes must not vote.
+     */
     failed: { type: 'final' },
   },
 });

@@ -1,7 +1,7 @@
 /**
- * Applies the records of the metadata log to the metadata tree, which contains the state of the cluster. A record that
- * cannot be applied indicates a bug and causes an error, because the quorum's leader validates every change before
- * writing it to the log.
+ * Applies the records of the metadata log to the metadata tree, which contains the state of the cluster. The quorum's
+ * leader validates every change before writing it to the log. A record that cannot be applied therefore indicates a
+ * bug, and `replay` throws an error.
  */
 import type { Offset } from '@odradek/protocol';
 import { invariant } from '../errors.ts';

@@ -1,6 +1,9 @@
 /**
- * The state machine of a `LeaderFetcher`, which replicates partitions from one leader broker. The main states are idle,
- * fetching, and backing off after a failure. leader-fetcher.ts sends the fetch requests.
+ * A fetcher (`LeaderFetcher`) replicates partitions from one other broker, which is their leader, like a replica
+ * fetcher thread in Kafka. It fetches all these partitions together, with one Fetch request at a time.
+ *
+ * A partition is fetchable unless it is backing off after an error, is throttled by a replication quota, or must flush
+ * its log first. The state machine decides when to fetch, and leader-fetcher.ts sends the requests.
  */
 import { fromPromise, setup } from 'xstate';
 import type { NodeId } from '@odradek/protocol';
@@ -39,12 +42,19 @@ export const leaderFetcherMachine = setup({
   initial: 'looking',
   on: { 'stop.requested': '.stopped' },
   states: {
+    /** The fetcher checks whether any partition is fetchable, and moves on to `fetching` or `idle` immediately. */
     looking: { always: [{ guard: 'hasWork', target: 'fetching' }, { target: 'idle' }] },
+    /**
+     * No partition is fetchable, so the fetcher sends no requests. It waits until a partition is added or becomes
+     * fetchable again.
+     */
     idle: { on: { 'work.found': 'looking' } },
     /**
-     * The state machine stays here until no partition is left to fetch, and does not change its state for each fetch. A
-     * busy follower fetches thousands of times a second, and that many transitions would take a quarter of the broker's
-     * time.
+     * The fetcher sends one Fetch request after another to the leader and appends the returned records, until no
+     * partition is fetchable. An error for a single partition delays only that partition.
+     *
+     * The state machine does not change its state for each fetch. A busy follower fetches thousands of times a second,
+     * and that many transitions would take a quarter of the broker's time.
      */
     fetching: {
       invoke: {
@@ -56,7 +66,15 @@ export const leaderFetcherMachine = setup({
         },
       },
     },
+    /**
+     * A Fetch request has failed as a whole, for example because the connection to the leader broke. The fetcher waits
+     * for the configured backoff, and then tries again with a new fetch session.
+     */
     backingOff: { after: { fetchBackoff: 'looking' } },
+    /**
+     * The fetcher has dropped all its partitions and sends no more requests. It ignores the response to a request that
+     * is still in flight.
+     */
     stopped: { type: 'final' },
   },
 });

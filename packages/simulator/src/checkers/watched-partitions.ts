@@ -1,7 +1,8 @@
 /**
- * Keeps the state of all partitions of a simulated cluster: leaders, in-sync replicas, logs and committed records. The
- * state comes from the events that the brokers report (BrokerObserver in ports/src/probe.ts). log-rules.ts,
- * membership-rules.ts and quorum-rules.ts compare each event with this state.
+ * Tracks the state of all partitions of a simulated cluster: leaders, in-sync replicas, logs and committed records. The
+ * state is built from the events that the brokers report (BrokerObserver in ports/src/probe.ts). The checkers in
+ * log-rules.ts, membership-rules.ts and quorum-rules.ts compare each event with this state to detect violations of
+ * their rules.
  */
 import type { ReplicaFacts } from '@odradek/ports';
 import type { History, Rule } from './history.ts';

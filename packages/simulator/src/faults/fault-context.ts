@@ -1,6 +1,6 @@
 /**
- * Defines `FaultContext`, through which the code that injects faults inspects and changes a simulation, for example its
- * brokers, its network and its simulated machines.
+ * Defines `FaultContext`. Fault injectors use this interface to inspect and change the parts of a simulation, such as
+ * its brokers, network and machines.
  */
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Network } from '../network/network.ts';

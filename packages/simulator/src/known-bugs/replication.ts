@@ -139,7 +139,7 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
     name: 'replication.foreignEpochEndBelieved',
     number: 3,
     origin: 'KIP-279',
-    what: 'a follower truncates its log to the end of an epoch that its log does not have',
+    what: 'the leader reports where an epoch ends, but the follower has no records of that epoch. The follower truncates at the reported offset, although the logs may diverge earlier',
     shape: 'one',
     isRare: true,
     edits: [

@@ -35,7 +35,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
   {
     ...QUEUE,
     name: 'share.startOffsetTooHigh',
-    what: 'the stored start offset passes messages that members are still processing',
+    what: 'the stored start offset of a queue moves past messages that members are still processing',
     edits: [
       {
         file: 'packages/coordinator/src/share-partitions/stored-state.ts',

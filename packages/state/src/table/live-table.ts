@@ -17,7 +17,10 @@ import type { RowChange, TableChange } from './table.ts';
 export interface RowFormat<Row, Value = unknown> {
   /** Returns undefined for a record that is not a row. */
   readonly toRow: (message: Message<string, Value>) => Row | undefined;
-  /** The record of a row. Its key is added, and a deletion has the value null. */
+  /**
+   * Returns the value and headers of the record for a row. The collection adds the row's key. If the row is being
+   * deleted, the collection replaces the value with null.
+   */
   readonly toMessage: (row: Row) => Pick<OutgoingMessage<string, Value>, 'headers' | 'value'>;
 }
 

@@ -31,8 +31,9 @@ export interface TopicCollectionOptions<
    */
   readonly bus: StateBus | Promise<StateBus>;
   /**
-   * The topic, or its name. The key of a record is the key of its row. The value is the row as JSON, if `toRow` and
-   * `toMessage` do not say otherwise. A missing topic is created with `keep: 'latest'`.
+   * The topic, or its name. The key of a record is the key of its row. By default, the value of the record is the row
+   * as JSON. For another format, set the options `toRow` and `toMessage` (see `RowFormat`). A missing topic is created
+   * with `keep: 'latest'`.
    */
   readonly topic: Topic<string, Value | null> | Topic<string, Value> | string;
   readonly getKey: (row: Row) => Key;
@@ -46,13 +47,15 @@ export interface TopicCollectionOptions<
    */
   readonly syncMode?: 'eager' | 'on-demand';
   /**
-   * Choose another version when `toRow` returns other rows than before. The rows are then read from the topic again. The
-   * default is the source text of `toRow`, which does not contain the functions that `toRow` calls.
+   * The browser saves the rows for the next start, labelled with this version. If the saved rows have a different
+   * version, the rows are read from the topic again. The default is the source text of `toRow`, so an edit of `toRow`
+   * itself changes the version, but an edit of a function that it calls does not. If such an edit changes the rows that
+   * `toRow` returns, set a new version yourself.
    */
   readonly version?: string;
   /**
    * Is called when the server has refused a change. The row then has its former state again. Until you call
-   * `change.discard()` or `change.resend()`, it is also called after each start.
+   * `change.discard()` or `change.resend()`, it is called again for this change each time the application starts.
    */
   readonly onRefused?: (change: RefusedChange<string, Row>) => void;
   /** Is called for a record that is not a row of the collection. The record is ignored. */
@@ -61,7 +64,7 @@ export interface TopicCollectionOptions<
 
 /** The functions in `collection.utils`. */
 export interface TopicCollectionUtils {
-  /** Whether the server does not have all changes of the row yet. It is also known for deleted rows. */
+  /** Returns true while the row has changes that have not reached the server. It also works for deleted rows. */
   readonly isUnsent: (key: string | number) => boolean;
   [name: string]: (...args: never[]) => unknown;
 }
@@ -79,17 +82,19 @@ type SyncParameters<Row extends object, Key extends string | number> = Parameter
 >[0];
 
 /**
- * Options for `createCollection` of TanStack DB: the latest record of each key is a row, and a tombstone deletes it.
- * Changes of the collection are written to the topic.
+ * Returns the options with which TanStack DB's `createCollection` creates a collection that is stored in a topic. The
+ * latest record of each key is a row of the collection, and a tombstone deletes the row. Changes of the collection are
+ * written to the topic.
  *
- * On a bus with a server, the topic must be in `mirror`. Changes are then visible at once in all tabs of the browser,
- * also offline and after a reload, and are sent when the server can be reached. When two people change the same row, the
- * later record counts. If the server refuses a change, the row gets its former state back, and `onRefused` is called.
+ * On a bus with a server, the browser needs its own copy of the topic, so list the topic in the `mirror` option of
+ * `openBus`. Changes are then visible at once in all tabs of the browser, also offline and after a reload, and are sent
+ * when the server can be reached. When two people change the same row, the record that comes later in the topic wins.
+ * If the server refuses a change, the row gets its former state back, and `onRefused` is called.
  *
- * A transaction of the collection is complete (`isPersisted`) when the browser has stored its changes. A row has
- * `$hasPendingWrites` until the server has all its changes. Queries can use this property.
+ * A transaction of the collection is complete (`isPersisted`) when the browser has stored its changes. A row's property
+ * `$hasPendingWrites` is true until all changes to that row have reached the server. Queries can use this property.
  *
- * @throws RangeError when the bus has a server, and the topic is not in `mirror`
+ * @throws RangeError when the bus has a server, and the topic is not in the `mirror` option of `openBus`
  *
  * @example
  * ```ts

@@ -1,7 +1,6 @@
 /**
  * Keeps the files of a broker in the storage of a Cloudflare Durable Object. Implements `Volume`, the interface through
- * which a broker accesses its files. Cloudflare never runs two instances of the same Durable Object at once, so the
- * files have only one owner. An attempt to open a second volume in the same Durable Object fails.
+ * which a broker accesses its files.
  */
 import {
   SMALL_FILE_BYTES_MAX,
@@ -19,6 +18,10 @@ import type { DurableObjectStorageLike } from './sql-storage.ts';
 
 /** Open files cost nothing here, because they are no files of an operating system. */
 const OPEN_FILES_MAX = 1_000_000;
+/**
+ * The storages that have an open volume. An attempt to open a second volume on one of them fails. A check in memory is
+ * enough, because Cloudflare never runs two instances of the same Durable Object at once.
+ */
 const owned = new WeakSet<DurableObjectStorageLike>();
 
 export class DurableObjectVolume implements Volume {

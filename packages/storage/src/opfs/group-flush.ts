@@ -1,6 +1,7 @@
 /**
- * Group commit for a broker's files in the browser's origin private file system (OPFS): sync requests are collected and
- * then served together. A flush blocks the worker in which the broker runs, so each flush should cover many appends.
+ * Group commit for a broker's files in the browser's origin private file system (OPFS). To sync a file, the broker has
+ * to flush it, which blocks the worker in which the broker runs. This module therefore collects sync requests and
+ * serves them together, so that each flush covers many appends.
  */
 import type { VolumeError } from '@odradek/ports';
 

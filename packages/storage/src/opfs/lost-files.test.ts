@@ -1,6 +1,6 @@
 /**
- * Tests that a broker's storage in the browser can tell from the browser's errors that a file has been deleted or is
- * locked. The tests use fake file handles that throw the same errors as WebKit and Chromium.
+ * Tests how a broker's storage in the browser interprets errors from file operations: it must recognise when a file has
+ * been deleted or is locked. The tests use fake file handles that throw the same errors as WebKit and Chromium.
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { volumeError } from './errors.ts';

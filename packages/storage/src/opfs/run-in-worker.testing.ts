@@ -1,6 +1,6 @@
 /**
  * Runs tests in a web worker with Vitest's own runner, so test files can use the normal `describe`, `it` and `expect`.
- * The results are sent to the page that started the worker, which reports each one as a test of its own.
+ * The worker sends the results to the page that started it. The page then reports each result as a separate test.
  */
 import { startTests } from 'vitest/internal/browser';
 

@@ -1,7 +1,8 @@
 /**
- * Reads keys and certificates from PKCS #12 files (RFC 7292), as written by Java's keytool and OpenSSL. Node can load
- * such files through its TLS option `pfx`, but that has two problems: files without a private key cannot be read, and a
- * server would trust every certificate in the file as a certificate authority for its clients.
+ * Reads keys and certificates from PKCS #12 files (RFC 7292), as written by Java's keytool and OpenSSL.
+ *
+ * This module is used instead of Node's TLS option `pfx`, which has two problems. It cannot read a file that has no
+ * private key. And when a server verifies clients, `pfx` makes it trust every certificate in the file as a CA.
  */
 import {
   createDecipheriv,

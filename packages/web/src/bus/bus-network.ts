@@ -7,8 +7,8 @@ import type { Dial } from '@odradek/ports';
 import { OpenConnections } from '../worker/open-connections.ts';
 
 /**
- * `tabs` is the connection to the tab that leads, and through it to all others. `server` is the connection to the
- * server.
+ * The kind of connection that `BusNetwork` cuts. `tabs` is the connection to the tab that runs the broker, through
+ * which this tab reaches all other tabs. `server` is the connection to the server.
  */
 export type BusWay = 'tabs' | 'server';
 
@@ -47,7 +47,10 @@ export class BusNetwork {
     return this.#cut.has(way);
   }
 
-  /** Returns a `Dial` that fails while `way` is cut. `openBus` uses it. */
+  /**
+   * Wraps `dial`, a function that opens a connection. The returned function does the same, but rejects while `way` is
+   * cut. `openBus` calls this method.
+   */
   through(way: BusWay, dial: Dial): Dial {
     return async (endpoint, signal) => {
       this.#assertConnected(way);

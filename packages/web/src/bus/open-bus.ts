@@ -26,15 +26,15 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
    */
   readonly upstream?: string | readonly string[];
   /**
-   * Returns a token for the user of the page, for a server that requires a login. It is called again before the token
-   * ends. While the server rejects the tokens, `getSnapshot().outbox.unauthenticated` has the reason, and published
-   * records wait.
+   * Returns a token for the user of the page, for a server that requires a login. The bus calls this function again
+   * before the token expires. While the server rejects the tokens, `getSnapshot().outbox.unauthenticated` has the
+   * reason, and published records wait.
    */
   readonly credentials?: Credentials;
   /**
    * Topics of the server that this browser copies, by name or pattern: "orders", "news.*". `consume` reads the copies,
-   * also without the server. All tabs should use the same value, because that of the leading tab counts. Requires
-   * `upstream`.
+   * also without the server. Pass the same value in all tabs, because only the value of the leading tab (the one that
+   * runs the broker) takes effect. Requires `upstream`.
    */
   readonly mirror?: readonly string[] | MirrorSelection;
   /**
@@ -49,12 +49,17 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
 
 /**
  * Opens the bus of this page: one durable broker for all tabs of the origin, and a client of it. It works without a
- * server and offline. Resolves when the broker of some tab answers. At the first visit the page loads the program of
- * the broker, which can take long over a slow network.
+ * server and offline.
+ *
+ * One of the tabs, called the leading tab, runs the broker in a web worker, and the other tabs connect to it. The
+ * promise resolves when the broker answers. On the first visit, the page has to download the broker's code, which can
+ * take a long time over a slow network.
  *
  * @throws HostedBrokerError when no tab can run the broker; the message has the reason
  * @throws ConnectionLost when the code of the client cannot be loaded
- * @throws NoBrokerReachable when no tab has started a broker within 15 seconds after its program was loaded
+ * @throws NoBrokerReachable when no broker answers within 15 seconds, or within 60 seconds while a tab is still
+ * starting the broker. Every tab loads the broker's code, and the time for loading it does not count towards either
+ * limit.
  * @throws RangeError when `upstream` is not an address, or when `mirror` or `credentials` is set without `upstream`
  *
  * @example

@@ -1,7 +1,8 @@
 /**
- * A broker in the browser can keep local copies of a server's topics, and this client lets a web page read them. A copy
- * can be created only while the server is reachable, but the page may be offline for hours. So this client waits
- * indefinitely for a copy that does not exist yet, whereas an ordinary client gives up after a minute.
+ * A broker in the browser can keep local copies of a server's topics. `PatientCluster` is the client through which a
+ * web page reads these copies. A copy can be created only while the server is reachable, but the page may be offline
+ * for hours. So this client waits indefinitely for a copy that does not exist yet, whereas an ordinary client gives up
+ * after a minute.
  */
 import type { ClientHost, ClusterOptions, TopicMetadata } from '@odradek/client';
 import { Cluster } from '@odradek/client/cluster';

@@ -20,15 +20,21 @@ export interface SenderElectionOptions {
 
 /** The options of `TabBus.resume`. */
 export interface ResumeOptions {
-  /** Allows sending to the cluster that is at the address now. Needed after the notice `clusterChanged`. */
+  /**
+   * If the `upstream` address now leads to a different cluster than before, sending stops with the error OtherCluster.
+   * Set this option to send the records to the new cluster. The outbox then reports the notice `clusterChanged`.
+   */
   readonly acceptCluster?: boolean;
 }
 
-/** Why records are not sent. Both fields are undefined if the server just cannot be reached. */
+/** Why records are not sent. An unreachable server alone is not reported here: both fields then stay undefined. */
 export interface SenderProblems {
-  /** Sending has stopped until `resume` is called. */
+  /** If an error has stopped the sending, this is the error as text. Call `resume` to continue sending. */
   readonly stalled: string | undefined;
-  /** The server rejects the credentials. Sending continues as soon as it accepts them. */
+  /**
+   * While the server rejects the credentials, this is the error message. Sending continues as soon as the server
+   * accepts them.
+   */
   readonly unauthenticated: string | undefined;
 }
 

@@ -28,8 +28,8 @@ export interface TabBusParts {
 }
 
 /**
- * The bus of one tab. `openBus` creates it. It has all functions of `Bus`. `send` and `consume` connect the tabs of
- * this browser. Topics are created on first use, with one partition.
+ * The bus of one tab. `openBus` creates it. It has all functions of `Bus`. `send` and `consume` use the broker in this
+ * browser, so one tab can read what another tab sends. Topics are created on first use, with one partition.
  */
 export class TabBus extends Bus {
   /** The name that was passed to `openBus`. */
@@ -76,8 +76,10 @@ export class TabBus extends Bus {
    * when this browser's broker has stored the message. After that the tab can be closed, and another tab or the next
    * start sends the message. `settled()` of the result waits for the server.
    *
-   * If the server does not have the topic, it is created as `topic()` describes it, or with the server's default
-   * settings. `send` is for the tabs of this browser. It does not reach the server.
+   * If the server does not have the topic, the topic is created. If `to` is a result of `topic()`, its settings are
+   * used. If `to` is only a name, the server's default settings are used.
+   *
+   * Unlike `publish`, `send` does not reach the server. It is for messages between the tabs of this browser.
    *
    * @throws RangeError when the bus was opened without `upstream`
    * @throws OutboxFull when too many messages wait for the server
@@ -113,14 +115,18 @@ export class TabBus extends Bus {
     return this.#uplinked().outbox.flush(options);
   }
 
-  /** Continues after sending has stopped (see `outbox.stalled` in the snapshot). Any tab can call it. */
+  /**
+   * Resumes sending published messages to the server, after an error has stopped it. While sending is stopped,
+   * `getSnapshot().outbox.stalled` contains the error. Any tab can call this method.
+   */
   resume(options?: ResumeOptions): void {
     this.#uplinked().senderElection.resume(options);
   }
 
   /**
-   * Resolves with true when the copy of a topic has all records of the server. Resolves with false if it cannot get them
-   * now, because the page is offline, or because the server does not have the topic.
+   * Waits for this browser's copy of a server topic (see the `mirror` option of `openBus`). Resolves with true when the
+   * copy has caught up with the server. Resolves with false if it cannot catch up now, because the page is offline, or
+   * because the server does not have the topic.
    */
   mirrored(topic: string, signal: AbortSignal): Promise<boolean> {
     return whenCopied(this, this.cluster.host.clock, topic, signal);

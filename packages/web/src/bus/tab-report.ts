@@ -12,16 +12,25 @@ import type { WorkerStatus } from '../worker/control.ts';
 import type { SharedBroker } from '../worker/share-broker.ts';
 import type { Uplink, UplinkSnapshot } from './uplink.ts';
 
-/** The state of a bus: that of the client (`BusSnapshot`), of the broker and of the storage. */
+/** The state of a bus. It adds the state of the broker and of the storage to the client's state (`BusSnapshot`). */
 export interface TabBusSnapshot extends BusSnapshot {
   /** Whether this tab's worker runs the broker. */
   readonly isLeader: boolean;
   /**
-   * What an acknowledged record survives: `os` the end of the browser, `disk` also a power failure, `none` neither.
+   * How safely the broker has stored a record when it acknowledges it:
+   *
+   * - `os`: the record survives if the browser exits.
+   * - `disk`: the record also survives a power failure.
+   * - `none`: the record survives neither.
+   *
    * Undefined until the leading tab has reported it.
    */
   readonly durability: WorkerStatus['durability'] | undefined;
-  /** Which data the broker cannot serve and why, or why there is no broker. */
+  /**
+   * The broker's problems, as error messages. A running broker may be unable to serve some of its data, for example
+   * because a partition is offline. The messages then name that data and the cause. If no tab runs a broker and this
+   * tab's worker has failed, the list contains the reason for that failure.
+   */
   readonly problems: readonly string[];
   readonly storage: StorageReport;
   /** The records that wait for the server: `pending`, `oldestTimestampMs` and more. Undefined without `upstream`. */

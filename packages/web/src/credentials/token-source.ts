@@ -7,9 +7,14 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import { remainingMs } from './token-lifetime.ts';
 
 /**
- * Returns a token for the user of the page, usually from the application's own server. It is called when a connection
- * needs a new token: when it opens, before its token ends, and when the broker has rejected the token. If the function
- * rejects, the client tries again later.
+ * Returns a token for the user of the page, usually from the application's own server. The client calls this function
+ * when a connection needs a new token:
+ *
+ * - when the connection opens
+ * - before the current token expires
+ * - after the broker has rejected the token
+ *
+ * If the function rejects, the client tries again later.
  */
 export type Credentials = () => Promise<string>;
 

@@ -32,8 +32,8 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
    */
   readonly tls?: boolean;
   /**
-   * Returns a token for the user of the page, for brokers that require a login. It is called again before the token
-   * ends. This option cannot be combined with `sasl`.
+   * Returns a token for the user of the page, for brokers that require a login. The client calls this function
+   * again before the token expires. This option cannot be combined with `sasl`.
    *
    * @example
    * ```js

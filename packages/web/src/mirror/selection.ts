@@ -8,8 +8,8 @@ export interface MirrorSelection {
   /** Names of topics; `*` stands for any characters, as in "orders", "news.*" and "*". */
   readonly topics: readonly string[];
   /**
-   * Starts with the records of the last `windowMs` milliseconds, and keeps no older ones. The default is all records
-   * that the server has.
+   * Limits the browser's copy to recent records. The browser begins by copying the records of the last `windowMs`
+   * milliseconds, and does not keep older ones. By default, it copies all records that the server has.
    */
   readonly windowMs?: number;
 }

@@ -1,16 +1,11 @@
 /**
- * Decides whether this tab's worker is the leader. Every tab has a worker, but only the leader runs the broker for all
- * tabs. The leader holds a Web Lock. The other workers wait for the lock, and listen for the heartbeats of the leader.
+ * Elects the browser tab that runs the broker. Every tab has a worker, and every worker runs its own instance of this
+ * state machine. Only one worker, the leader, runs the broker, which serves all tabs. This election is unrelated to the
+ * leaders of partitions.
  *
- * - `waiting`: the worker is queued for the lock.
- * - `suspecting`: the leader has sent no heartbeats for some time, so one of the waiting workers asks it for one. If
- *   there is no answer, that worker may steal the lock.
- * - `stealing`: the worker is taking the lock from the silent leader.
- * - `starting`: the worker holds the lock and is starting its broker.
- * - `leading`: the worker's broker is running.
- * - `standingDown`: the worker is stopping its broker, because the lock was stolen or the broker has failed.
- * - `resting`: the worker pauses after a failure before it queues again, so that another worker can try to lead.
- * - `closed`
+ * The leader is the worker that holds an exclusive Web Lock, and it broadcasts heartbeats. The other workers queue for
+ * the lock and listen for the heartbeats. If the leader goes silent, for example because the browser has frozen its
+ * tab, another worker steals the lock.
  */
 import { assign, fromCallback, fromPromise, setup } from 'xstate';
 
@@ -72,6 +67,10 @@ export const leadershipMachine = setup({
   context: { epoch: undefined, error: undefined, isClosing: false },
   initial: 'waiting',
   states: {
+    /**
+     * The worker is queued for the lock, which the browser grants when no other worker holds it. Meanwhile the worker
+     * listens for the leader's heartbeats.
+     */
     waiting: {
       entry: 'queueForLock',
       tags: ['listens'],
@@ -82,6 +81,11 @@ export const leadershipMachine = setup({
         'close.requested': { target: 'closed', actions: ['leaveQueue'] },
       },
     },
+    /**
+     * The leader has sent no heartbeats for some time. Several workers may notice this at once, so each tries to take a
+     * second Web Lock, and those that do not get it return to `waiting`. The worker that gets it asks the leader for a
+     * heartbeat. If no answer arrives within 500 ms, this worker steals the leader's lock.
+     */
     suspecting: {
       invoke: {
         src: 'suspect',
@@ -99,11 +103,20 @@ export const leadershipMachine = setup({
         'close.requested': { target: 'closed', actions: ['leaveQueue'] },
       },
     },
+    /**
+     * The leader has not answered. The worker leaves the queue and takes the lock by force, with the `steal` option of
+     * the Web Locks API.
+     */
     stealing: {
       entry: 'leaveQueue',
       invoke: { src: 'steal', onDone: 'starting', onError: 'waiting' },
       on: { 'close.requested': { actions: 'noteClosing' } },
     },
+    /**
+     * The worker holds the lock and is starting its broker. It sends heartbeats while it starts, so that the other
+     * workers do not steal the lock during a slow start. If the start takes more than 60 seconds, the worker is assumed
+     * to hang: its heartbeats stop, and another worker can steal the lock.
+     */
     starting: {
       invoke: {
         src: 'startHost',
@@ -121,6 +134,10 @@ export const leadershipMachine = setup({
         'close.requested': { target: 'standingDown', actions: 'noteClosing' },
       },
     },
+    /**
+     * The worker holds the lock, and its broker is running. The worker accepts connections from all tabs and sends
+     * heartbeats.
+     */
     leading: {
       tags: ['leads'],
       invoke: { src: 'beat' },
@@ -134,6 +151,10 @@ export const leadershipMachine = setup({
       },
       exit: ['announceResigned', 'forgetEpoch'],
     },
+    /**
+     * The worker is stopping its broker, because the lock was stolen, the broker has failed or could not start, or the
+     * worker is closing. Afterwards the worker releases the lock, if it still holds it.
+     */
     standingDown: {
       invoke: {
         src: 'stopHost',
@@ -143,10 +164,15 @@ export const leadershipMachine = setup({
       on: { 'close.requested': { actions: 'noteClosing' } },
       exit: 'releaseLock',
     },
+    /**
+     * The worker has lost the lock, or its broker has failed. The worker pauses for one second before it queues again,
+     * so that another worker can try to lead.
+     */
     resting: {
       after: { rest: 'waiting' },
       on: { 'close.requested': 'closed' },
     },
+    /** The worker has left the election for good. It neither holds the lock nor waits for it. */
     closed: { type: 'final' },
   },
 });

@@ -22,7 +22,7 @@ export const authorizationKeys = {
   'authorizer.class.name': string(null, {
     importance: 'low',
     valid: oneOf([STANDARD_AUTHORIZER]),
-    doc: 'Set this key to refuse every request that no ACL allows, even before the first ACL exists. Without it, every client may do everything until the first ACL is created, and again after the last one is deleted. Only the name of this class is accepted, because the broker cannot load Java classes.',
+    doc: 'The broker refuses requests that no ACL allows if this key is set or if at least one ACL exists. Otherwise every client may do everything. Only the full class name of StandardAuthorizer is accepted, because the broker cannot load Java classes.',
   }),
   'super.users': string('', {
     importance: 'high',

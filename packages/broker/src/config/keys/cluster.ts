@@ -24,12 +24,12 @@ export const clusterKeys = {
   'controller.quorum.election.timeout.ms': int(1000, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Minimum time that a voter waits for a leader before it stands for election, in milliseconds. Each wait is chosen at random between this value and twice this value.',
+    doc: 'Minimum time that a voter without a leader waits before it stands for election, in milliseconds. Each wait is chosen at random between this value and twice this value.',
   }),
   'controller.quorum.fetch.timeout.ms': int(2000, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Time after which a voter stands for election when it has not reached the leader of the metadata quorum, in milliseconds.',
+    doc: 'Time that a voter waits for a response from its current leader before it stands for election, in milliseconds.',
   }),
   'broker.heartbeat.interval.ms': int(2000, {
     importance: 'high',
@@ -46,16 +46,16 @@ export const clusterKeys = {
   }),
   'odradek.broker.link.loss.timeout.ms': int(300, {
     valid: atLeast(1),
-    doc: 'Time after which the controller fences a broker whose connection to the controller broke, in milliseconds. A heartbeat within this time keeps the broker in the cluster. So the controller detects an ended process quickly. A process that hangs keeps its connection and is fenced after broker.session.timeout.ms.',
+    doc: 'Time after which the controller fences a broker whose connection to the controller broke, in milliseconds. A heartbeat within this time keeps the broker in the cluster. When a broker process exits or crashes, its connection closes, so this timeout lets the controller detect the failure quickly. A process that hangs keeps its connection and is fenced after broker.session.timeout.ms.',
   }),
   'odradek.peer.allowed.origins': list([], {
     importance: 'high',
     valid: listOf([], { mayBeEmpty: true }),
-    doc: 'Origins of web pages whose brokers may join this cluster, in the format of odradek.websocket.allowed.origins. By default no page may join. A member has access to all records and all metadata, as every broker has. So this key gives the same access to every script of the listed origins. On a SASL_WSS listener with the mechanism OAUTHBEARER, pages also need a token of a user with the right CLUSTER_ACTION.',
+    doc: 'A broker can run in a web page. This key lists the origins of pages that may join the cluster. The format is that of odradek.websocket.allowed.origins. By default no page may join. A broker has access to all records and all metadata, so every script of a listed origin gets that access too. On a SASL_WSS listener with the mechanism OAUTHBEARER, a page also needs the token of a user who has the CLUSTER_ACTION permission.',
   }),
   'odradek.gateway.paused.topics': list([], {
     valid: listOf([], { mayBeEmpty: true }),
-    doc: 'Only for `odradek gateway`: topics that move to another cluster. A `*` stands for any characters. Clients cannot write to these topics. Members of consumer groups commit their offsets, and then read only their other topics.',
+    doc: 'Applies only to `odradek gateway`. Lists the topics that the gateway pauses while you move them to another cluster. A `*` in a name stands for any characters. Clients cannot write to a paused topic. Members of consumer groups get a new assignment without that topic. They commit their offsets, stop reading it, and keep reading their other topics.',
   }),
   'replica.fetch.min.bytes': int(1, {
     importance: 'high',
@@ -81,12 +81,12 @@ export const clusterKeys = {
   'leader.replication.throttled.rate': long(UNLIMITED, {
     updateMode: 'per-broker',
     valid: atLeast(0),
-    doc: 'Maximum rate in bytes per second at which this broker, as the leader, sends records to throttled replicas. The topic key leader.replication.throttled.replicas lists them. Replicas in the ISR are never throttled.',
+    doc: 'Maximum rate in bytes per second at which this broker, as the leader, sends records to throttled replicas. The topic key leader.replication.throttled.replicas lists these replicas. Replicas in the ISR are never throttled.',
   }),
   'follower.replication.throttled.rate': long(UNLIMITED, {
     updateMode: 'per-broker',
     valid: atLeast(0),
-    doc: 'Maximum rate in bytes per second at which this broker, as a follower, fetches records for throttled replicas. The topic key follower.replication.throttled.replicas lists them. Replicas in the ISR are never throttled.',
+    doc: 'Maximum rate in bytes per second at which this broker, as a follower, fetches records for throttled replicas. The topic key follower.replication.throttled.replicas lists these replicas. Replicas in the ISR are never throttled.',
   }),
   'auto.leader.rebalance.enable': boolean(true, {
     importance: 'high',
@@ -100,7 +100,7 @@ export const clusterKeys = {
   'leader.imbalance.per.broker.percentage': int(10, {
     importance: 'high',
     valid: atLeast(0),
-    doc: 'Percentage of the partitions with the same preferred leader that other brokers may lead. Above it, the controller returns the leaderships to the preferred leader. Apache Kafka ignores this key in KRaft mode.',
+    doc: 'Leader imbalance that the controller tolerates for each broker, in percent. The controller looks at the partitions for which a broker is the preferred leader. If other brokers lead more than this percentage of them, it returns the leaderships to that broker. Apache Kafka ignores this key in KRaft mode.',
   }),
   'unclean.leader.election.enable': boolean(false, {
     importance: 'high',

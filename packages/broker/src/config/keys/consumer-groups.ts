@@ -41,7 +41,7 @@ export const consumerGroupKeys = {
   'group.consumer.assignment.interval.ms': int(1000, {
     updateMode: 'cluster-wide',
     valid: atLeast(0),
-    doc: 'Minimum time between two assignments of a consumer group, in milliseconds. Members that join or leave within this time share one assignment. A group can have its own value (consumer.assignment.interval.ms).',
+    doc: 'Minimum time between two assignments of a consumer group, in milliseconds. If several members join or leave meanwhile, they cause only one new assignment. A group can have its own value (consumer.assignment.interval.ms).',
   }),
   'group.consumer.min.assignment.interval.ms': int(0, {
     valid: atLeast(0),
@@ -53,7 +53,7 @@ export const consumerGroupKeys = {
   }),
   'group.consumer.max.size': int(INT_MAX, {
     valid: atLeast(1),
-    doc: 'Maximum number of members in one consumer group. For groups with the classic protocol it is group.max.size.',
+    doc: 'Maximum number of members in one consumer group. Classic groups are limited by group.max.size instead.',
   }),
   'group.consumer.assignors': list(['uniform', 'range'], {
     valid: listOf(['uniform', 'range'], { mayBeEmpty: false }),

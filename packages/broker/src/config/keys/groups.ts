@@ -18,7 +18,7 @@ export const groupKeys = {
   }),
   'group.coordinator.rebalance.protocols': list(['classic', 'consumer', 'streams'], {
     valid: listOf(['classic', 'consumer', 'share', 'streams'], { mayBeEmpty: false }),
-    doc: 'Group protocols that the broker serves. Without consumer, members cannot use the protocol of KIP-848. The other entries have no effect: classic groups and share groups are always served, streams groups never.',
+    doc: 'Group protocols that the broker serves. The entry "consumer" enables the protocol of KIP-848. The other entries have no effect: classic groups and share groups are always served, streams groups never.',
   }),
   'offset.metadata.max.bytes': int(4096, {
     importance: 'high',
@@ -53,7 +53,7 @@ export const groupKeys = {
   'offsets.topic.replication.factor': short(3, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Replication factor of __consumer_offsets. When this key is not set, a quorum with fewer voters than the default uses the number of voters. Apache Kafka would refuse to serve consumer groups there.',
+    doc: 'Replication factor of __consumer_offsets. If this key is not set and the metadata quorum has fewer than 3 voters, the replication factor is the number of voters. Apache Kafka does not lower the factor: with too few brokers, it refuses to serve consumer groups.',
   }),
   'offsets.topic.segment.bytes': int(100 * 1024 ** 2, {
     importance: 'high',

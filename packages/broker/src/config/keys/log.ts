@@ -57,7 +57,7 @@ export const logKeys = {
     updateMode: 'cluster-wide',
     valid: atLeast(0),
     fallbacks: [{ key: 'log.roll.jitter.hours', factor: HOUR_MS }],
-    doc: 'Maximum random time that is subtracted from log.roll.ms for each segment, in milliseconds. It prevents that many segments are closed at the same time.',
+    doc: 'Maximum random time that is subtracted from log.roll.ms for each segment, in milliseconds. This spreads out the rolls, so that the broker does not close many segments at the same time.',
   }),
   'log.roll.jitter.hours': int(0, {
     importance: 'high',
@@ -106,11 +106,11 @@ export const logKeys = {
       { key: 'log.retention.minutes', factor: 60_000 },
       { key: 'log.retention.hours', factor: HOUR_MS },
     ],
-    doc: 'Time for which records are kept when the cleanup policy contains delete, in milliseconds. The broker deletes a segment when its newest record is older. -1 means no limit.',
+    doc: 'Time for which records are kept when the cleanup policy contains delete, in milliseconds. The broker deletes a segment when its newest record is older than this. -1 means no limit.',
   }),
   'log.retention.minutes': int(null, {
     importance: 'high',
-    doc: 'Same as log.retention.ms, in minutes. It is used when log.retention.ms is not set, and has precedence over log.retention.hours.',
+    doc: 'Same as log.retention.ms, in minutes. It is used when log.retention.ms is not set.',
   }),
   'log.retention.hours': int(168, {
     importance: 'high',
@@ -119,7 +119,7 @@ export const logKeys = {
   'log.retention.bytes': long(-1, {
     importance: 'high',
     updateMode: 'cluster-wide',
-    doc: 'Size that the log of a partition keeps when the cleanup policy contains delete, in bytes. The broker deletes the oldest segments as long as the rest of the log has at least this size. -1 means no limit.',
+    doc: 'Size to which the log of a partition is trimmed when the cleanup policy contains delete, in bytes. The broker deletes the oldest segment only if at least this many bytes remain without it. -1 means no limit.',
   }),
   'log.retention.check.interval.ms': long(300_000, {
     valid: atLeast(1),
@@ -148,12 +148,12 @@ export const logKeys = {
   'log.cleaner.dedupe.buffer.size': long(128 * 1024 ** 2, {
     updateMode: 'cluster-wide',
     valid: atLeast(1024 ** 2),
-    doc: 'Maximum memory for the key table while a log is compacted, in bytes.',
+    doc: 'Maximum memory that compaction uses to track the record keys of a log, in bytes.',
   }),
   'log.cleaner.min.cleanable.ratio': double(0.5, {
     updateMode: 'cluster-wide',
     valid: between(0, 1),
-    doc: 'Minimum ratio of uncompacted bytes to all bytes of a log. A log above this ratio is compacted.',
+    doc: 'A log is compacted when the ratio of its uncompacted bytes to all its bytes exceeds this value.',
   }),
   'log.cleaner.delete.retention.ms': long(DAY_MS, {
     updateMode: 'cluster-wide',

@@ -14,7 +14,7 @@ export const networkKeys = {
   }),
   'listener.security.protocol.map': string('PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,WS:WS', {
     importance: 'low',
-    doc: 'Protocol of each listener name: PLAINTEXT or SSL (TCP), WS or WSS (WebSocket), each also with SASL_ before it. A listener that is named after its protocol needs no entry.',
+    doc: 'Maps each listener name to a protocol, as NAME:PROTOCOL. The protocols over TCP are PLAINTEXT and SSL, and those over WebSocket are WS and WSS. To require a SASL login, add the prefix SASL_ to the protocol, as in SASL_SSL. A listener that is named after its protocol needs no entry.',
   }),
   'socket.request.max.bytes': int(100 * 1024 * 1024, {
     importance: 'high',
@@ -37,7 +37,7 @@ export const networkKeys = {
   'queued.max.requests': int(500, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Maximum number of requests that the broker processes at the same time, over all connections. At the limit it stops reading from connections (backpressure). Produce requests that only wait for disks or replicas are counted separately, with a limit of 40 times this value.',
+    doc: 'Maximum number of requests that the broker processes at the same time, over all connections. At the limit it stops reading from connections (backpressure). Produce requests that are appended and only wait for disks or replicas do not count. Their own limit is 40 times this value.',
   }),
   'fetch.max.bytes': int(55 * 1024 * 1024, {
     valid: atLeast(1024),
@@ -69,6 +69,6 @@ export const networkKeys = {
   }),
   'odradek.max.groups': int(100_000, {
     valid: atLeast(1),
-    doc: 'Maximum number of consumer groups that one broker coordinates. At the limit it rejects new groups. The same limit applies to transactional ids.',
+    doc: 'Maximum number of consumer groups that one broker coordinates. At the limit it rejects new groups. Transactional ids are counted separately, with the same limit.',
   }),
 } as const;

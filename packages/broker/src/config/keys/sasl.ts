@@ -52,7 +52,7 @@ export const saslKeys = {
   'connections.max.reauth.ms': long(0, {
     isPerListener: true,
     valid: atLeast(0),
-    doc: 'Time after which a client must authenticate again, in milliseconds (KIP-368). The broker closes the connection of a client that does not. 0 means no limit. A token of the mechanism OAUTHBEARER also limits the time.',
+    doc: 'Time after which a client must authenticate again, in milliseconds (KIP-368). The broker closes the connection of a client that does not. 0 means no limit. With the mechanism OAUTHBEARER, a client must also authenticate again before its token expires.',
   }),
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
     isPerListener: true,
@@ -68,17 +68,17 @@ export const saslKeys = {
   'sasl.oauthbearer.expected.issuer': string(null, {
     isPerListener: true,
     importance: 'low',
-    doc: 'Issuer that a token must have (claim iss). Without it the broker accepts every issuer whose keys it has.',
+    doc: 'Issuer that a token must have (claim iss). If this key is not set, a validly signed token may have any issuer.',
   }),
   'sasl.oauthbearer.sub.claim.name': string('sub', {
     isPerListener: true,
     importance: 'low',
-    doc: 'Claim of the token with the name of the user.',
+    doc: 'Name of the token claim that contains the user name.',
   }),
   'sasl.oauthbearer.scope.claim.name': string('scope', {
     isPerListener: true,
     importance: 'low',
-    doc: 'Claim of the token with its scopes. The broker only checks that they are text.',
+    doc: 'Name of the token claim that contains the scopes. The broker checks its type (a string or a list of strings) but does not use the scopes.',
   }),
   'sasl.oauthbearer.clock.skew.seconds': int(30, {
     isPerListener: true,
@@ -87,7 +87,7 @@ export const saslKeys = {
     doc: 'How much the clocks of the issuer and of the broker may differ, in seconds.',
   }),
   'odradek.gateway.forward.logins': boolean(false, {
-    doc: 'Only for `odradek gateway`: logs in to the cluster with the name and password (PLAIN) or the token (OAUTHBEARER) of each client. The cluster checks the login and applies its access rules.',
+    doc: 'Applies only to `odradek gateway`, a proxy for a Kafka cluster. If true, the gateway logs in to the cluster with the credentials of each client: its name and password (PLAIN) or its token (OAUTHBEARER). The cluster checks the login and applies its access rules.',
   }),
   'sasl.server.callback.handler.class': string(null, {
     isPerListener: true,

@@ -10,7 +10,7 @@ export const shareCoordinatorKeys = {
   'share.coordinator.state.topic.replication.factor': short(3, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Replication factor of __share_group_state. It is reduced to the number of available brokers when the topic is created. Apache Kafka would refuse to serve share groups there.',
+    doc: 'Replication factor of __share_group_state. If fewer brokers are available when the topic is created, the factor is reduced to their number. In that situation, Apache Kafka would refuse to serve share groups.',
   }),
   'share.coordinator.state.topic.min.isr': short(2, {
     importance: 'high',
@@ -44,7 +44,7 @@ export const shareCoordinatorKeys = {
   'share.coordinator.cold.partition.snapshot.interval.ms': int(300_000, {
     importance: 'low',
     valid: atLeast(1),
-    doc: 'Time after which the share coordinator writes the state of an unused share partition again, if this lets it delete old records, in milliseconds.',
+    doc: 'Time without a change after which the state of a share partition is cold, in milliseconds. The log of __share_group_state can be deleted only up to the oldest state still in use. When most records are obsolete, the coordinator copies cold states to the end of the log, so that it can delete more.',
   }),
   'share.coordinator.threads': int(1, {
     valid: atLeast(1),

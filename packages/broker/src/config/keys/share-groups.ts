@@ -45,7 +45,7 @@ export const shareGroupKeys = {
   }),
   'group.share.assignors': list(['simple'], {
     valid: listOf(['simple'], { mayBeEmpty: false }),
-    noEffect: 'simple is the only assignor of share groups',
+    noEffect: 'share groups always use the assignor named "simple"',
     doc: 'Assignor of share groups in Apache Kafka.',
   }),
   'group.share.max.share.sessions': int(2000, {

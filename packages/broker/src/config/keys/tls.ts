@@ -24,7 +24,7 @@ export const tlsKeys = {
   'ssl.keystore.type': string(null, {
     ...replaceable,
     valid: storeType,
-    doc: "Format of ssl.keystore.location: PEM or PKCS12. Without it the broker recognizes the format. JKS, the default of Apache Kafka, stands for PKCS12 here, because Java's keytool writes PKCS12 since Java 9. The broker cannot read files in the older JKS format.",
+    doc: "Format of ssl.keystore.location: PEM or PKCS12. If this key is not set, the broker detects the format. The value JKS, which is the default in Apache Kafka, is accepted but treated as PKCS12, because Java's keytool has written PKCS12 files by default since Java 9. The broker cannot read a file that really is in the older JKS format.",
   }),
   'ssl.keystore.location': string(null, {
     ...replaceable,
@@ -39,7 +39,7 @@ export const tlsKeys = {
   'ssl.key.password': password({
     ...replaceable,
     importance: 'high',
-    doc: 'Password of the private key. A key in a PKCS12 file usually has the password of the file.',
+    doc: 'Password of the private key. For a PKCS12 file, the default is ssl.keystore.password.',
   }),
   'ssl.keystore.key': password({
     ...replaceable,
@@ -73,7 +73,7 @@ export const tlsKeys = {
   }),
   'ssl.client.auth': word('none', ['none', 'requested', 'required'], {
     ...fixed,
-    doc: 'Whether clients prove their identity with a certificate. With required the broker refuses clients without one, with requested it accepts them as User:ANONYMOUS, and with none it ignores certificates.',
+    doc: 'Whether clients prove their identity with a certificate. With "required", a client without one is refused. With "requested", it is accepted as User:ANONYMOUS. With "none", the broker ignores certificates.',
   }),
   'ssl.enabled.protocols': list(['TLSv1.2', 'TLSv1.3'], {
     ...fixed,
@@ -84,7 +84,7 @@ export const tlsKeys = {
     ...fixed,
     importance: 'low',
     valid: listOf([], { mayBeEmpty: true }),
-    doc: 'Cipher suites that the broker accepts, by their standard names, such as TLS_AES_256_GCM_SHA384. Without it the broker accepts those that Node.js considers safe.',
+    doc: 'Cipher suites that the broker accepts, by their standard names, such as TLS_AES_256_GCM_SHA384. By default, the broker accepts those that Node.js considers safe.',
   }),
   'ssl.principal.mapping.rules': string('DEFAULT', {
     ...fixed,
@@ -92,6 +92,6 @@ export const tlsKeys = {
       check: (value) => mappingRulesProblem(value as string),
       text: 'DEFAULT, RULE:pattern/replacement/[LU]',
     },
-    doc: "Rules that turn the subject of a client's certificate into the name of its principal. The first rule that matches the whole subject counts. RULE:pattern/replacement/ replaces it, and L or U after it changes the name to lower or upper case. DEFAULT takes the subject as it is, for example CN=alice,O=Example.",
+    doc: "Rules that turn the subject of a client's certificate into the name of its principal. The broker applies the first rule that matches the whole subject. RULE:pattern/replacement/ turns a subject that matches the pattern into the replacement. Add L or U after the last slash to change the result to lower or upper case. DEFAULT takes the subject as it is, for example CN=alice,O=Example.",
   }),
 } as const;

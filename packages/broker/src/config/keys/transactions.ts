@@ -30,7 +30,7 @@ export const transactionKeys = {
   'transaction.state.log.replication.factor': short(3, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Replication factor of __transaction_state. It is reduced to the number of available brokers when the topic is created. Apache Kafka would refuse to serve transactions there.',
+    doc: 'Replication factor of __transaction_state. If fewer brokers are available when the topic is created, the factor is reduced to their number. In that situation, Apache Kafka would refuse to serve transactions.',
   }),
   'transaction.state.log.min.isr': int(2, {
     importance: 'high',

@@ -41,13 +41,14 @@ export const keysWithoutEffect = {
   'controller.listener.names': list([], {
     importance: 'high',
     valid: listOf([], { mayBeEmpty: true }),
-    noEffect: `${PEERS}; the listed listeners are not opened`,
+    noEffect: `${PEERS}; the broker does not open the listeners that this key names`,
     doc: 'Names of the controller listeners in Apache Kafka.',
   }),
   'controller.quorum.bootstrap.servers': list([], {
     importance: 'high',
     valid: listOf([], { mayBeEmpty: true }),
-    noEffect: 'a broker without controller.quorum.voters is its own controller',
+    noEffect:
+      'only controller.quorum.voters defines the quorum; without that key, a broker is its own controller',
     doc: 'Addresses of the controllers in Apache Kafka. A single address, as in the stock files, is taken for this broker itself. Use controller.quorum.voters for a quorum with several members.',
   }),
   'inter.broker.listener.name': string(null, {

@@ -11,7 +11,7 @@ const sessionTimeouts = between(100, 30 * 60_000);
 export const zookeeperKeys = {
   'zookeeper.port': int(null, {
     valid: between(0, 65_535),
-    doc: "Port for ZooKeeper's clients, usually 2181. Port 0 selects a free port. In a cluster, set it on all voters of the metadata quorum.",
+    doc: "Port of the broker's embedded server for ZooKeeper clients, usually 2181. Port 0 selects a free port. In a cluster, set it on all voters of the metadata quorum.",
   }),
   'zookeeper.listener.name': string(null, {
     doc: 'The listener whose host and TLS settings also apply to zookeeper.port. It must not use SASL. The default is the first listener.',
@@ -26,32 +26,32 @@ export const zookeeperKeys = {
   }),
   'zookeeper.max.request.bytes': int(MIB - 1, {
     valid: between(1024, 4 * MIB),
-    doc: 'The largest request of a ZooKeeper client, and so the largest value of a node (jute.maxbuffer in ZooKeeper). A larger request closes the connection.',
+    doc: 'Maximum size of a ZooKeeper request, and thus of a znode value, in bytes (jute.maxbuffer in ZooKeeper). A larger request closes the connection.',
   }),
   'zookeeper.max.outstanding.requests': int(1000, {
     valid: atLeast(1),
-    doc: 'The broker stops reading from busy ZooKeeper clients while this many requests wait for their response (globalOutstandingLimit in ZooKeeper).',
+    doc: 'Maximum number of ZooKeeper requests that wait for a response, over all connections (globalOutstandingLimit in ZooKeeper). At the limit, the broker stops reading from clients that already have a request waiting.',
   }),
   'zookeeper.max.connections.per.ip': int(60, {
     valid: atLeast(0),
-    doc: 'Connections of ZooKeeper clients from one address to one broker (maxClientCnxns in ZooKeeper). 0 means no limit.',
+    doc: 'Maximum number of ZooKeeper connections from one address to one broker (maxClientCnxns in ZooKeeper). 0 means no limit.',
   }),
   'zookeeper.max.nodes': int(500_000, {
     valid: between(10, 800_000),
-    doc: 'ZooKeeper clients cannot create nodes while applications have this many nodes in the coordination tree.',
+    doc: 'Maximum total number of znodes that applications store. At the limit, ZooKeeper clients cannot create znodes.',
   }),
   'zookeeper.max.bytes': int(128 * MIB, {
     valid: between(1024, 160 * MIB),
-    doc: 'ZooKeeper clients cannot add data while the paths, values and ACLs of all nodes of applications have this size.',
+    doc: 'Maximum total size of the znodes that applications store, in bytes. Paths, values and ACLs all count. At the limit, ZooKeeper clients cannot add data.',
   }),
   'zookeeper.container.check.interval.ms': int(60_000, {
     valid: atLeast(1),
-    doc: 'How often the leader deletes empty containers and nodes whose time to live has passed.',
+    doc: 'Interval at which the leader of the metadata quorum deletes empty container znodes and expired TTL znodes, in milliseconds.',
   }),
   'zookeeper.super.digest': password({
-    doc: 'The digest id, NAME:HASH, of a ZooKeeper user to whom the ACLs of nodes do not apply.',
+    doc: 'The ZooKeeper super user, to whom the ACLs of znodes do not apply. The value is a digest id, NAME:HASH, where HASH is the SHA-1 hash of NAME:PASSWORD in Base64.',
   }),
   'zookeeper.four.letter.words': list(['ruok', 'isro', 'envi', 'srvr', 'mntr', 'conf', 'wchs'], {
-    doc: 'The four-letter words that zookeeper.port answers (4lw.commands.whitelist in ZooKeeper). * allows all. They need no login.',
+    doc: 'The four-letter words that zookeeper.port answers (4lw.commands.whitelist in ZooKeeper). * allows all of them. A client can send these commands without logging in.',
   }),
 } as const;

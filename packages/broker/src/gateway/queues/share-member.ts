@@ -1,7 +1,8 @@
 /**
- * Represents one share group member in a gateway, a proxy between clients and a Kafka cluster. When the member fetches,
- * the gateway sends a fetch to every broker that leads one of the member's partitions, and responds as soon as one of
- * them returns records. The responses of the other brokers are kept for the member's next fetch.
+ * A gateway is a proxy between clients and a Kafka cluster. This class handles the gateway's work for one member of a
+ * share group. When the member fetches, the gateway sends a fetch to every broker that leads one of the member's
+ * partitions, and responds as soon as one of them returns records. The responses of the other brokers are kept for the
+ * member's next fetch.
  */
 import type { Clock } from '@odradek/ports';
 import {

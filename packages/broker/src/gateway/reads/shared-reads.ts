@@ -1,7 +1,7 @@
 /**
  * A gateway is a proxy between Kafka clients and a cluster. Clients that read the same partition with the same
- * isolation level share the records that the gateway fetches, through one `SharedPartition` object. This class holds
- * these objects, and creates each one when a client first needs it.
+ * isolation level share the records that the gateway fetches. `SharedReads` holds one `SharedPartition` for each
+ * combination of partition and isolation level, and creates it when a client first needs it.
  */
 import { ErrorCode } from '@odradek/protocol';
 import { unavailableRead } from '@odradek/replication';

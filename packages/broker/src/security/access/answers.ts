@@ -1,6 +1,6 @@
 /**
- * Builds the error responses for requests that a client is not authorized to make. If the client is authorized for only
- * some of the topics in a request, only the other topics get an error.
+ * Builds the error responses for requests that a client is not authorized to make. If a request names several topics,
+ * the error applies only to those for which the client is not authorized.
  */
 import { defaultOf, type Message, type fields } from '@odradek/protocol';
 import { isRefusedByItem, refusalOf, type Refusal } from '../../handlers/refusals.ts';

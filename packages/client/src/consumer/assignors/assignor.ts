@@ -34,14 +34,22 @@ export interface Assignor {
   readonly isCooperative: boolean;
   /** Encodes additional data that each member sends when it joins; null for none. */
   readonly userData: (owned: readonly TopicPartition[], generation: number) => Uint8Array | null;
-  /** Reads a member's former partitions: from its subscription, or from the additional data. */
+  /**
+   * Returns the partitions that a member had before this rebalance, and the generation in which it had them. `reported`
+   * is what the member sent when it joined. The simplest implementation returns `reported.owned` and
+   * `reported.generation`. If your function `userData` encodes these two values, you can decode them from
+   * `reported.userData` instead.
+   */
   readonly past: (reported: ToldPast) => Pick<Member, 'owned' | 'generation'>;
   /** Distributes the partitions. `partitionCounts` has the number of partitions of each topic. */
   readonly assign: (
     partitionCounts: ReadonlyMap<string, number>,
     members: readonly Member[],
   ) => Assignment;
-  /** For an assignor with its own data formats. If this field is set, the functions above are not called. */
+  /**
+   * For an assignor that encodes and decodes subscriptions and assignments itself, in its own binary formats. If this
+   * field is set, the functions above are not called.
+   */
   readonly encoded?: EncodedAssignor;
 }
 

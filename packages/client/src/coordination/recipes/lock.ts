@@ -23,8 +23,9 @@ export interface HeldLock extends AsyncDisposable {
   /** Larger for each new holder. */
   readonly fence: number;
   /**
-   * Whether the lock is held at the time of the call. The result is right only if the clocks of this host and of the
-   * cluster run at the same speed. `fence` does not depend on clocks.
+   * Whether the lock is still held. Reading this property sends no request. The client uses its own clock to tell
+   * whether the session has timed out, so the result is right only if that clock and the cluster's run at the same
+   * speed. `fence` does not depend on clocks.
    */
   readonly isHeld: boolean;
   /**
@@ -40,7 +41,10 @@ export interface HeldLock extends AsyncDisposable {
 }
 
 export interface LockOptions {
-  /** A value that other clients can read from the ticket's node. */
+  /**
+   * Each request for the lock creates a child node under the lock's path. This is the value of that node, which other
+   * clients can read.
+   */
   readonly value?: Uint8Array | string;
   /**
    * Gives up the place in the queue: the call rejects with ClientClosed. Has no effect on a lock that is already held.

@@ -1,7 +1,7 @@
 /**
  * Lets processes join a group and find out who its other members are. These groups are unrelated to consumer groups:
- * they are stored in the coordination tree, Odradek's counterpart of ZooKeeper's tree of znodes. Each member creates an
- * ephemeral node under its own name, which is deleted when the member's session ends.
+ * they are stored in the coordination tree, Odradek's counterpart of ZooKeeper's tree of znodes. Each member creates a
+ * node that is named after the member. The node is ephemeral, so it is deleted when the member's session ends.
  */
 import { asyncDispose } from '@odradek/ports';
 import { OutcomeUnknown } from '../tree-errors.ts';
@@ -18,7 +18,10 @@ export interface Member {
 /** This process's membership in a group. Leaving the scope of `await using` ends it. */
 export interface JoinedGroup extends AsyncDisposable {
   readonly name: string;
-  /** Whether the membership still exists at the time of the call, according to the clock of this host. */
+  /**
+   * Whether this process is still a member: false after `leave`, or once the session has ended. Reading this property
+   * sends no request. The client uses its own clock to tell whether the session has timed out.
+   */
   readonly isMember: boolean;
   /** Changes the value that the other members see. */
   update(value: Uint8Array | string): Promise<void>;
