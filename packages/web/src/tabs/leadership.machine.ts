@@ -109,7 +109,11 @@ export const leadershipMachine = setup({
      */
     stealing: {
       entry: 'leaveQueue',
-      invoke: { src: 'steal', onDone: 'starting', onError: 'waiting' },
+      invoke: {
+        src: 'steal',
+        onDone: [{ guard: 'isClosing', target: 'standingDown' }, { target: 'starting' }],
+        onError: [{ guard: 'isClosing', target: 'closed' }, { target: 'waiting' }],
+      },
       on: { 'close.requested': { actions: 'noteClosing' } },
     },
     /**
