@@ -1,6 +1,6 @@
-// Prepares a fresh checkout for `npm start` (with the flag --product), for `npm run demo` (with the flag --demo), or
-// for `npm test`. Uses only built-in modules of Node, because this script runs before packages are installed. If there
-// is nothing to do, the script is fast and prints nothing. Progress of long steps is printed to stderr.
+// Prepares a fresh checkout for `npm test`. With --product, the script prepares it for `npm start` instead, and with
+// --demo for `npm run demo`. The script runs before packages are installed, so it uses only Node's built-in modules. If
+// there is nothing to do, it is fast and prints nothing. Progress of long steps is printed to stderr.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

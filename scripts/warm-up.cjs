@@ -2,12 +2,12 @@
 // the script does what a new user typically does: it starts a broker, sends a record and reads it back. Then it saves
 // the code that V8 has compiled.
 //
-// build.mjs runs it as: warm-up.cjs BUNDLE FINAL_PATH CACHE
+// build.mjs runs this script as: warm-up.cjs BUNDLE FINAL_PATH CACHE
 //
 // BUNDLE is the bundle's current path, and FINAL_PATH is where it will be moved. CACHE is the output file, which is
 // left unchanged if it already exists and V8 accepts it.
 //
-// The record that the script sends is read from stdin, which must contain the line "warm".
+// Stdin must contain the line "warm". The script sends this line as the record.
 'use strict';
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');

@@ -1,6 +1,6 @@
 // The campaigns of `npm run campaign`: tests and simulations that search for bugs for hours. Each campaign is divided
-// into short runs, called turns. A turn takes up to a few minutes and has its own seed. `npm test` also runs most of
-// the campaigns, but only a part of each.
+// into short runs, called turns. A turn takes up to a few minutes and has its own seed. Most campaigns also run in
+// `npm test`, in a shortened form.
 import { LONG_TESTS } from '../long-tests.mjs';
 
 const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;

@@ -1,5 +1,5 @@
 // Maps each entry point of the `odradek` package to its source file, once for Node (`NODE_ENTRIES`) and once for web
-// pages (`PAGE_ENTRIES`). When a program imports an entry point, the conditions in package.json choose between the two.
+// pages (`PAGE_ENTRIES`). The conditional exports in package.json decide which variant a program gets.
 export const NODE_ENTRIES = {
   index: 'packages/node/src/entries/index.ts',
   broker: 'packages/node/src/entries/broker.ts',

@@ -1,7 +1,8 @@
 // Sets up the files of the `odradek` package. npm runs this script after `npm install` and after `npm pack`.
 //
 // - In a checkout, it makes the package's entry points re-export the source files, so that a program that imports the
-//   package always runs the current code.
+//   package always runs the current code. `npm pack` replaces these entry points with a build, so the script restores
+//   them afterwards.
 // - When npm installs the package from a git URL, it builds the package.
 import { relative } from 'node:path';
 import { root } from '../tree.mjs';

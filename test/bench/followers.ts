@@ -1,7 +1,7 @@
 /**
- * A benchmark program that measures how long new records take to reach many consumers. They all read from the end of
- * one topic, while a producer writes to it at a fixed rate. The program takes a `FollowTask` as its argument and prints
- * a `FollowResult`, both in JSON.
+ * A benchmark program that measures how long new records take to reach many consumers. The consumers all read from the
+ * end of one topic, while a producer writes to it at a fixed rate. The program takes a `FollowTask` as its argument and
+ * prints a `FollowResult`, both in JSON.
  */
 import type { Endpoint } from '@odradek/ports';
 import { listOffsetsRequest, listOffsetsResponse } from '@odradek/protocol';

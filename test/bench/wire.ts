@@ -1,7 +1,7 @@
 /**
  * A minimal Kafka client that the benchmark uses to generate load for Odradek, Apache Kafka and the baseline servers in
- * raw-server.ts. To save CPU time, it sends pre-encoded requests and reads at most the error code of each Produce
- * response.
+ * raw-server.ts. To save CPU time, the client sends pre-encoded requests and ignores everything in a Produce response
+ * except the error code.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';

@@ -1,6 +1,6 @@
 /**
- * Tests mirrors: copies of a server's topics that are stored in the browser. A page must be able to read a mirror while
- * the server is down, and the mirror must catch up when the server is back.
+ * Tests mirrors, which keep copies of a server's topics in the browser. A page must be able to read a mirror while the
+ * server is down, and the mirror must catch up when the server is back.
  */
 import { Bus, Cluster } from '@odradek/client';
 import { openBus } from '@odradek/web/bus';

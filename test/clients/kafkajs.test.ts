@@ -1,6 +1,6 @@
 /**
- * Tests the broker with KafkaJS 2.2.4. This client sends nearly all requests in versions from before KIP-482, which
- * have no compact strings and no tagged fields. So these tests cover the older encodings.
+ * Tests the broker with KafkaJS 2.2.4. This client sends nearly all requests in old versions that have no compact
+ * strings and no tagged fields (KIP-482). So these tests cover the older encodings.
  */
 import {
   AssignerProtocol,

@@ -1,6 +1,6 @@
 /**
  * Tests metadata changes, such as creating a topic, that a client sends to a broker other than the controller. That
- * broker must forward the request to the controller, and respond only after it has applied the change itself.
+ * broker must forward the request to the controller, and respond only when its own metadata includes the change.
  */
 import { Admin, Producer, type Cluster } from '@odradek/client';
 import { ErrorCode, utf8Encode } from '@odradek/protocol';

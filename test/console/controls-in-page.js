@@ -1,6 +1,6 @@
 // Finds the controls (buttons, drop-down lists and checkboxes) in a page of the web console, so that controls.ts can
-// tell which of them the tests never use. controls.ts injects this script before the page's own scripts run. The script
-// calls `noteControl` when a control appears, and again when it is used.
+// tell which of them the tests never use. controls.ts injects this script before the page's own scripts run, and gives
+// it the callback `noteControl`, which is called when a control appears, and again when the control is used.
 (() => {
   const CONTROLS = 'button:not([disabled]), select, input[type=checkbox]';
   const reported = new Set();

@@ -1,6 +1,6 @@
 /**
- * Tests the web console as a part of other pages. In one test, the console and the broker run in the same page. In
- * another test, a page loads the console without a build step.
+ * Tests the web console when it is embedded in another page. In one test, that page also runs a broker. In the other,
+ * the page imports the prebuilt console directly, without bundling it.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Tests a topic that is deleted and created again with the same name. If the broker crashes, its checkpoint files may
- * still contain offsets of the old topic. These offsets must not affect the new topic.
+ * Tests a topic that is deleted and created again with the same name. If the broker crashes soon afterwards, its
+ * checkpoint files may still contain offsets of the old topic. These offsets must not affect the new topic.
  */
 import { createNodeCrc32c } from '@odradek/node';
 import { ErrorCode, buildBatch } from '@odradek/protocol';

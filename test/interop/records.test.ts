@@ -1,8 +1,8 @@
 /**
- * Tests that every Kafka client can read what every other client writes. The broker stores batches unchanged, so this
- * shows whether the clients agree on the record format. Each client produces the sample records from record-cases.ts,
- * once per compression codec. A client's adapter (in clients/) declares which codecs the client supports and which
- * cases it cannot write.
+ * Tests that every Kafka client can read what every other client writes. The broker stores batches unchanged, so the
+ * tests show whether the clients agree on the record format. Each client produces the sample records from
+ * record-cases.ts, once per compression codec that it supports. A client skips the samples that it cannot write. The
+ * files in clients/ declare these limits for each client.
  */
 import { spawnSync } from 'node:child_process';
 import { batchesIn } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
- * Tests that Odradek's client hashes keys, encodes the subscriptions of group members and assigns partitions as Apache
- * Kafka's Java classes do. Kafka's results for the same inputs are stored in golden/. The `range` and `roundrobin`
- * assignors must match Kafka's exactly. For the sticky assignors, the tests compare only properties such as how evenly
- * the partitions are distributed (see `measured`).
+ * Compares Odradek's client with Apache Kafka's Java classes in three areas: hashing keys, encoding the subscriptions
+ * of group members, and assigning partitions. Kafka's results for the test inputs are stored in golden/. The `range`
+ * and `roundrobin` assignors must match Kafka's exactly. For the sticky assignors, the tests compare only properties
+ * such as how evenly the partitions are distributed (see `measured`).
  */
 import { readFileSync } from 'node:fs';
 import { murmur2, partitionOfKey } from '@odradek/client';

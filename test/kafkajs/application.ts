@@ -1,7 +1,9 @@
 /**
- * A typical application for KafkaJS: an order book. The tests run it with KafkaJS over TCP and over WebSocket, and with
- * `odradek/kafkajs`, which is Odradek's replacement for KafkaJS. The application is the same each time. Only the socket
- * factory or the import of `kafkajs` differs.
+ * A typical application for KafkaJS: an order book. The tests run the same application in three ways:
+ *
+ * - with KafkaJS over TCP
+ * - with KafkaJS over WebSocket, by passing a `socketFactory` in the configuration
+ * - with the import of `kafkajs` redirected to `odradek/kafkajs`, which is Odradek's replacement for KafkaJS
  */
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs';
 import type { KafkaConfig, KafkaMessage } from 'kafkajs';

@@ -1,7 +1,7 @@
 /**
- * Tests that a link can move a topic from a real Apache Kafka broker to Odradek. A link copies topics from another
- * cluster. When the link is promoted, it stops copying, and clients can write to the copies. The test also checks that
- * the committed offsets of a group move with the topic, and that a running producer continues with Odradek.
+ * A link copies topics from another cluster. When the link is promoted, it stops copying, and clients can write to the
+ * copies. This test uses a link to move a topic from a real Apache Kafka broker to Odradek. A group's committed offsets
+ * must move with the topic, and a running producer must continue with Odradek.
  *
  * The test needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
  */

@@ -1,7 +1,7 @@
 /**
- * Tests `odradek move`, which moves a topic to another cluster, when the source cluster has three brokers. The command
- * copies the topic, and pauses writes to the original before clients switch to the copy. All three brokers must then
- * refuse new records, so that the copy misses none.
+ * Tests `odradek move` with a source cluster of three brokers. The command copies a topic to another cluster, and
+ * pauses writes to the original before clients switch to the copy. During the pause, all three brokers must refuse new
+ * records, so that the copy misses none.
  */
 import { Admin } from '@odradek/client';
 import { expect, it } from 'vitest';

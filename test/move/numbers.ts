@@ -1,7 +1,7 @@
 /**
- * Defines a producer and consumers for tests. These clients use a topic while `odradek move` moves the topic to another
- * cluster. The producer writes the numbers 0, 1, 2, … to each partition. The consumers are members of consumer groups,
- * and report missing and repeated numbers.
+ * Defines the producer and the consumers that tests run on a topic while `odradek move` moves it to another cluster.
+ * The producer writes the numbers 0, 1, 2, … to each partition. The consumers are members of consumer groups, and
+ * report missing and repeated numbers.
  */
 import { Consumer, Producer } from '@odradek/client';
 import type { Cluster, ConsumerOptions } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Tests the demo, a board of cards that several browser tabs share, with its three brokers running in one of those
- * tabs. The tests perform the actions that the demo's page invites visitors to try.
+ * Tests the demo by performing the actions that its page invites visitors to try. The demo is a board of cards that
+ * several browser tabs share. One of the tabs runs the demo's three brokers.
  */
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';

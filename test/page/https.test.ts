@@ -1,7 +1,7 @@
 /**
- * Tests a page that was loaded over https. Browsers do not let such a page open unencrypted WebSockets. So one proxy
- * with TLS serves both the page and the broker, and the broker advertises the address of the proxy. docs/browser.md
- * describes the same configuration for nginx.
+ * Tests that a page loaded over https can reach a broker. Browsers do not let such a page open unencrypted WebSockets,
+ * so the test puts a TLS proxy in front of the broker. The broker advertises the proxy's address. The same proxy also
+ * serves the page. docs/browser.md describes this configuration for nginx.
  */
 import { chromium } from 'playwright-core';
 import { expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Tests that a record travels from one browser to another through a server, and measures how long this takes. Each
- * browser keeps a mirror (a local copy) of a topic on the server. One browser publishes a record to the topic, the
- * server passes it on, and the other browser reads it from the mirror.
+ * Tests that a record travels from one browser to another through a server, and measures how long this takes. The
+ * server has a topic, and each browser keeps a mirror (a local copy) of it. One browser publishes a record to the
+ * topic, the server passes it on, and the other browser reads it from its own mirror.
  */
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';

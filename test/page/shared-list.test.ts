@@ -1,6 +1,7 @@
 /**
  * Tests examples/shared-list, a web application in which several people edit one list. In the test, two people change
- * the list while the server is down. Once the server is back, both must see every change that it has accepted.
+ * the list while the server is down. When the server is back, their browsers send the changes, and the server refuses
+ * one that is too large. Both people must then see all the other changes.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

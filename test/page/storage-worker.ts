@@ -1,7 +1,7 @@
 /**
- * A worker with which storage.test.ts checks that data in the browser's storage survives a crash. The worker writes
- * records and reports which of them are synced, until the test kills it or the whole browser. A new worker then
- * verifies the stored records. The worker can also fill the storage up to its quota (see `fill`).
+ * A worker with which storage.test.ts checks that data in the browser's storage survives a crash. One instance writes
+ * records and reports which of them are synced. The test kills that instance or the whole browser, and a new instance
+ * then verifies the stored records. The worker can also fill the storage up to its quota (see `fill`).
  */
 import type { AppendFile, Volume } from '@odradek/ports';
 import { openIndexedDbVolume } from '@odradek/storage/indexeddb';

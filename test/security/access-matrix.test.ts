@@ -1,8 +1,9 @@
 /**
- * Tests which ACLs a client needs for each API. Four clients with different rights send a request to every API, in the
- * lowest and in the highest version that the broker supports. The broker must allow or refuse each request as the table
- * in packages/broker/src/security/access says. `npm run campaign -- --only apache-kafka` also sends the requests to
- * Apache Kafka and compares the responses.
+ * Tests which ACLs a client needs for each API. The expected rights are listed in
+ * packages/broker/src/security/access/table.ts. Four clients with different rights send a request to every API, in the
+ * lowest and in the highest version that the broker supports.
+ *
+ * `npm run campaign -- --only apache-kafka` also sends the requests to Apache Kafka and compares the responses.
  */
 import { handlers } from '@odradek/broker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,7 +1,6 @@
 /**
  * A lightweight member of a share group (KIP-932), for tests and benchmarks. It sends protocol requests directly,
- * without a client library, so it needs little CPU time and a test can run many instances. It can also simulate a
- * killed process by stopping without leaving the group.
+ * without a client library, so it needs little CPU time and a test can run many instances.
  */
 import type { Endpoint } from '@odradek/ports';
 import {

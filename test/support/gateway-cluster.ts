@@ -1,7 +1,7 @@
 /**
- * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. `GatewayCluster` has the
- * same methods as `ClusterProcesses` (cluster-processes.ts), which runs three Odradek brokers, so the same tests can
- * use either class.
+ * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. Tests can use
+ * `GatewayCluster` in place of a cluster of three Odradek brokers (`ClusterProcesses` in cluster-processes.ts), because
+ * both classes have the same methods for killing, restarting and connecting.
  */
 import { Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';

@@ -1,7 +1,7 @@
 /**
- * Starts three Apache Kafka brokers behind two gateways, which are proxies for Kafka clients. The tests treat this
- * whole setup as one broker. When a test stops or kills this "broker", only the first gateway ends. The clients then
- * continue with the second gateway.
+ * Lets tests that were written for a single broker run against gateways, which are proxies for Kafka clients. In place
+ * of the broker, it starts two gateways in front of three Apache Kafka brokers. When a test asks to stop or kill its
+ * broker, only the first gateway is shut down, and the clients can continue with the second.
  */
 import type { BrokerControl, BrokerOptions, ControlledBroker } from './broker-control.ts';
 import { GatewayProcess } from './gateway-process.ts';

@@ -1,7 +1,7 @@
 /**
- * Compares Odradek with Apache ZooKeeper, and imports a tree from ZooKeeper into Odradek. Also runs zkCli, ZooKeeper's
- * command-line client, against Odradek. These tests need Java and Maven. Run them with
- * `npm run campaign -- --only zookeeper-apache`.
+ * Tests Odradek's ZooKeeper-compatible server. The tests compare its responses with those of Apache ZooKeeper, import
+ * znodes from Apache ZooKeeper, and run the command-line client zkCli against Odradek. They need Java and Maven. Run
+ * them with `npm run campaign -- --only zookeeper-apache`.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

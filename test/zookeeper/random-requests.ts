@@ -1,7 +1,8 @@
 /**
  * Helps to compare ZooKeeper servers. Two clients send random requests, generated from a seed, and all results and
- * watch events are recorded in a transcript. Servers that behave alike produce the same transcript, because it leaves
- * out zxids (ZooKeeper's transaction ids), timestamps and session ids.
+ * watch events are recorded in a transcript. The transcript leaves out values that vary between runs: zxids
+ * (ZooKeeper's transaction ids), timestamps and session ids. Servers that behave alike therefore produce the same
+ * transcript for the same seed.
  */
 import { seededRandom } from '@odradek/ports/testing';
 import { check, create, Mode, remove, setAcl, setData } from '@odradek/zookeeper/testing';

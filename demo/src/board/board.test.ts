@@ -1,6 +1,6 @@
 /**
- * Tests the demo's board, on which users add, edit and move cards. The cards in a column are sorted by a string called
- * the position. This file also tests how positions are generated.
+ * Tests the demo's board, on which users add, edit and move cards. This file also tests how a card gets its position, a
+ * string that determines the card's place in its column.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * The demo shows a board with cards in columns, and stores this board in a topic. This file defines the topic's
- * records. Each card has two records with different keys: one for its text, and one for its place (column and
- * position). So one person can edit a card while another person moves it, and both changes remain.
+ * The demo shows a board with cards in columns, and stores this board in a topic that keeps the latest record of each
+ * key. This file defines the topic's records. Each card has two keys: one for its text, and one for its place (column
+ * and position). So if one person edits a card while another person moves it, neither change overwrites the other.
  */
 import { topic } from '@odradek/client';
 import type { Message } from '@odradek/client';

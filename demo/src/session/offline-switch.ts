@@ -1,8 +1,8 @@
 /**
- * Simulates a network outage in the demo, a shared board of cards. The effect depends on where the board is stored:
+ * A switch that simulates a network outage in the demo, a shared board of cards. A user turns it on in one browser tab.
  *
- * - On a server: all tabs of this browser lose their connection to the server together.
- * - Only in this browser: this tab alone goes offline, and loses its connection to the other tabs.
+ * - If the board is stored on a server, all tabs of the browser lose their connection to that server.
+ * - If the board is stored only in the browser, the user's current tab loses its connection to the other tabs.
  */
 export interface OfflineSwitchOptions {
   /**

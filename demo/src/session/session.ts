@@ -1,6 +1,6 @@
 /**
- * In the demo, several people share a board of cards. `Session` holds what one browser tab needs for this: the board,
- * the list of people, the status of the brokers, and the tab's Kafka client.
+ * In the demo, several people share a board of cards. A `Session` holds the state of one browser tab: the board, the
+ * list of people, the status of the brokers, and the tab's Kafka client.
  */
 import { Bus } from '@odradek/client';
 import { BusNetwork, openBus } from '@odradek/web/bus';

@@ -1,7 +1,7 @@
 /**
- * The demo is a board of cards, which is stored in one partition. This element draws the cluster that hosts the
- * partition: the brokers, the open browser tabs, and the records that are being replicated. It also shows which broker
- * is the leader and which followers are in sync.
+ * A custom element that draws the demo's cluster. The demo stores a board of cards in one partition. The picture shows
+ * the brokers, the open browser tabs, and the records that are being replicated. It also marks the partition's leader
+ * and the followers that are in sync.
  */
 import { html, nothing, svg } from 'lit';
 import type { SVGTemplateResult, TemplateResult } from 'lit';

@@ -4,8 +4,8 @@
  *
  * - If the machine has restarted, for example after a power loss, the damage may be unflushed data that never reached
  *   the disk. Recovery may truncate the log there.
- * - If only the process was killed, the operating system has kept all of its writes. The damage must then be
- *   corruption, and recovery truncates nothing.
+ * - If only the broker's process was killed, the operating system has kept everything that the broker wrote. The damage
+ *   must then be corruption, and recovery truncates nothing.
  */
 import type { Volume } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

@@ -1,13 +1,16 @@
 /**
  * Runs a broker inside another program, the host. The host passes in a clock, random numbers and storage. The host also
- * opens the listeners and passes each accepted connection to `accept`. The state machine in broker.machine.ts runs the
- * steps of the start and the shutdown. These steps are implemented in the folder lifecycle/.
+ * opens the listeners and passes each accepted connection to `accept`. A state machine (broker.machine.ts) drives
+ * the steps of startup and shutdown. These steps are implemented in lifecycle/. The following example starts and stops a
+ * single broker, and its comments name the machine's states:
  *
  *   const broker = new Broker(options)
  *   await broker.recover()                    // starting -> recovering -> awaitingListeners
  *   ...open listeners...
  *   await broker.open(addresses)              // registering -> running
  *   await broker.stop()                       // controlledShutdown -> stopped
+ *
+ * If the broker is a member of a cluster, the host opens the listeners before it calls `recover`.
  */
 import { sharingStates, type Connection } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

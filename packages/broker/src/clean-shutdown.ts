@@ -1,6 +1,6 @@
 /**
- * Writes the file `.kafka_cleanshutdown` after a clean stop. When the broker starts again, it removes the file before
- * it writes anything else. If the file is missing at startup, the last stop was not clean.
+ * Writes the file `.kafka_cleanshutdown` after a clean stop. When the broker starts again, it removes this file before
+ * it writes to any other. If the file is missing at startup, the last stop was not clean.
  */
 import type { Volume } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

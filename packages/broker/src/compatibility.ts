@@ -1,4 +1,4 @@
-/** Keeps old exports that existing programs may still import. Odradek's own packages do not use these exports. */
+/** Keeps old exports that existing programs might still import. Odradek's own packages do not use these exports. */
 import type { ConfigKey } from './config/key.ts';
 
 /** @deprecated Use BrokerPlugin. */

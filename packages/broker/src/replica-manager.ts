@@ -1,7 +1,7 @@
 /**
- * Manages the partition replicas of this broker. When the metadata assigns a partition to this broker, the class opens
- * the log of the replica. When the assignment ends, the class closes the log and deletes its files. The class also
- * writes the checkpoints of recovery points, high watermarks and log start offsets.
+ * Manages the partition replicas of this broker. When the metadata assigns a partition to this broker, `ReplicaManager`
+ * opens the log of the replica. When the assignment ends, the manager closes the log and deletes its files. The manager
+ * also writes the checkpoints of recovery points, high watermarks and log start offsets.
  */
 import type { PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, Random, Volume } from '@odradek/ports';

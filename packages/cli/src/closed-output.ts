@@ -1,7 +1,7 @@
 /**
  * Detects when the program that reads our stdout, such as `head`, closes the pipe. Node notices this only at the next
- * write, which may never come. As a workaround, this module starts GNU tail as a child process that shares our stdout,
- * and waits for it to exit with SIGPIPE. Unlike Node, tail detects a closed pipe without writing to it.
+ * write, which may never come. GNU tail can detect a closed pipe without writing to it, so this module starts tail as a
+ * child process that shares our stdout. When the pipe is closed, tail exits with SIGPIPE.
  */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Defines the layout of a development cluster that runs on one machine: the address and folder of each broker. The
- * layout is saved in the cluster's data folder, so that a restarted broker keeps its addresses and the others can still
- * reach it.
+ * Defines the layout of a development cluster that runs on one machine: the addresses and the folder of each broker.
+ * The layout is saved in the cluster's data folder, so that a restarted broker keeps its addresses and the other
+ * brokers can still reach it.
  */
 import { join, resolve } from 'node:path';
 import type { UpOptions } from './up-options.ts';

@@ -1,6 +1,7 @@
 /**
  * `odradek cluster add-controller` and `remove-controller` change the voters of the metadata quorum, one at a time. A
- * voter is identified by its node id and its directory id. The commands get the directory id from the quorum.
+ * voter is identified by its node id and its directory id. The user normally gives only the node id, and the commands
+ * ask the quorum for the directory id.
  */
 import { Admin, type QuorumMember } from '@odradek/client';
 import type { ClientOptions } from './connect-options.ts';

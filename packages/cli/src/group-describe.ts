@@ -1,7 +1,8 @@
 /**
- * `odradek group describe` prints the state, the members and the lag of groups. The columns are those of
- * kafka-consumer-groups and kafka-share-groups. So scripts that read Kafka's output can also read this output. Groups
- * that do not use the classic group protocol have additional columns for the group epoch and the member epoch.
+ * `odradek group describe` prints the state, the members and the lag of groups. It uses the columns of
+ * kafka-consumer-groups and kafka-share-groups, so that scripts written for those tools can read its output. However,
+ * if a group does not use the classic protocol, `--state` adds a column for the group epoch, and `--members` adds one
+ * for the member epoch.
  */
 import { Admin } from '@odradek/client';
 import type { Cluster, GroupDescription, GroupLag } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
  * `odradek group reset` changes the offsets from which a group continues to read, as kafka-consumer-groups
  * --reset-offsets and kafka-share-groups --reset-offsets do. Without --execute, the command only prints the new
- * offsets. The group must have no members. An offset outside of the log is replaced by the start or the end of the log.
+ * offsets. The group must have no members. New offsets are clamped to the log's start and end offsets.
  */
 import { Admin } from '@odradek/client';
 import type {

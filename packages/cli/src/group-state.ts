@@ -1,6 +1,6 @@
 /**
- * Helpers for the commands that delete a group or reset its offsets. Both are allowed only if the group is empty, so
- * the helpers fetch the group's description and check that it has no members.
+ * Helpers for the commands that delete a group or reset its offsets. These commands require an empty group, so the
+ * helpers fetch the group's description and check that it lists no members.
  */
 import { BrokerError } from '@odradek/client';
 import type { Admin, GroupDescription } from '@odradek/client';

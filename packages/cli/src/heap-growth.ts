@@ -1,14 +1,14 @@
 /**
  * Tunes V8 so that a broker with a small heap runs fewer full garbage collections. V8 starts a full collection when the
- * heap has grown by a certain percentage. Network and disk buffers count as growth, so a small heap is collected often.
- * This module lets a small heap grow to four times the size of its live objects before V8 collects it.
+ * heap has grown by a certain percentage, and it counts network and disk buffers as growth. A small heap reaches that
+ * percentage after only a little I/O. This module raises the percentage while the heap is small.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * How much a small heap may grow before V8 starts a full collection. V8's own limit is some tens of percent. With that
- * limit, a broker with a heap of 12 MiB started a collection after about 12 MB of replicated data. The collections took
- * a third of a follower's CPU time.
+ * How much a small heap may grow before V8 starts a full collection: to four times the size of its live objects. V8's
+ * own limit is some tens of percent. With that limit, a broker with a heap of 12 MiB started a collection after about
+ * 12 MB of replicated data. The collections took a third of a follower's CPU time.
  *
  * Measured with three replicas, this value gives 1.25 times the throughput. Each broker then needs 20 MiB more memory
  * under load, and no more memory when idle.

@@ -1,7 +1,8 @@
 /**
  * `odradek move`: copies topics and consumer groups to another cluster, and keeps the copies up to date until the user
- * agrees to switch over. For the switch, the command pauses the topics in the old cluster, so that their producers and
- * consumer groups wait. It then copies the remaining data.
+ * agrees to switch over. The command then pauses the topics in the old cluster, so that their producers and consumer
+ * groups wait, and copies the remaining data. Finally, it tells the user how to replace the old broker with a gateway
+ * to the new cluster.
  */
 import { Move } from '@odradek/client/move';
 import type { Cluster } from '@odradek/client';

@@ -1,6 +1,6 @@
 /**
- * Reads a password from a line of stdin or from a terminal. The terminal does not show what the user types. For a
- * login, the password can also be in the environment variable ODRADEK_PASSWORD. No command takes a password as an
+ * Reads a password from stdin. If stdin is a terminal, the user can type the password at a prompt that hides the input.
+ * For a login, the password can also be in the environment variable ODRADEK_PASSWORD. No command takes a password as an
  * argument, because other users of the machine can see the arguments.
  */
 import { Interrupted, UsageError } from './world.ts';

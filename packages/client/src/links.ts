@@ -1,7 +1,6 @@
 /**
- * The client's API for links, a feature that Kafka does not have. A link copies topics from one cluster to another. It
- * can be created, described, deleted and promoted. Promoting a link ends the copying and lets clients write to the
- * copies.
+ * The client's API for creating, describing, deleting and promoting links. A link copies topics from one cluster to
+ * another. Promoting a link ends the copying and lets clients write to the copies. Kafka does not have this feature.
  */
 import {
   LinkAction,

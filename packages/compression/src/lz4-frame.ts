@@ -2,7 +2,7 @@
  * Reads and writes LZ4 frames (github.com/lz4/lz4, doc/lz4_Frame_format.md).
  *
  * Frames are written as Kafka's Java client writes them: with independent blocks of 64 KiB, without a content size, and
- * with a checksum only for the header. All frames can be read except those with a dictionary.
+ * with a checksum only for the header. Reading supports every option of the format except dictionaries.
  */
 import { corrupt, tooLarge } from './errors.ts';
 import {

@@ -8,7 +8,8 @@
  * - Once an offset commit is acknowledged, that offset is never replaced by a smaller one. Clients see only commits
  *   that are in the coordinator's log.
  * - After a restart a stable group is unchanged.
- * - In the end every request was answered, and the state in memory matches the log.
+ *
+ * At the end of a run, every request must have been answered, and the state in memory must match the log.
  */
 import assert from 'node:assert/strict';
 import { batchesIn, ErrorCode, recordsIn } from '@odradek/protocol';

@@ -1,8 +1,8 @@
 /**
  * Tests that a log survives crashes. Some tests simulate crashes during random operations. Others repeat a fixed
  * scenario, and crash at a different disk operation each time. After a crash the log must contain every acknowledged
- * batch once, in order and unchanged. Unacknowledged batches may be missing at the end. The log must still detect
- * duplicate batches.
+ * batch once, in order and unchanged. Unacknowledged batches may be missing from the end of the log. The log must still
+ * detect duplicate batches.
  */
 import { describe, expect, it } from 'vitest';
 import { offset } from '@odradek/protocol';

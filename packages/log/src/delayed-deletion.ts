@@ -1,7 +1,7 @@
 /**
- * Deletes the files of removed segments after file.delete.delay.ms, as Kafka does. So a program that is copying the
- * files, such as a backup, can finish its copy. If the broker crashes before the deletion, the files are deleted after
- * the next start.
+ * Deletes the files of removed segments after file.delete.delay.ms, as Kafka does. The delay gives a program that is
+ * copying the files, such as a backup tool, time to finish. If the broker crashes before the deletion, the files are
+ * deleted after the next start.
  */
 import type { Clock, TimerHandle, Volume } from '@odradek/ports';
 import type { LogConfig } from './log-config.ts';

@@ -1,8 +1,9 @@
 /**
  * Encodes and decodes producer snapshots (`.snapshot`) in Kafka's format. A snapshot contains the state of the
- * producers up to the offset in the file name. Kafka's format stores only the last batch of each producer. Odradek
- * needs the last five batches to recognise duplicates after a restart, so it also writes the file `recent-batches`
- * (recent-batches.ts).
+ * producers up to the offset in the file name.
+ *
+ * A snapshot describes only the last batch of each producer, but the broker needs the last five to recognise duplicates
+ * after a restart. Odradek keeps track of those five in a separate file, `recent-batches` (see recent-batches.ts).
  */
 import { offset, producerEpoch, producerId } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';

@@ -1,7 +1,8 @@
 /**
  * Opens a log from its files, and recovers the log after a crash. After a clean stop, the files are trusted, and almost
- * nothing is read. After any other stop, the log is scanned from the recovery point to the end. If the recovery itself
- * is interrupted, the whole recovery is repeated the next time the log is opened.
+ * nothing is read. After any other stop, the log is scanned from the recovery point (the offset up to which it is known
+ * to be flushed) to the end. If the recovery itself is interrupted, the whole recovery is repeated the next time the
+ * log is opened.
  */
 import { MalformedBatch, offset } from '@odradek/protocol';
 import type { Offset, Uuid } from '@odradek/protocol';

@@ -1,12 +1,13 @@
 /**
  * Enforces retention by deleting whole segments from the start of the log, oldest first. A segment is deleted in any of
- * these cases, unless it has records above the high watermark:
+ * these cases:
  *
  * - It is below the log start offset, which a DeleteRecords request can raise.
  * - It is older than retention.ms.
  * - The log would still have a size of at least retention.bytes without it.
  *
- * The last two cases apply only if cleanup.policy includes `delete`.
+ * The last two cases apply only if cleanup.policy includes `delete`. A segment with records above the high watermark is
+ * always kept.
  */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';

@@ -6,8 +6,8 @@
  *
  * - All bytes that are not on disk yet are in chunks.
  * - The chunks of a segment have no gaps between them, and reach to the end of the segment.
- * - The oldest chunk is dropped first, and only when it is completely on disk. Its buffer may be reused, unless a
- *   reader got a view of it.
+ * - The oldest chunk is dropped first, and only when it is completely on disk.
+ * - The buffer of a dropped chunk may be reused, unless a reader got a view of that buffer.
  */
 import {
   CHUNK_BUSY_MS,

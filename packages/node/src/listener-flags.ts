@@ -5,8 +5,8 @@
  * - --host and --port apply to listeners for Kafka's protocol over TCP.
  * - --host, --http-port and --no-http apply to listeners for HTTP and WebSocket.
  *
- * Within each kind, the flags change only the listeners without TLS or SASL (PLAINTEXT or WS). If there are none, the
- * flags change the secured listeners instead.
+ * If a kind has unsecured listeners (PLAINTEXT or WS), the flags change only those. Otherwise they change the listeners
+ * of that kind that use TLS or SASL.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';

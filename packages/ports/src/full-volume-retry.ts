@@ -1,6 +1,6 @@
 /**
- * When a write fails because the disk is full or too many files are open, this class retries it until it succeeds. It
- * is meant for writes that must not be lost, such as votes in the metadata quorum.
+ * Retries writes that must not be lost, such as votes in the metadata quorum. If such a write fails because the disk is
+ * full or too many files are open, it is repeated until it succeeds.
  */
 import type { Clock, TimerHandle } from './clock.ts';
 import { VolumeError } from './volume.ts';

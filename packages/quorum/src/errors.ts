@@ -1,7 +1,7 @@
 /**
  * Defines the errors that the metadata quorum throws, for example when the disk fails. They have no Kafka error codes,
- * and their messages say what to do. When the quorum merely refuses a metadata change, it does not throw but returns a
- * `TreeError`.
+ * and their messages say what to do. When the quorum merely refuses a metadata change, it does not throw: it returns
+ * the reason as a `TreeError` value (tree/operation.ts).
  */
 export type QuorumErrorKind =
   /**

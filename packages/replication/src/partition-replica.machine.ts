@@ -1,8 +1,8 @@
 /**
  * The lifecycle and the role of one partition replica on a broker. First the replica opens its log. Then, in each
- * leader epoch, it is the leader or a follower, as its assignment specifies. The assignment is the partition's leader,
- * leader epoch and ISR in the cluster's metadata. The replica of a mirror, which is a read-only copy of a topic in
- * another cluster, is always a follower.
+ * leader epoch, it is the leader or a follower, as its assignment specifies. The assignment comes from the cluster's
+ * metadata and contains the partition's leader, leader epoch and ISR. If the topic is a mirror (a read-only copy of
+ * another cluster's topic), the replica is always a follower, regardless of its assignment.
  *
  * A damaged log can be set aside: its files are moved to another folder for inspection, and the replica starts again
  * with an empty log. Appends and reads do not go through the state machine: partition-replica.ts handles them directly.

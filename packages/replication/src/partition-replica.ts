@@ -5,8 +5,10 @@
  * Invariants:
  * - A record is acknowledged only when it is committed (acks=all) or flushed (acks=1).
  * - The high watermark never moves back. Only followers read records above it.
- * - A follower flushes all its records before it fetches more. This rule does not apply to mirrors, which are read-only
- *   copies of another cluster's topics (mirroring.ts).
+ * - A follower flushes all its records before it fetches more.
+ *
+ * A replica can also be a mirror, a read-only copy of a partition in another cluster (mirroring.ts). A mirror fetches
+ * like a follower, but may fetch more before its records are flushed.
  */
 import type { AppendOutcome, PartitionLog } from '@odradek/log';
 import { ErrorCode, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Serves reads of a partition's log to clients and followers. It checks whether the reader may read from this replica,
- * and up to which offset. When a follower fetches, the leader also records how far that follower has replicated, which
- * may advance the high watermark.
+ * Serves reads of a partition's log to clients and followers. For each read, it checks whether the reader may use the
+ * local replica, and up to which offset. When a follower fetches, the leader also records how far that follower has
+ * replicated, which may advance the high watermark.
  */
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, leaderEpoch, type Offset } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * A mirror is a read-only copy of a topic from another cluster, called the source. This class remembers the source's
- * high watermark for one mirrored partition. It lets the broker recognise an offset that exists in the source but has
- * not been copied yet. A consumer that fetches such an offset can wait for the record instead of getting an
+ * A mirror is a read-only copy of a topic from another cluster, called the source. `SourceEnd` remembers the source's
+ * high watermark for one mirrored partition, so that the broker can recognise an offset that exists in the source but
+ * has not been copied yet. A consumer that fetches such an offset can wait for the record instead of getting an
  * out-of-range error.
  */
 import type { Offset } from '@odradek/protocol';

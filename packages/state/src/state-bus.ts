@@ -1,7 +1,6 @@
 /**
- * Defines `StateBus`, the interface through which this package's tables and views access a topic. They compute their
- * state from the topic's records. The interface is a subset of a bus: an application's connection to its topics, as
- * returned by `openBus` or `connect`.
+ * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. `StateBus` is the part of
+ * a bus that this package's tables and views need to compute their state from a topic's records.
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';

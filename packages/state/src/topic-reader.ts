@@ -1,7 +1,7 @@
 /**
- * An application can derive tables (the latest record of each key) and views (state computed from all records) from a
- * topic. This module reads the topic with a single consumer, and passes the records to every table and view that is
- * derived from this topic.
+ * An application can derive tables and views from a topic. A table holds the latest record of each key, and a view
+ * holds state computed from all records. This module reads a topic with a single consumer and passes the records to all
+ * of the topic's tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import { LogTruncated, NoOffset } from '@odradek/client/errors';

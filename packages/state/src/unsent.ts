@@ -1,7 +1,7 @@
 /**
- * Holds the changes that an application in a web page has written to a topic but has not yet read back from it. The
- * application computes its state from the topic, and these pending changes are applied on top of that state, oldest
- * first.
+ * Holds the pending changes of a web application that computes its state from a topic. A change is pending from the
+ * moment the application makes it until the application reads it back from the topic. In the meantime, the pending
+ * changes are applied on top of the computed state, oldest first.
  */
 import type { Message } from '@odradek/client';
 

@@ -1,7 +1,7 @@
 /**
- * Writes data to a socket without copying it, for TCP connections and for the server side of WebSocket connections.
- * Writes are batched: the socket is corked at the first write and uncorked at the end of that turn of the event loop
- * (or earlier, see `FlushTime`), so the whole batch is sent with one system call (writev).
+ * Writes data to a socket without copying it. TCP connections and the server side of WebSocket connections use this
+ * class. It corks the socket at the first write, so that consecutive writes are sent together in one system call
+ * (writev). By default, it uncorks the socket at the end of the same turn of the event loop (see `FlushTime`).
  */
 import type { Duplex } from 'node:stream';
 import { sendHighWaterBytes, reportedBytesMin } from './buffer-limits.ts';

@@ -1,7 +1,7 @@
 /**
  * Tests the coordination tree, Odradek's ZooKeeper-like store with nodes, sessions and watches. Also tests the locks
- * and elections that are built on the tree. Apache Kafka has no such tree, so against Kafka the only test is that the
- * client reports the API as unsupported.
+ * and elections that are built on the tree. When the suite runs against Apache Kafka, which has no such tree, it checks
+ * only that operations on the tree fail with `UnsupportedApi`.
  */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Bus } from '@odradek/client';

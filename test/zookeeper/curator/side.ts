@@ -1,8 +1,8 @@
 /**
- * The test suite of Curator, a ZooKeeper client, is used to compare Odradek with ZooKeeper. This file runs the suite
- * against one of the two servers, called a side. The results are kept in .cache/, so you can rerun one side and compare
- * it with the stored results of the other. As in Curator's own build, each test class gets a new JVM, and a failed test
- * is retried up to two times.
+ * Runs the test suite of Curator, a ZooKeeper client, to compare Odradek with ZooKeeper. Each run tests one side of the
+ * comparison: either Odradek or ZooKeeper. The results are kept in .cache/, so you can rerun one side and compare it
+ * with the stored results of the other. As in Curator's own build, each test class gets a new JVM, and a failed test is
+ * retried up to two times.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The interface through which the AMQP server checks logins. The server runs inside either a broker or a gateway in
- * front of a separate Kafka cluster. That broker or gateway provides an implementation for each connection.
+ * The interface through which the AMQP server checks logins. The server runs inside a broker or inside a gateway (a
+ * proxy for a separate Kafka cluster). That broker or gateway provides an implementation for each connection.
  */
 import type { User } from '../store/clients.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Distributes messages among AMQP consumers in round-robin order. A consumer is skipped if its selector (a message
- * filter) does not match, or if it has run out of credit, which is the number of messages that it is ready to receive.
+ * Distributes messages among AMQP consumers in round-robin order. A consumer is skipped if it has no credit, that is,
+ * if it is not ready to receive more messages. It is also skipped if the message does not match the consumer's selector
+ * (a message filter).
  */
 import type { Message } from '../message/message.ts';
 import type { Receiver } from './delivery.ts';

@@ -1,7 +1,7 @@
 /**
- * Opens the AMQP server's dispatchers, which read messages from the brokers and distribute them to consumers. Each
- * dispatcher reads on behalf of one user, so that the brokers can check that user's ACLs. A queue or subscription
- * therefore has one dispatcher per user, shared by all consumers of that user.
+ * Opens the AMQP server's dispatchers, which read messages from topics on the brokers and distribute them to AMQP
+ * consumers. Each dispatcher reads on behalf of one user, so that the brokers can check that user's ACLs. A queue or
+ * subscription therefore has one dispatcher per user, shared by all consumers of that user.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';

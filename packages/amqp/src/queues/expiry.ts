@@ -1,6 +1,7 @@
 /**
- * Moves expired messages from AMQP queues that have no consumers to the dead-letter exchange. Applications rely on this
- * for delayed delivery: they publish a message to a queue that nobody consumes, where it waits until it expires.
+ * When a message expires in an AMQP queue that has no consumers, this module moves it to the dead-letter exchange.
+ * Applications rely on this for delayed delivery: they publish a message to such a queue, where it waits until it
+ * expires.
  */
 import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';

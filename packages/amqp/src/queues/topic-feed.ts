@@ -1,7 +1,7 @@
 /**
- * Reads all records of a topic for an AMQP consumer. The records of each partition arrive in order. If the consumer has
- * a durable subscription, its offsets are stored in a consumer group. Any other consumer begins at a position of its
- * choice, and its offsets are not stored.
+ * Reads all records of a topic for an AMQP consumer. The records of each partition arrive in order. With a durable
+ * subscription, the consumer's offsets are stored in a consumer group. Without one, the consumer chooses where to
+ * start, and its offsets are not stored.
  */
 import { Consumer, type PartitionOffset, type StartingAt } from '@odradek/client';
 import type { TimerHandle } from '@odradek/ports';

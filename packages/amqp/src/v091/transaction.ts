@@ -1,7 +1,7 @@
 /**
  * A transaction on an AMQP 0-9-1 channel. It buffers the messages and acknowledgements that the client sends, until
- * tx.commit arrives. As in RabbitMQ, a commit is not atomic: if the server crashes while committing, only part of the
- * transaction may take effect.
+ * tx.commit arrives. As in RabbitMQ, a commit is not atomic: a server crash during the commit can leave the transaction
+ * partly applied.
  */
 import type { Command } from '../connection/commands.ts';
 import type { Socket } from '../connection/socket.ts';

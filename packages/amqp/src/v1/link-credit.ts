@@ -1,6 +1,6 @@
 /**
- * In AMQP 1.0, a link is a one-way route for messages. This file tracks the credit of a link from the server to a
- * client: the number of messages that the server may still send (AMQP 1.0, part 2, section 2.6.7).
+ * In AMQP 1.0, a link is a one-way route for messages. This file tracks the credit of a link on which the server sends
+ * to a client. The credit is the number of messages that the server may still send (AMQP 1.0, part 2, section 2.6.7).
  */
 import { numberIn, uint } from '../values/value.ts';
 import type { Of } from './frames.ts';

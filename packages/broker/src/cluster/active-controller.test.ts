@@ -1,5 +1,5 @@
 /**
- * Tests that the controller fences a broker that has stopped sending heartbeats, and no other broker. This must hold
+ * Tests that the controller fences a broker if, and only if, the broker has stopped sending heartbeats. This must hold
  * even if the controller's process is suspended for a while, or if its timers always fire late.
  */
 import { silentLogger } from '@odradek/ports';

@@ -6,8 +6,8 @@
  * - requests from the controller about the logs of this broker
  * - Fetch requests from followers
  * - requests to and from transaction coordinators, and requests to share coordinators
- * - client requests that another broker has forwarded. A request is forwarded if only the controller may answer it
- *   (KIP-590), or if clients cannot reach this broker (relay.ts).
+ * - client requests that another broker has forwarded, either because they must go to the controller (KIP-590) or
+ *   because clients cannot reach this broker (relay.ts)
  *
  * These requests arrive on connections that only members of the cluster can open. Each member identifies itself at the
  * start of its connection (peers/hello.ts).

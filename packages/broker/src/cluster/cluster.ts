@@ -1,7 +1,7 @@
 /**
- * Connects a broker to the other members of its cluster. This class manages the connections to them, the broker's
- * registration and heartbeats, and replication. It also runs the controller while this broker leads the metadata
- * quorum. A standalone broker does not use this class.
+ * Connects a broker to the other members of its cluster. `Cluster` manages these connections, registers the broker,
+ * sends its heartbeats, and runs replication. It also runs the controller while the broker leads the metadata quorum. A
+ * standalone broker has no `Cluster`.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Probe, Random } from '@odradek/ports';
 import {

@@ -1,8 +1,8 @@
 /**
  * Forwards the client requests that only the controller can answer, such as CreateTopics (KIP-590). If a request
- * changes the metadata, this broker delays the response until it has applied the change itself, so that the client sees
- * the change in its next request here. While the cluster has no controller, a request waits until one is elected or the
- * request times out.
+ * changes the metadata, the forwarding broker delays the response until its own copy of the metadata contains the
+ * change. The client then sees the change in its next request to that broker. While the cluster has no controller, a
+ * request waits until one is elected or the request times out.
  */
 import { ApiKey, ErrorCode } from '@odradek/protocol';
 import type { Body, Input, Message } from '@odradek/protocol';

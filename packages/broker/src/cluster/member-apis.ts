@@ -4,7 +4,7 @@
  * - requests of the metadata quorum
  * - requests from brokers to the controller
  * - GetReplicaLogInfo, with which the controller asks a broker for the state of its logs
- * - writes and session requests from ZooKeeper clients, which brokers forward to the leader of the metadata quorum
+ * - writes and session requests that a broker forwards from its ZooKeeper clients to the leader of the metadata quorum
  *
  * Members use only one version of each API.
  */

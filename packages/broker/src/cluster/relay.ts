@@ -1,7 +1,7 @@
 /**
  * Relays client requests to a partition leader that clients cannot reach, such as a broker in a browser tab. Clients
- * are told that another, reachable broker is the leader (handlers/current-leader.ts). This stand-in forwards their
- * requests over the connection that the real leader has opened to it.
+ * are told that a reachable broker is the leader (handlers/current-leader.ts). The real leader opens a connection to
+ * this stand-in, which uses the connection to forward the clients' requests.
  */
 import {
   ApiKey,

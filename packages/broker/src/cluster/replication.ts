@@ -1,7 +1,7 @@
 /**
- * Connects this broker's replicas to the rest of the cluster. It runs the fetchers for follower replicas, and sends the
- * ISR changes of leader replicas to the controller. It also tells the replicas which other brokers are fenced or
- * shutting down.
+ * Connects this broker's replicas to the rest of the cluster. The class `Replication` runs the fetchers for follower
+ * replicas, and sends the ISR changes of leader replicas to the controller. It also tells the replicas which other
+ * brokers are fenced or shutting down.
  */
 import type { Clock, Logger, Probe } from '@odradek/ports';
 import { fetchRequest, fetchResponse, nodeId, type NodeId, type Uuid } from '@odradek/protocol';

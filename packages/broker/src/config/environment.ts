@@ -4,7 +4,7 @@
  *
  *   Variable                     Configuration key
  *   ODRADEK_LOG_RETENTION_MS     log.retention.ms
- *   ODRADEK_MAX_GROUPS           odradek.max.groups (the prefix is not repeated in the variable)
+ *   ODRADEK_MAX_GROUPS           odradek.max.groups (the variable does not repeat "odradek")
  *   KAFKA_LOG_RETENTION_MS       log.retention.ms
  *   KAFKA_CFG_LOG_RETENTION_MS   log.retention.ms
  */

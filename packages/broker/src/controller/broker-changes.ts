@@ -1,7 +1,7 @@
 /**
  * Decides how partitions change when a broker joins or leaves. When a broker fails or stops, it is removed from every
- * ISR, and the partitions that it led get new leaders. When a broker returns, it can lead partitions that have no
- * leader.
+ * ISR, and the partitions that it led get new leaders. When a broker returns, it takes over the leaderless partitions
+ * that it is eligible to lead.
  */
 import type { NodeId } from '@odradek/protocol';
 import { elrOf, lastKnownElrOf, offlineOf, type PartitionAssignment } from '@odradek/replication';

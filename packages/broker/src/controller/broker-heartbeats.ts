@@ -1,6 +1,6 @@
 /**
- * Tracks the brokers' heartbeats on the active controller. For each broker, it stores when the session expires, and how
- * far the broker has applied the metadata log. Times come from a monotonic clock, so a change of the system time does
+ * Tracks the brokers' heartbeats on the active controller. A heartbeat extends a broker's session, and reports how far
+ * the broker has applied the metadata log. Session deadlines use a monotonic clock, so a change of the system time does
  * not end any session.
  */
 import type { Clock } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * The part of the controller that changes topics, configurations, ACLs, users and quotas. The controller runs on the
- * leader of the metadata quorum. It checks each request against its own copy of the metadata (the image), and then
- * proposes the change to the quorum. The change is complete once it has been committed and applied to the image.
+ * Handles the controller's changes to topics, configurations, ACLs, users and quotas. The controller runs on the leader
+ * of the metadata quorum. It checks each request against its own copy of the metadata (the image), and then proposes
+ * the change to the quorum. The change is complete once it has been committed and applied to the image.
  */
 import type { Random } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';

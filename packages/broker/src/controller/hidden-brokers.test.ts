@@ -1,7 +1,7 @@
 /**
- * Tests how the controller places replicas when one of the cluster's brokers runs in a browser tab. Such a broker has
- * no listeners, because a tab cannot accept connections. It gets only the replicas that a request explicitly assigns to
- * it.
+ * Tests how the controller places replicas when one of the cluster's brokers runs in a browser tab. A tab cannot accept
+ * connections, so this broker has no listeners. The controller gives it a replica only if a request explicitly asks for
+ * that placement.
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * Converts between the paths that applications use and the paths in the cluster's metadata tree. Applications can store
- * data in this tree as they would in ZooKeeper, but only below "/app", which they see as the root "/". So no
- * application can read or write the cluster's own state.
+ * data in this tree as they would in ZooKeeper, but only below "/app", which they see as the root "/". The cluster's
+ * own state is outside "/app", so no application can read or write it.
  */
 import { APP_LIMITS } from './limits.ts';
 

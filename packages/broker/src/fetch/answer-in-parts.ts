@@ -1,7 +1,7 @@
 /**
- * Streams the answer to one fetch request as several responses, called parts, if the client allows it. A consumer at
- * the end of a log then gets new records as they arrive, without sending a new request each time. The request's time
- * limit and size limits apply to the whole stream, which ends when one of them is reached.
+ * Streams the answer to one fetch request in several parts, if the client allows it. Each part is a fetch response. A
+ * consumer at the end of a log then gets new records as they arrive, without sending a new request each time. The
+ * request's time limit and size limits apply to the whole stream, which ends when one of them is reached.
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';

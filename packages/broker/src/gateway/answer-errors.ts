@@ -1,7 +1,7 @@
 /**
- * A gateway forwards the requests of clients, such as web pages, to a Kafka cluster. To route them, it caches which
- * brokers are the partition leaders and the coordinators. This file detects error codes in the cluster's responses that
- * show this cache to be stale, for example because a partition has a new leader.
+ * A gateway forwards the requests of clients, such as web pages, to a Kafka cluster. To route the requests, it caches
+ * which brokers are the partition leaders and the coordinators. Some error codes show that this cache is stale, for
+ * example because a partition has a new leader. This file detects those codes in the cluster's responses.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * A gateway is a proxy between Kafka clients and a cluster. This file forwards the clients' requests. Depending on its
- * type, a request goes to one arbitrary broker, to all brokers, or to the responsible coordinators. If a broker does
- * not respond, the client gets a retriable error.
+ * A gateway is a proxy between Kafka clients and a cluster. This file forwards a client's request to one arbitrary
+ * broker, to all brokers, or to group or transaction coordinators, depending on the request's type. If a broker does
+ * not respond, the client gets a retriable error. Requests for partition leaders are forwarded by leaders.ts.
  */
 import { ApiKey, ErrorCode, type Message } from '@odradek/protocol';
 import type { Handler, RequestContext } from '../handlers/handler.ts';

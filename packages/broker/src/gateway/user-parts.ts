@@ -1,8 +1,8 @@
 /**
  * A gateway is a proxy between clients and a Kafka cluster. This module creates `UserParts`, the components that send
  * requests to the cluster with one set of credentials. Usually the gateway uses its own credentials, so all clients
- * share one `UserParts` object. If the gateway instead logs in on behalf of its clients, each login has its own
- * `UserParts`.
+ * share one `UserParts` object. If the gateway uses the clients' credentials instead, there is one object for each set
+ * of credentials.
  */
 import type { Clock } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';

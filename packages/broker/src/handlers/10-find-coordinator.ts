@@ -1,7 +1,8 @@
 /**
  * FindCoordinator: returns the broker that coordinates a group, a transactional id, or the state of a share partition.
- * The coordinator is the leader of a partition of __consumer_offsets, __transaction_state or __share_group_state. These
- * topics are created when the first client needs them.
+ * The key in the request is hashed to a partition of __consumer_offsets, __transaction_state or __share_group_state,
+ * respectively. The leader of that partition is the coordinator. Each of these topics is created when a client first
+ * needs it.
  */
 import { parseSharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, findCoordinatorRequest, findCoordinatorResponse } from '@odradek/protocol';

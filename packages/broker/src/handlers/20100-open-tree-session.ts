@@ -1,7 +1,7 @@
 /**
- * OpenTreeSession, an API that Kafka does not have. Odradek offers applications a ZooKeeper-like tree of nodes, called
- * the coordination tree (docs/coordination.md). This request opens a session on that tree. As in ZooKeeper, ephemeral
- * nodes exist until their session ends.
+ * OpenTreeSession: an application opens a session on the coordination tree, Odradek's ZooKeeper-like store
+ * (docs/coordination.md). As in ZooKeeper, the ephemeral nodes that the application creates exist until its session
+ * ends. Kafka does not have this API.
  */
 import { openTreeSessionRequest, openTreeSessionResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

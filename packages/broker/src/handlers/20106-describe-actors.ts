@@ -1,7 +1,7 @@
 /**
- * DescribeActors: an API for inspecting a broker, which Kafka does not have. The main parts of a broker run as XState
- * state machines (actors), and the response reports the current state of each. A client can also ask for the structure
- * of one state machine.
+ * DescribeActors: an API for inspecting a broker. Kafka does not have this API. The main parts of a broker run as
+ * XState state machines (actors), and the response reports the current state of each. A client can also ask for the
+ * structure of one state machine.
  */
 import { describeActorsRequest, describeActorsResponse } from '@odradek/protocol';
 import { describeActors as answer } from '../actors/describe-actors.ts';

@@ -1,7 +1,7 @@
 /**
  * DeleteRecords (KIP-107): deletes the records of a partition before a given offset, by moving the log start offset
- * forward. The request succeeds only after every replica on an unfenced broker has done so, which keeps the records
- * from reappearing when the leader changes.
+ * forward. The request succeeds only after all replicas, except those on fenced brokers, have moved their log start
+ * offsets. This keeps the records from reappearing when the leader changes.
  */
 import { ErrorCode, deleteRecordsRequest, deleteRecordsResponse, offset } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

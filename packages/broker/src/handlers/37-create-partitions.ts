@@ -1,6 +1,7 @@
 /**
  * CreatePartitions: adds partitions to topics. Before the broker responds, it waits until its own replicas of the new
- * partitions have become leaders or followers. So clients can write at once to the partitions that this broker leads.
+ * partitions have become leaders or followers, or until the request's timeout expires. The wait lets a client write to
+ * a new partition as soon as the response arrives, if this broker is the partition's leader.
  */
 import { ErrorCode, createPartitionsRequest, createPartitionsResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';

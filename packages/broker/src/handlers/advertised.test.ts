@@ -1,6 +1,6 @@
 /**
- * Sends a small valid request to every API in every advertised version. The test checks that the response can be
- * decoded and is correct. So the test finds versions that are advertised but not implemented.
+ * Checks that the broker implements every API version that it advertises. The test sends a small valid request in each
+ * version of each API, and checks that the response can be decoded and is correct.
  */
 import { ErrorCode, ZERO_UUID, type Message, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

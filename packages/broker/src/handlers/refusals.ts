@@ -1,6 +1,6 @@
 /**
  * Builds the error response for a refused request of any API. Most APIs have one error code for the whole response.
- * Others have one for each item of the request, such as each topic, and then all items get the same error.
+ * Others have one for each item of the request, such as each topic. For those APIs, all items get the same error.
  */
 import { ApiKey, defaultOf, type ErrorCode, type Message, type fields } from '@odradek/protocol';
 

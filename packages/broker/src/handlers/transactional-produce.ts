@@ -1,6 +1,6 @@
 /**
- * Handles produce requests that belong to a transaction. Before the broker appends the records, the transaction
- * coordinator must confirm that the partitions belong to the transaction (KIP-890). So such a request may have to wait.
+ * Handles produce requests that belong to a transaction. Such a request may have to wait: before the broker appends
+ * records to a partition, the transaction coordinator must confirm that the partition is in the transaction (KIP-890).
  */
 import { BATCH_HEADER_BYTES, BatchView, type Body, type produceRequest } from '@odradek/protocol';
 import type { BrokerServices } from '../services.ts';

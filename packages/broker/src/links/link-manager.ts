@@ -1,7 +1,7 @@
 /**
- * Runs this broker's cluster links, which copy topics from or to another cluster. The manager watches the cluster's
- * metadata, and starts or stops a link when it is created or deleted there. Because links are configured in the
- * metadata, they resume after the broker restarts.
+ * Runs this broker's cluster links, which copy topics from or to another cluster. Links are stored in the local
+ * cluster's metadata, so they resume after the broker restarts. The manager watches this metadata: it starts a link
+ * when the link is created, and stops it when it is deleted.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { BrokerPlugin } from '../broker.ts';

@@ -1,7 +1,7 @@
 /**
  * A link copies topics between this cluster and another one. `LinkRunner` is the interface through which the broker
- * starts a link, and each direction of copying needs its own implementation. The only one so far (copying-link.ts)
- * copies from the other cluster to this one.
+ * starts a link. Each direction of copying needs its own implementation. So far, only copying into this cluster is
+ * implemented (copying-link.ts).
  */
 import type { LinkNode } from '../metadata/nodes.ts';
 import type { BrokerServices } from '../services.ts';

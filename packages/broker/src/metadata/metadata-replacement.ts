@@ -1,7 +1,7 @@
 /**
  * Replaces the damaged metadata log of a quorum member. The damaged log is moved to another folder, where an operator
- * can examine it. The member then starts with an empty log, and copies the log from the other members. The logs of the
- * topics' partitions are not affected.
+ * can examine it. The member then starts with an empty log and fetches the records from the other members. The logs of
+ * the topics' partitions are not affected.
  */
 import { folderOf } from '@odradek/log';
 import type { Random, Volume } from '@odradek/ports';

@@ -1,10 +1,10 @@
 /**
- * A broker can mirror topics, that is, copy them from a source cluster. This file defines the interface through which
- * the class `Mirror` reads from that cluster. `Mirror` sends only ordinary client requests, so the source cluster can
- * treat the broker like any other client.
+ * The class `Mirror` copies topics from a source cluster to a broker. This file defines `MirrorSource`, the interface
+ * through which it reads from that cluster. The interface needs only ordinary client requests, so the source cluster
+ * can treat the broker like any other client.
  *
- * `@odradek/client/mirror-source` implements the interface with Odradek's client library. The program that runs the
- * broker passes this implementation to `Mirror`.
+ * The program that creates a `Mirror` must pass it a `MirrorSource`. `@odradek/client/mirror-source` provides one that
+ * uses Odradek's client library.
  */
 import type { FetchResponse, OffsetForLeaderEpochResponse, Uuid } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';

@@ -5,8 +5,8 @@
  * (feeding.ts).
  *
  * The states show whether the source is reachable, and whether it is still the cluster from which the mirrors were
- * copied. The host, the program that runs the broker, tells the actor when the network is back and when storage is
- * nearly full.
+ * copied. The program that runs the broker, called the host, tells the actor when the network is back and when storage
+ * is nearly full.
  */
 import { fromPromise, setup } from 'xstate';
 

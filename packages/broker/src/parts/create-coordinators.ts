@@ -1,6 +1,6 @@
 /**
  * Creates the coordinators for consumer groups, share groups and transactions. Each coordinator stores its state in an
- * internal topic. It is responsible for a partition of that topic only while this broker is the partition's leader.
+ * internal topic, and is responsible only for those partitions of the topic that this broker currently leads.
  */
 import {
   GroupCoordinator,

@@ -8,7 +8,7 @@
  *     response  int32 correlationId, body
  *     refusal   int32 correlationId, reason in UTF-8: the request could not be handled
  *     farewell  reason in UTF-8: the sender closes the connection
- *     ping      empty: asks whether the other broker still runs (liveness.ts)
+ *     ping      empty: asks whether the other member still runs (liveness.ts)
  *     pong      empty: the response to a ping
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';

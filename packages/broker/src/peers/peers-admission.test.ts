@@ -1,6 +1,6 @@
 /**
  * A broker that runs in a web page presents a token when it connects to a broker on a server. These tests check how the
- * server admits such a connection, and that it sends nothing until it has accepted the token.
+ * server admits such a connection. In particular, the server must send nothing until it has accepted the token.
  */
 import type { Connection } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';

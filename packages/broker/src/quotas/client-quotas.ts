@@ -1,6 +1,6 @@
 /**
- * Measures how much of its quotas each client uses, and calculates how long a client over its quota has to wait. Each
- * broker measures only the requests that it receives itself. Clients without a quota are not measured.
+ * Measures each client's usage against its quotas, and calculates how long a client that exceeds a quota has to wait.
+ * Each broker measures only the requests that it receives itself. Clients without a quota are not measured.
  */
 import type { Clock } from '@odradek/ports';
 import type { MetadataImage } from '../metadata/image.ts';

@@ -1,8 +1,8 @@
 /**
  * Limits the rate at which clients create and delete partitions with CreateTopics, DeleteTopics and CreatePartitions
- * (KIP-599). What happens when a client exceeds its quota depends on the request version. With newer versions, the
- * broker refuses the remaining topics of the request. With older ones, it processes all topics and then throttles the
- * client.
+ * (KIP-599). With newer request versions, the broker accepts the topics of a request in order until the client has
+ * exceeded its quota, and refuses the rest. With older versions, it accepts all topics and then throttles a client that
+ * has exceeded its quota.
  */
 import { ApiKey, ErrorCode, type Message, type Uuid } from '@odradek/protocol';
 import type { Handler } from '../handlers/handler.ts';

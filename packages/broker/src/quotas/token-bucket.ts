@@ -1,7 +1,7 @@
 /**
  * The token bucket that limits how fast a client can create and delete partitions (KIP-599). Each partition costs one
- * token, and the client's quota is the refill rate in tokens per second. A request may overdraw the bucket, but then
- * the next request has to wait.
+ * token, and the client's quota is the refill rate in tokens per second. A request may overdraw the bucket. The client
+ * then has to wait until new tokens have paid off the debt.
  */
 import { WAIT_MS_MAX, type Windows } from './windowed-rate.ts';
 

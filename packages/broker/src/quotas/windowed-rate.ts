@@ -1,6 +1,6 @@
 /**
- * Measures a rate, such as the bytes per second of a client, over the most recent time windows. If the rate is above
- * the quota, this class also calculates how long the client has to wait.
+ * Measures a rate, such as the bytes per second of a client, over the most recent time windows. Also calculates how
+ * long a client that exceeds a quota has to wait.
  */
 
 export interface Windows {

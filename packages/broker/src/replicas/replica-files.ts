@@ -1,7 +1,7 @@
 /**
  * Performs the file operations for a replica's state machine: opening, closing and removing the replica's log, and
- * moving a damaged log to another folder. This class also keeps the log's checkpointed offsets, such as its recovery
- * point, up to date.
+ * moving a damaged log to another folder. `ReplicaFiles` also updates the log's checkpointed offsets, such as its
+ * recovery point.
  */
 import { folderOf, type LogCorruptError, type LogOptions, type PartitionLog } from '@odradek/log';
 import type { Clock, FileEntry, Logger, Volume } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Removes the files of replicas that are no longer assigned to this broker. For each affected topic, the cluster's
- * metadata holds an entry called a pending deletion, which is cleared once those files are gone. If some files cannot
- * be removed, the entry stays, and the broker tries again at its next start.
+ * Removes the files of replicas that are no longer assigned to this broker. The cluster's metadata lists a pending
+ * deletion for each affected topic until those files are gone. If some files cannot be removed, the deletion stays
+ * pending, and the broker tries again at its next start.
  */
 import type { Logger } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';

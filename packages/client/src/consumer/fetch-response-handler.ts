@@ -1,7 +1,7 @@
 /**
  * Processes a consumer's fetch responses, partition by partition, and buffers the records until the application takes
- * them. Depending on the kind of error that a partition reports, the handler looks up the new leader or resets the
- * consumer's position. An error that a retry cannot fix stops the consumer.
+ * them. If the response has an error for a partition, the handler looks up the partition's leader again or resets the
+ * consumer's position, depending on the error. An error that a retry cannot fix stops the consumer.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

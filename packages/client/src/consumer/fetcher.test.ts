@@ -1,8 +1,8 @@
 /**
  * Tests the consumer's fetching in two situations:
  *
- * - A broker holds a fetch request because the requested partitions have no new records. This must not delay a seek, a
- *   resume, or the records of other partitions.
+ * - A broker holds a fetch request because the requested partitions have no new records. The held request must not
+ *   delay seeking, resuming a paused partition, or reading other partitions.
  * - A compression codec cannot be loaded.
  */
 import { describe, expect, it } from 'vitest';

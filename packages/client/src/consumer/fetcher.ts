@@ -1,7 +1,7 @@
 /**
- * Prefetches records for a consumer, which buffers them per partition until the application asks for them. A partition
- * is fetched whenever its buffer has room, either from its leader or from a closer replica that the leader recommends
- * (KIP-392). Normally only one fetch request per broker is in flight.
+ * Prefetches records for a consumer. The records wait in one buffer per partition until the application asks for them.
+ * Whenever a buffer has room, more records are fetched from the partition's leader, or from a closer replica that the
+ * leader recommends (KIP-392). Normally only one fetch request per broker is in flight.
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
- * Decides which offset of a partition may be committed when several records are processed at once. Only the offset of
- * the first unprocessed record is safe. If the consumer committed a later offset and then crashed, the group would skip
- * this record.
+ * Decides which offset of a partition may be committed when several records are processed at once. The highest safe
+ * offset is that of the first unprocessed record. If the consumer committed a later offset and then crashed, the group
+ * would skip this record.
  */
 export class OffsetTracker {
   /** Offsets that were returned, rising. Those before index `#head` are processed. */

@@ -1,9 +1,11 @@
 /**
  * The state machine of a client's session in the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes.
- * As in ZooKeeper, a client's locks and ephemeral nodes belong to its session and end with it. The client renews the
- * session regularly. Opening the session and each successful renewal begin a lease, which lasts for one session
- * timeout. During the lease, the client may rely on its locks. After a failed renewal, however, the client cannot tell
- * whether the session still exists, so it should not rely on the locks until a renewal succeeds.
+ * As in ZooKeeper, a client's locks and ephemeral nodes belong to its session and end with it.
+ *
+ * The client renews the session regularly. A lease of one session timeout begins when the session opens, and again with
+ * each successful renewal. The client may rely on its locks as long as the lease lasts and no renewal fails. After a
+ * failed renewal, the client cannot tell whether the session still exists, so it should not rely on the locks until a
+ * later renewal succeeds.
  */
 import { assign, fromPromise } from 'xstate';
 import { setup } from '../machine.ts';

@@ -1,7 +1,8 @@
 /**
  * Implements watches: subscriptions to changes in the coordination tree, a ZooKeeper-like tree of nodes
  * (docs/coordination.md). The client polls for all of its watches with one long-polling request. Changes are ordered by
- * offset, and each watch remembers how far it has read, so it gets every change once and in order.
+ * their offset in the metadata log, and each watch remembers how far it has read, so it gets every change once and in
+ * order.
  */
 import { ErrorCode, TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 import type { WatchTreeResponse } from '@odradek/protocol';

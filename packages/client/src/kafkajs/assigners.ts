@@ -1,7 +1,7 @@
 /**
- * Implements KafkaJS's interface for partition assigners, through which applications can also add their own. The
+ * Lets Odradek's client use partition assigners that are written for KafkaJS, including an application's own. The
  * built-in round-robin assigner has the same name and encoding as the one in KafkaJS, and computes the same
- * assignments, so consumers of both libraries can be members of the same group.
+ * assignments, so Odradek and KafkaJS consumers can be members of the same group.
  */
 import { Reader, Writer } from '@odradek/protocol';
 import type { Assignor } from '../consumer/assignors/assignor.ts';

@@ -1,7 +1,7 @@
 /**
- * Commits the offsets of the records that a consumer has processed. The consumer commits after each batch, and when the
- * application asks for it. With the options of `run`, the consumer also commits after a given time
- * (`autoCommitInterval`) or a given number of records (`autoCommitThreshold`).
+ * Commits the offsets of the records that a KafkaJS-compatible consumer has processed. By default, the consumer commits
+ * after each batch and when the application asks for it. Options of `consumer.run` can make it also commit after a
+ * given time (`autoCommitInterval`) or a given number of records (`autoCommitThreshold`).
  */
 import type { Consumer } from '../consumer/consumer.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';

@@ -1,6 +1,7 @@
 /**
  * Starts and stops a consumer of the KafkaJS-compatible API, and restarts it after a crash. Each start creates a new
- * `ConsumerRun` (consumer-run.ts), which consumes records until the consumer stops. At most one exists at a time.
+ * `ConsumerRun` (consumer-run.ts), which consumes records until the consumer stops. A consumer has at most one
+ * `ConsumerRun` at a time.
  */
 import type { TimerHandle } from '@odradek/ports';
 import { toAssignors } from './assigners.ts';

@@ -1,7 +1,7 @@
 /**
- * Tracks two offsets for each partition: how far the application has processed it (KafkaJS calls this the resolved
- * offset, see `resolveOffset`), and how far that progress has been committed. As in Kafka, both point to the next
- * record to process.
+ * Tracks two offsets for each partition: how far the application has processed it, and how far that progress has been
+ * committed. KafkaJS calls the first one the resolved offset (see `resolveOffset`). As in Kafka, each offset points
+ * just past the last record that it covers.
  */
 import { groupByTopic, keyOf, partitionKey } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';

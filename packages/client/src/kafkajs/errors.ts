@@ -1,6 +1,6 @@
 /**
- * Defines KafkaJS's error classes. Applications check the names and fields of errors, so both are the same as in
- * KafkaJS. Many of these errors have a `cause`: the original error of Odradek's own client.
+ * Defines KafkaJS's error classes. They have the same names and fields as in KafkaJS, because applications check them.
+ * Many of these errors have a `cause`: the original error of Odradek's own client.
  */
 export interface KafkaJSErrorOptions {
   readonly retriable?: boolean;

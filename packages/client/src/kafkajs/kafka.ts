@@ -1,6 +1,7 @@
 /**
- * The base class of `Kafka` in Odradek's replacement for KafkaJS. Its two subclasses, for Node.js and for browsers,
- * differ in how they open connections and in the class that they use for binary data (`Buffer` or `PortableBuffer`).
+ * Odradek's replacement for KafkaJS has two `Kafka` classes, one for Node.js and one for browsers. This file defines
+ * their base class. The two differ in how they open connections and in the type that they use for binary data (`Buffer`
+ * or `PortableBuffer`).
  */
 import { createAdmin } from './admin.ts';
 import { logLevel } from './constants.ts';

@@ -1,7 +1,7 @@
 /**
  * Measures how long each request takes, so that the client can emit the same network events as KafkaJS, such as
- * `consumer.network.request`. This module wraps each connection and reads the first bytes of every request and
- * response, so the rest of the client needs no code for these events.
+ * `consumer.network.request`. This module wraps each connection, so the rest of the client needs no code for these
+ * events. The wrapper matches responses to requests by reading the correlation id from their first bytes.
  */
 import type { Clock, Connection, ConnectionHandler, Dial } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';

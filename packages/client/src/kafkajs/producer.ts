@@ -1,7 +1,7 @@
 /**
  * Implements KafkaJS's producer API on top of Odradek's own `Producer` class (imported here as `Accumulator`). KafkaJS
  * accepts `acks` and `compression` with each call, but Odradek's class takes them in its constructor. This module
- * therefore creates one instance for each combination that the application uses.
+ * therefore creates a separate `Accumulator` whenever a call uses a new combination of these two options.
  */
 import type { Cluster } from '../cluster.ts';
 import { Producer as Accumulator } from '../producer/producer.ts';

@@ -1,6 +1,6 @@
 /**
- * Lets the original KafkaJS library connect over WebSocket, in Node and in a browser. KafkaJS has the option
- * `socketFactory`, a function that creates its sockets. This module implements such a socket on top of a WebSocket.
+ * Lets the original KafkaJS library connect over WebSocket, in Node and in a browser. This module wraps a WebSocket in
+ * the socket interface that KafkaJS expects from its `socketFactory` option.
  */
 import type { Connection } from '@odradek/ports';
 import { AbortSource } from '../abort-source.ts';

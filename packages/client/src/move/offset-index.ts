@@ -1,10 +1,10 @@
 /**
  * When a topic moves to another cluster (docs/move.md), its records can get different offsets there. `OffsetIndex`
- * translates offsets in the source cluster to offsets in the target cluster.
+ * holds the mapping from offsets in the source cluster to offsets in the target cluster.
  *
- * This mapping is stored in the target cluster, in a separate topic called the index topic. Records are copied in
- * transactions, and each transaction also writes the mapping for its records. So the mapping survives a restart, and
- * does not depend on the copied records, which compaction may remove.
+ * Each transaction that copies records also writes their mapping to the target cluster, so an interrupted move loses
+ * none of the mapping. The mapping is stored in a separate topic, the index topic. If it were stored with the copied
+ * records, compaction could remove parts of it.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

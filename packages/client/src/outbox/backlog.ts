@@ -1,5 +1,5 @@
 /**
- * An outbox keeps records on a local broker until it has delivered them to a remote broker (the server). A `Backlog`
+ * An outbox keeps records on a local broker until they have been delivered to a remote broker (the server). A `Backlog`
  * counts how many records are still pending, how many have been sent, and how many the server has refused.
  */
 import { AbortSource } from '../abort-source.ts';

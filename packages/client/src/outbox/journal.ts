@@ -1,7 +1,7 @@
 /**
  * Reads and writes the journal of an outbox. An outbox (docs/outbox.md) keeps records on a local broker until a sender
- * has uploaded them to a remote cluster, "the server". The journal is a local topic in which the sender saves its
- * state. Every journal record holds the whole state, so the last valid record is enough for recovery.
+ * has uploaded them to a remote cluster. The journal is a local topic in which the sender saves its state. Every
+ * journal record holds the whole state, so the last valid record is enough for recovery.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { AbortSignalLike } from '@odradek/ports';
@@ -112,7 +112,7 @@ async function offsetOf({ local, topic }: JournalSource, timestamp: number): Pro
  *
  * Each record contains the offset that the sender expects for this record. If another sender has written in the
  * meantime, the record gets a higher offset and is invalid. The sender of the invalid record notices this before it
- * sends anything to the server.
+ * sends anything to the remote cluster.
  */
 export class Journal {
   readonly #source: JournalSource;

@@ -1,7 +1,7 @@
 /**
  * The state machine of an outbox's sender (docs/outbox.md). An outbox stores records on a local broker, and the sender
- * uploads them to a remote cluster. That cluster is called the server here. The sender keeps its own state in a local
- * topic (the journal), and repeats three steps:
+ * uploads them to a remote cluster (the server). The sender keeps its own state in a local topic (the journal), and
+ * repeats three steps:
  *
  * 1. It writes a plan to its journal. The plan groups the records into batches (planner.ts).
  * 2. It sends the planned batches to the server.

@@ -1,7 +1,8 @@
 /**
  * An outbox stores records locally until its sender uploads them to a server. The planner decides which records the
- * sender uploads next, and in which batches. It also detects whether the server now belongs to another cluster, has
- * recreated a topic or has lost records, by comparing the server's state with what the sender has recorded (ledger.ts).
+ * sender uploads next, and in which batches. It also compares the server's state with the sender's saved state
+ * (ledger.ts). This reveals whether the server now belongs to another cluster, has recreated a topic or has lost
+ * records.
  */
 import { ErrorCode, errorName } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';

@@ -1,7 +1,7 @@
 /**
  * An outbox stores records locally and uploads them to a remote cluster, "the server". If the server refuses a record,
- * the outbox keeps it, together with the reason, until it is sent again or discarded. This file defines the format in
- * which refused records are stored.
+ * the outbox keeps the record and the reason until the application resends or discards the record. This file defines
+ * the format in which refused records are stored.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';

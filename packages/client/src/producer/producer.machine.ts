@@ -1,9 +1,13 @@
 /**
- * The state machine of a producer. An idempotent producer requests a producer id and epoch before it sends its first
- * batch, and requests a new id if a broker later rejects the current one. A producer that is not idempotent needs no
- * id. When the application closes a producer, the producer drains: it accepts no new records, but still sends the
- * buffered ones. After a fatal error the producer can no longer send. Its state is then called `fenced`, whatever the
- * error was.
+ * The state machine of a producer.
+ *
+ * An idempotent producer requests a producer id and epoch before it sends its first batch, and requests a new id if a
+ * broker later rejects the current one. A producer that is not idempotent needs no id.
+ *
+ * When the application closes a producer, the producer drains: it accepts no new records, but still sends the buffered
+ * ones.
+ *
+ * Any fatal error, not just fencing, puts the producer in the state `fenced`, where it can no longer send.
  */
 import type { Machine } from '../lifecycle.ts';
 

@@ -3,7 +3,7 @@
  * topic that is read through a share group (KIP-932).
  *
  * Applications normally use `Bus.queue` instead, which loads the queue code lazily, on the first read. This file
- * imports it statically, because a dynamic import takes real time and the simulator runs in virtual time.
+ * imports the queue code statically, because a dynamic import takes real time and the simulator runs in virtual time.
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';

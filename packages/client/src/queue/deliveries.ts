@@ -1,7 +1,7 @@
 /**
- * Holds the records that a member of a share group has fetched, in the order of arrival. The records that one response
- * contains for one partition are called a delivery. A delivery is kept until the application has processed all of its
- * records, or until the member loses its acquisition lock on them.
+ * Holds the records that a member of a share group has fetched, in the order of arrival. They are grouped into
+ * deliveries, one for each partition in a fetch response. A delivery is kept until the application has processed all of
+ * its records, or until the member loses its acquisition lock on them.
  */
 import type { Delivery, OnGap, QueueRecord } from './delivery.ts';
 import type { LeaderLink } from './leader-link.ts';

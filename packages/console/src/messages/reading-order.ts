@@ -1,8 +1,9 @@
 /**
- * The web console shows the records of several partitions in one list. This module divides that list into pieces, each
- * with an equal share of every partition: if there are ten pieces, the first one holds the first tenth of every
- * partition. The pieces are computed from offsets alone, so the console can jump to any row without reading the earlier
- * pieces.
+ * The web console shows the records of several partitions in one list. This module divides that list into pieces, so
+ * that the console can jump to any row without reading the earlier pieces.
+ *
+ * The pieces are computed from offsets alone. Each piece holds the same fraction of every partition, for example the
+ * first tenth of each.
  */
 import type { OffsetRange } from '@odradek/client';
 

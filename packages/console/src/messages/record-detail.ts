@@ -1,6 +1,6 @@
 /**
- * Shows one complete record: partition, offset, timestamp, headers, key and value. Fires the event "closed" when the
- * user closes the view, and the event "resend" when the user wants to send the record again.
+ * A console view that shows one complete record: partition, offset, timestamp, headers, key and value. Fires the
+ * event "closed" when the user closes the view, and "resend" when the user wants to send the record again.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

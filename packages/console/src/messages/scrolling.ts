@@ -1,7 +1,7 @@
 /**
- * Computes which rows of a list are visible at a given scroll position. Browsers limit the height of a page (to 17
- * million pixels in Firefox), and a long list can exceed that limit. In that case the page is made shorter than the
- * list, and a position on the page is scaled to a position in the list.
+ * Computes which rows of a list are visible at a given scroll position. Normally, the scrollable area is as tall as all
+ * the rows together. But browsers limit its height (to 17 million pixels in Firefox). For a list that is too long, the
+ * height of the area is capped, and a scroll position is mapped proportionally to a position in the list.
  */
 export const ROW_PX = 28;
 const PAGE_PX_MAX = 15_000_000;

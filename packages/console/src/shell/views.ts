@@ -1,8 +1,7 @@
 /**
  * Lists the views of the console. To add a view:
  *
- * 1. Write an element that extends `View` (shell/view.ts), in its own folder. `this.route` holds the query parameters
- *    and the view's path within the console. The path contains, for example, the name of a topic.
+ * 1. Write an element that extends `View` (shell/view.ts), in its own folder.
  * 2. Use `Loaded` (shell/loaded.ts) for data from the cluster. Use the folder look/ for tables, buttons, fields and
  *    colours. Use the folder elements/ for notices, for dialogs, and for commands that the user can copy.
  * 3. Add the view to the list in this file.
@@ -11,7 +10,10 @@
 import type { ElementClass, View } from './view.ts';
 
 export interface ViewEntry {
-  /** Such as "topics/:topic/messages". ":topic" matches one part of a path. */
+  /**
+   * Such as "topics/:topic/messages". ":topic" matches one part of a path, here the name of a topic. The view finds the
+   * actual path and the query parameters in `this.route`.
+   */
   readonly path: string;
   /** Entries with a title appear in the navigation, in the order of this list. */
   readonly title?: string;

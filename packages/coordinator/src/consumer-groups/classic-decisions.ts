@@ -1,7 +1,7 @@
 /**
- * Decides how the coordinator responds to the classic members of a consumer group. The group uses the new protocol
- * (KIP-848), but its classic members still send JoinGroup and SyncGroup. A consumer group has such members while its
- * clients are upgraded one after another.
+ * While the clients of a consumer group are upgraded one after another, the group already uses the new protocol
+ * (KIP-848), but some members still send JoinGroup and SyncGroup. This module decides how the coordinator responds to
+ * these "classic" members.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';

@@ -7,7 +7,7 @@
  * - A restart of the coordinator does not change the group.
  * - In the end every partition has an owner. All members have the same number of partitions, or some members have one
  *   partition more than the others.
- * - If a new member joins after that, it gets its share. No partition moves from one old member to another.
+ * - If a new member joins after that, it gets its share, and no partition moves from one old member to another.
  */
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Manages one consumer group (KIP-848): its state and the timeouts of its members. When a request changes the group,
  * the change takes effect in memory at once and is appended to __consumer_offsets. The response is sent only after the
- * appended records have been committed.
+ * appended records have been committed, that is, replicated.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Settled } from '../append-queue.ts';

@@ -1,8 +1,8 @@
 /**
  * Manages all consumer groups (KIP-848) that are stored in one partition of __consumer_offsets. Every group has a
- * `ConsumerGroupState` (group-state.ts), which is built from its records in that partition. A group with members also
- * has a `ConsumerGroup` (consumer-group.ts), which runs its state machine, watches the timeouts of its members, and
- * tracks the changes that are not yet committed to the log.
+ * `ConsumerGroupState` (group-state.ts), which is built from the group's records in that partition. A group with
+ * members also has a `ConsumerGroup` (consumer-group.ts), which runs the group's state machine, watches the members'
+ * timeouts, and tracks the changes that are not yet committed to the log.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../group-family.ts';

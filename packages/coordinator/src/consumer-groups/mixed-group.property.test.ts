@@ -1,7 +1,7 @@
 /**
  * Runs random operations on a group whose members use the classic protocol or the new protocol (KIP-848). As members
- * join and leave, the group changes its type several times, between classic group and consumer group. No two members
- * may ever have the same partition. In the end, every partition must have an owner.
+ * join and leave, the group changes its type several times, between classic group and consumer group. The test checks
+ * that no two members own a partition at the same time, and that every partition has an owner at the end.
  */
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@odradek/protocol';

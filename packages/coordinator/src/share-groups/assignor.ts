@@ -1,8 +1,8 @@
 /**
- * Distributes partitions over the members of a share group, like Kafka's simple assignor. Each member gets at least one
- * partition. So if there are more members than partitions, several members share a partition. If all members subscribe
- * to the same topics, the partition counts of any two members differ by at most one. Otherwise, each topic is balanced
- * separately among its subscribers. Members keep their current partitions as far as the balance allows.
+ * Distributes partitions over the members of a share group, like Kafka's simple assignor. If all members subscribe to
+ * the same topics, the partition counts of any two members differ by at most one. If their subscriptions differ, each
+ * topic is balanced separately among its subscribers. Members keep their current partitions as far as the balance
+ * allows. Each member gets at least one partition, so members share partitions when there are too few for everyone.
  */
 import type { Uuid } from '@odradek/protocol';
 import { ascending } from '../consumer-groups/partitions.ts';

@@ -1,10 +1,10 @@
 /**
  * The state machine of one share group (KIP-932) on its group coordinator. As in Kafka, a group with members is always
- * Stable. There is no rebalance, because several members can read the same partition.
+ * Stable. There is no rebalance, because several members can read the same partition. The group's data, such as the
+ * list of members, is in share-group-state.ts.
  *
- * A partition can be assigned to members only after the share coordinator has created a delivery state for it, which
- * records how far the group has read that partition. The group's data, such as the list of members, is in
- * share-group-state.ts.
+ * A delivery state records how far the group has read a partition. The share coordinator must create this state before
+ * the partition can be assigned to members.
  */
 import { setup } from 'xstate';
 

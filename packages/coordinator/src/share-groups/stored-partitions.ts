@@ -3,8 +3,8 @@
  * these partitions, so that their states can be deleted when the group is deleted. The functions in this file query and
  * update that list.
  *
- * Every partition that has a stored state is on the list: it is added before its state is created, and removed only
- * after its state has been deleted.
+ * Every partition that has a stored state is on the list. A partition is added before its state is created, and removed
+ * only after its state has been deleted.
  */
 import type { Uuid } from '@odradek/protocol';
 import { ascending } from '../consumer-groups/partitions.ts';

@@ -1,6 +1,6 @@
 /**
  * Runs asynchronous tasks one at a time. A share group has a delivery state for each partition that it reads, and uses
- * this class to create and delete those states in order. Otherwise a deletion could overlap with a creation and remove
+ * `TaskOrder` to create and delete those states in order. Otherwise a deletion could overlap with a creation and remove
  * the state that was just created.
  */
 export class TaskOrder {

@@ -2,8 +2,6 @@
  * Tracks the delivery state of each record in a share partition (a partition as read by one share group). Consecutive
  * records with the same state are kept as one range, and there are no gaps between the ranges. acquire.ts and
  * acknowledge.ts decide how the states change.
- *
- * A record is "finished" once its final state (acknowledged or archived) has been written to storage.
  */
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';
@@ -24,7 +22,10 @@ export class Deliveries {
     this.#locks = locks;
   }
 
-  /** All records below this offset are finished. */
+  /**
+   * All records below this offset are finished. A record is "finished" once its final state (acknowledged or archived)
+   * has been written to storage.
+   */
   get startOffset(): number {
     return this.#startOffset;
   }

@@ -1,6 +1,7 @@
 /**
- * Interprets errors that occur when a partition's leader stores the delivery state of a share partition. The functions
- * decide whether the leader must stop delivering records, and which error code the group members receive.
+ * For each share group, the leader of a partition stores the delivery state of the records, such as available or
+ * acknowledged. Reading or writing that state can fail. The functions in this file decide whether such an error means
+ * that the leader must stop delivering records to the group, and which error code the members of the group receive.
  */
 import { ErrorCode } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
  * For each share group, the leader of a partition tracks the delivery state of the records, such as available or
- * acknowledged. This file defines the interface through which the leader persists that state. The broker implements it
- * by sending requests to the share coordinator, which may be on another broker.
+ * acknowledged. This file defines the interface through which the leader persists that state. The broker implements the
+ * interface by sending requests to the share coordinator, which may be on another broker.
  */
 import type { ErrorCode, Uuid } from '@odradek/protocol';
 

@@ -1,7 +1,7 @@
 /**
- * Defines a range: consecutive records with the same delivery state. If a member of a share group acquires a million
- * records together, one range represents all of them. So memory use and processing time depend on the number of ranges
- * and not on the number of records.
+ * Defines a range: consecutive records with the same delivery state. The state is kept per range, so memory use and
+ * processing time depend on the number of ranges, not of records. For example, if a member of a share group acquires a
+ * million records together, one range represents all of them.
  */
 import type { Lock } from './locks.ts';
 

@@ -3,7 +3,8 @@
  * members of one share group (KIP-932), and runs on the leader of that partition. The share coordinator stores the
  * delivery state, which says where the group continues to read and which records are already acknowledged.
  *
- * The states `fenced` and `failed` are final. The next fetch creates a new state machine.
+ * Once the state machine reaches `fenced` or `failed`, it stops for good. If a member fetches from the partition after
+ * that, the leader creates a new state machine.
  */
 import type { ErrorCode } from '@odradek/protocol';
 import { assign, setup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
  * A simulated broker for tests of the group coordinator. The broker has topics, and a log for each partition of
- * __consumer_offsets. The log contains the same batches that a real broker would write. Tests can delay or refuse
+ * __consumer_offsets. These logs contain the same batches that a real broker would write. Tests can delay or refuse
  * appends, and restart the broker.
  */
 import { buildBatch, crc32cJs, endTxnMarker, ErrorCode } from '@odradek/protocol';

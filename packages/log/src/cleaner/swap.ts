@@ -6,8 +6,8 @@
  * into place. In the steps below, `<base>` is the base offset of the first old segment.
  *
  * 1. The compacted segment is written to `<base>.log.cleaned` and synced.
- * 2. A list of the old segments is written to the file `compaction-swap`. From this step on, `<base>.log.cleaned` takes
- *    the place of the old segments.
+ * 2. A list of the old segments is written to the file `compaction-swap`. This commits the swap: after a crash, the
+ *    remaining steps are completed when the log is opened again.
  * 3. The old segments are removed, and the bytes of `<base>.log.cleaned` are copied to `<base>.log`.
  * 4. The text "done" replaces the content of `compaction-swap`. Then `<base>.log.cleaned` and `compaction-swap` are
  *    removed.

@@ -1,6 +1,6 @@
 /**
- * A broker's AMQP server reads and writes topics as a Kafka client of its own cluster. This file creates those clients.
- * Each one acts either on behalf of a logged-in AMQP user or as the AMQP server itself.
+ * Creates the Kafka clients through which a broker's AMQP server reads and writes the topics of its own cluster. Each
+ * client acts either on behalf of a logged-in AMQP user or as the AMQP server itself.
  */
 import type { Backend, User } from '@odradek/amqp';
 import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';

@@ -1,7 +1,7 @@
 /**
  * The test suite for all implementations of the storage interface `Volume`. It checks the rules in ../volume.ts. The
- * test file of an implementation calls `volumeContract` with a function that opens a volume. Each file in volume/
- * contains the tests of one subject.
+ * test file of an implementation calls `volumeContract` with a function that opens a volume. The tests themselves are
+ * in volume/, with one file each for appends, reads, crashes and so on.
  */
 import { afterEach, beforeEach, describe } from 'vitest';
 import { testAppends } from './volume/appends.ts';

@@ -1,5 +1,6 @@
 /**
- * Defines the request and response of SaslHandshake (API key 17) in versions 0 and 1. Neither is flexible.
+ * Defines the request and response of SaslHandshake (API key 17) in versions 0 and 1. Neither version uses the flexible
+ * encoding.
  *
  * After a handshake of version 0, the client sends SASL tokens without a request header. After a handshake of version
  * 1, the client sends the tokens in SaslAuthenticate requests (KIP-152).

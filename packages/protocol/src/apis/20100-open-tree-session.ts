@@ -1,9 +1,9 @@
 /**
- * Defines the request and response of OpenTreeSession (API key 20100) in version 0, which is flexible.
+ * Defines the request and response of OpenTreeSession (API key 20100) in version 0, which is flexible. The APIs from
+ * key 20100 on are Odradek's own and are not part of Kafka's protocol.
  *
  * The request opens a client's session in Odradek's coordination tree, which works like ZooKeeper
- * (docs/coordination.md). Clients use the tree for locks, leader elections and group membership. Kafka's protocol has
- * no such requests, so the APIs from 20100 on are Odradek's own.
+ * (docs/coordination.md). Clients use the tree for locks, leader elections and group membership.
  */
 import { errorCode, int32, int64 } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

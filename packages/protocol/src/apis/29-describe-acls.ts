@@ -3,7 +3,7 @@
  *
  * Changes by version:
  *
- * - 1: ACLs for all resources whose names begin with a prefix (KIP-290)
+ * - 1: prefixed ACLs, which apply to all resources whose names begin with a given prefix (KIP-290)
  * - 3: the resource type USER, for the right to create delegation tokens for other users (KIP-373)
  */
 import { array, errorCode, int8, string } from '../schema/fields.ts';

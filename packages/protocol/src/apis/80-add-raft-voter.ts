@@ -1,7 +1,7 @@
 /**
  * Defines the request and response of AddRaftVoter (API key 80) in versions 0 and 1. Both are flexible.
  *
- * New in version 1: the response can be sent before the change is committed (KIP-1186).
+ * New in version 1: the response can be sent before the new set of voters is committed (KIP-1186).
  */
 import { array, boolean, errorCode, int32, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -2,8 +2,8 @@
  * Defines the request and response of WriteShareGroupState (API key 85) in versions 0 and 1. Both versions are
  * flexible.
  *
- * When the delivery states of records change, the leader of the partition sends the new states to the share coordinator
- * (KIP-932). The share coordinator stores the states. Only brokers send this request.
+ * A share group (KIP-932) has a delivery state for each record, such as available or acknowledged. When these states
+ * change, the partition leader sends them to the share coordinator, which stores them. Only brokers send this request.
  */
 import { array, errorCode, int16, int32, int64, int8, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,7 +1,8 @@
 /**
  * Defines the request and response of DeleteShareGroupOffsets (API key 92) in version 0, which is flexible.
  *
- * The request deletes all offsets of a share group for some topics (KIP-932). The group must be empty.
+ * The request names a share group (KIP-932) and a list of topics, and deletes all of the group's offsets for those
+ * topics. The group must be empty.
  */
 import { array, errorCode, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';

@@ -1,6 +1,6 @@
 /**
- * Compares this package with KafkaJS, for API versions that do not use the flexible encoding (KIP-482). This package
- * and KafkaJS must encode a request to the same bytes, and KafkaJS must be able to decode our responses.
+ * Compares `@odradek/protocol` with KafkaJS, for API versions that do not use the flexible encoding (KIP-482). Both
+ * must encode a request to the same bytes, and KafkaJS must be able to decode the responses that Odradek encodes.
  */
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Converts strings to UTF-8 and back in plain JavaScript. TextEncoder and TextDecoder are not used, because they are
- * APIs of Node and browsers, not part of the JavaScript language. The loops are optimized for short names with mostly
- * ASCII characters.
+ * Converts strings to UTF-8 and back in plain JavaScript. The conversion is optimized for short, mostly ASCII strings,
+ * such as names. TextEncoder and TextDecoder are not used, because they are APIs of Node and browsers, not part of the
+ * JavaScript language.
  */
 
 const REPLACEMENT = 0xfffd;

@@ -1,7 +1,7 @@
 /**
  * A small WebAssembly assembler, with which crc32c-wasm.ts builds its module at runtime. This way the repository
- * contains no binary file, and a web page does not have to download one. A page that has a content security policy must
- * allow `wasm-unsafe-eval` to run the module.
+ * contains no binary file, and a web page does not have to download one. If a page has a content security policy, the
+ * module runs only if that policy allows `wasm-unsafe-eval`.
  */
 
 /**

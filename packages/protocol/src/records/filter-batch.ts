@@ -1,7 +1,7 @@
 /**
  * Removes records from one batch during compaction. The remaining records keep their offsets, so the offsets may have
- * gaps. The batch keeps its producer id, producer epoch and sequence numbers. So the broker can still detect duplicates
- * and out-of-order batches after compaction.
+ * gaps. The batch keeps its producer id, producer epoch and sequence numbers, which the broker still needs to detect
+ * duplicates and out-of-order batches.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { BatchView } from './batch-view.ts';

@@ -1,7 +1,7 @@
 /**
  * Updates a producer's record batch with the values that the broker assigns: the base offset, the leader epoch and, if
- * necessary, timestamps. The batch's checksum covers the timestamps but not the other two fields, so it is recalculated
- * only when a timestamp changes.
+ * necessary, timestamps. Of these values, the batch's checksum covers only the timestamps, so setting the other two
+ * does not require a new checksum.
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';

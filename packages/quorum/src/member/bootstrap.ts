@@ -1,6 +1,9 @@
 /**
- * Establishes the initial voter set of a new metadata quorum from the voters listed in the configuration. Normally the
- * voter with the lowest id does this, once all the others have reported that their logs are empty.
+ * Establishes the initial voter set of a new metadata quorum from the voters listed in the configuration. The voter
+ * with the lowest id does this, once all the others have reported that their logs are empty.
+ *
+ * If a cluster has had only one voter and more are added to the configuration, the original voter establishes the voter
+ * set, whatever its id is.
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 import { alignmentOf } from './alignment.ts';

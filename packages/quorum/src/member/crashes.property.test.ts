@@ -1,7 +1,7 @@
 /**
  * Tests that a member of the metadata quorum loses no acknowledged change in a power failure. The test runs one
  * scenario many times, each time cutting the power before a different disk operation and then restarting the member. By
- * default, it tries only every sixth disk operation.
+ * default, only every sixth disk operation is chosen for a power cut. Set TEST_ROUNDS to test all of them.
  */
 import { MemoryDisk, type MemoryOperation } from '@odradek/storage/memory';
 import { everyNth, seededRandom } from '@odradek/ports/testing';

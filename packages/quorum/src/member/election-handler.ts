@@ -1,6 +1,6 @@
 /**
- * Answers Vote, BeginQuorumEpoch and EndQuorumEpoch requests from other members. The member stores a new vote or epoch
- * on the disk before it sends the response. So a crash cannot make a member vote twice in one epoch.
+ * Answers the Vote, BeginQuorumEpoch and EndQuorumEpoch requests that a member of the metadata quorum receives. The
+ * member stores a new vote or epoch on disk before it responds, so a crash cannot make it vote twice in one epoch.
  */
 import {
   ErrorCode,

@@ -1,7 +1,7 @@
 /**
- * A follower in the metadata quorum uses this class to fetch the metadata log from the leader continuously. If the
- * leader is unknown, the class asks the other quorum members who leads. Fetched records are flushed before the next
- * fetch, because the leader treats everything before the fetch offset as stored on the follower's disk.
+ * A follower in the metadata quorum uses a `Fetcher` to keep fetching the metadata log from the leader. If the leader
+ * is unknown, the fetcher asks the other quorum members who leads. Fetched records are flushed before the next fetch,
+ * because the leader treats everything before the fetch offset as stored on the follower's disk.
  */
 import type { Clock, Logger, Random } from '@odradek/ports';
 import {

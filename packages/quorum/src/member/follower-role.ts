@@ -1,6 +1,6 @@
 /**
- * Lets a member of the metadata quorum follow the leader, as a follower or as an observer. If the member does not know
- * the leader, it first asks the other members which of them leads.
+ * Lets a member of the metadata quorum fetch the log from the leader. Both followers and observers do this. If the
+ * member does not know the leader, it first asks the other members which of them leads.
  */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 import { asError } from '../errors.ts';

@@ -4,9 +4,11 @@
  * - writes the record that opens the epoch,
  * - accepts proposals, which are changes of the metadata,
  * - advances the high watermark,
- * - ends a client's ZooKeeper-style session when the client has been silent for too long (session-clock.ts),
  * - resigns when it has lost contact with the majority of the voters (check-quorum.ts),
  * - adds and removes voters (voter-changes.ts).
+ *
+ * Clients can open ZooKeeper-style sessions with the quorum. The leader ends a session when its client has been silent
+ * for too long (session-clock.ts).
  */
 import type { Clock, Crc32c, Logger } from '@odradek/ports';
 import { offset, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';

@@ -34,8 +34,8 @@ export const leader = member.createStateConfig({
       on: { 'epochStart.committed': { guard: isOfThisEpoch, target: 'replaying' } },
     },
     /**
-     * The leader applies the committed records to its metadata in memory. It accepts no proposals yet, because it must
-     * check them against up-to-date metadata.
+     * The leader applies the committed records to its metadata in memory. It accepts no proposed changes yet,
+     * because it must check them against up-to-date metadata.
      */
     replaying: {
       invoke: {
@@ -46,8 +46,8 @@ export const leader = member.createStateConfig({
       },
     },
     /**
-     * The leader accepts proposals and appends them to the log. A proposal takes effect when a majority of the voters
-     * has stored it.
+     * The leader accepts proposed changes and appends them to the log. A change takes effect when a majority of the
+     * voters has stored it.
      */
     active: {
       tags: ['acceptsProposals', 'settled'],

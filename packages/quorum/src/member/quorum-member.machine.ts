@@ -1,15 +1,14 @@
 /**
  * The state machine for a member's role in the metadata quorum, such as leader or follower. The quorum replicates the
- * log of the cluster's metadata. The state machine implements Raft with pre-vote, and has the states of KRaft (KIP-595,
- * KIP-853, KIP-996).
+ * log of the cluster's metadata. The state machine implements Raft with pre-vote, and has the same roles as KRaft
+ * (KIP-595, KIP-853, KIP-996).
  *
  * Voters are the members that elect the leader, and observers only copy the log. An epoch is Raft's term, and has at
- * most one leader. In a pre-vote, a voter asks whether it would be elected, without beginning a new epoch. A proposal
- * is a request to change the metadata.
+ * most one leader. In a pre-vote, a voter asks whether it would be elected, without beginning a new epoch.
  *
  * Invariants:
  *
- * - A vote is written to the disk before it is counted or sent to the candidate.
+ * - A member writes its vote to the disk before it sends the vote, or counts it for its own election.
  * - A new epoch is written to the disk before the member acts in that epoch.
  * - The epoch never decreases, and each candidacy begins a new epoch.
  * - The log is truncated or replaced only in the states `truncating` and `installingSnapshot`.

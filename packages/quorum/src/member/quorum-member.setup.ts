@@ -1,7 +1,7 @@
 /**
  * A quorum member runs an XState state machine. This file defines the machine's guards, actions, delays and actors. The
- * states of the machine are in quorum-member.electing.ts, quorum-member.leading.ts and quorum-member.following.ts.
- * quorum-member.machine.ts combines these states.
+ * machine itself is assembled in quorum-member.machine.ts, from the states in quorum-member.electing.ts,
+ * quorum-member.leading.ts and quorum-member.following.ts.
  */
 import { assign, fromPromise, setup } from 'xstate';
 import { leaderEpoch, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';

@@ -1,7 +1,6 @@
 /**
  * Stores snapshots of the cluster's metadata on disk. A quorum member keeps its two latest snapshots, and all of the
- * metadata log that follows the older one. If the newer snapshot is damaged, the member can therefore recover from the
- * older one and the log.
+ * metadata log that follows the older one. This lets the member recover even if the newer snapshot is damaged.
  */
 import type { Crc32c, Logger, Volume } from '@odradek/ports';
 import { leaderEpoch, offset, type Offset } from '@odradek/protocol';

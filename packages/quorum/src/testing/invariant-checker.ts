@@ -7,7 +7,8 @@
  *   CommittedKept       all members commit the same batches, and a new leader has every committed batch
  *   CommittedDurable    a majority of the voters has every committed batch on its disk
  *   CommitInOwnEpoch    a leader advances the high watermark only to a record of its own epoch
- *   NeverBackInTime     while a member runs, its high watermark and the offsets that it applies or reports never fall
+ *   NeverBackInTime     while a member runs, its high watermark never falls, and neither do the offsets that it
+ *                       applies or announces to its listeners
  *   CheckQuorum         a leader resigns within `LEASE_MS` if no majority can reach it
  *   SameTree            at the same offset, all members have identical copies of the metadata tree
  *

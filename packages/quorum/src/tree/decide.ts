@@ -1,7 +1,7 @@
 /**
  * Checks whether a multi-operation can be applied to the metadata tree, which holds the state of the cluster. A
  * multi-operation is a list of operations, as in ZooKeeper: either all of them take effect or none. If the check
- * passes, the result contains the changes as records for the metadata log. replay.ts applies the records to the tree.
+ * passes, `decide` turns the operations into records for the metadata log. replay.ts applies the records to the tree.
  */
 import { offset, utf8Length, type Offset } from '@odradek/protocol';
 import { TREE_LIMITS } from '../limits.ts';

@@ -1,7 +1,7 @@
 /**
  * Computes the changes that turn one state of the cluster's metadata (a ZooKeeper-like tree) into another state. A
- * member of the quorum needs these changes when it replaces its tree with a snapshot. The snapshot contains only the
- * new state, but the callbacks that watch the tree expect a list of changes.
+ * member of the metadata quorum needs these changes when it replaces its tree with a snapshot. The snapshot contains
+ * only the new state, but the callbacks that watch the tree expect a list of changes.
  */
 import type { TreeChange, TreeNode } from './node.ts';
 import { ROOT } from './path.ts';

@@ -2,8 +2,9 @@
  * A fetcher (`LeaderFetcher`) replicates partitions from one other broker, which is their leader, like a replica
  * fetcher thread in Kafka. It fetches all these partitions together, with one Fetch request at a time.
  *
- * A partition is fetchable unless it is backing off after an error, is throttled by a replication quota, or must flush
- * its log first. The state machine decides when to fetch, and leader-fetcher.ts sends the requests.
+ * This state machine decides when to fetch, and leader-fetcher.ts sends the requests. Requests are sent only while at
+ * least one partition is fetchable. A partition is fetchable unless it is backing off after an error, is throttled by a
+ * replication quota, or must flush its log first.
  */
 import { fromPromise, setup } from 'xstate';
 import type { NodeId } from '@odradek/protocol';

@@ -1,7 +1,7 @@
 /**
  * Checks that records are copied correctly in a simulation. The simulated clients use transactions to copy each record
- * of one source partition to every partition of a target topic. So each partition of the target topic must contain
- * exactly one copy of each record, in the original order.
+ * of one source partition to every partition of a target topic. In each target partition, a read_committed consumer
+ * must see exactly one copy of each record, in the original order.
  */
 import type { History } from './history.ts';
 

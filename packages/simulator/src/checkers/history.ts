@@ -1,7 +1,7 @@
 /**
  * Stores the operations of the clients in a simulation run, and their results. Each new result is compared with the
- * earlier ones, and the first contradiction stops the run. A run that is not stopped has a final check: a client reads
- * the whole log of each partition, and final-log.ts checks these logs.
+ * earlier ones, and the first contradiction stops the run. If there is no contradiction, the run ends with a final
+ * check: a client reads the whole log of each partition, and final-log.ts checks these logs.
  */
 import type { Scheduler } from '../time/scheduler.ts';
 

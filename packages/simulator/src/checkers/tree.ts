@@ -1,8 +1,8 @@
 /**
  * Checks that operations on the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes, are linearizable:
- * clients must get the same results as from a single copy of the tree. Every write to the tree has an offset in a log,
- * and these offsets give the order of the writes. Each operation is checked as soon as it completes, so the simulation
- * stops at the first error.
+ * clients must get the same results as from a single copy of the tree. The checker takes the order of the writes from
+ * their offsets in the tree's log. Each operation is checked as soon as it completes, so the simulation stops at the
+ * first error.
  */
 import type { History } from './history.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Lists the known bugs for share groups (Kafka's queues, KIP-932). Tests insert these bugs into Odradek on purpose, to
- * check that the simulator finds each of them. known-bug.ts explains how the bugs were chosen.
+ * Defines bugs that tests insert into Odradek on purpose, to check that the simulator finds each of them. The bugs in
+ * this file affect share groups (Kafka's queues, KIP-932). known-bug.ts explains how they were chosen.
  */
 import type { KnownBug } from './known-bug.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Simulates a client of the coordination tree, Odradek's equivalent of ZooKeeper's tree of nodes. The client writes
- * unique values, reads them, and takes a lock from time to time. After each write, it directly tells the other
- * simulated clients to read the same node, and they must not see an older value.
+ * unique values, reads them, and takes a lock from time to time. After each write, it uses a callback to make the other
+ * simulated clients read the same node. They must not see an older value.
  */
 import { Coordination, TreeRefused } from '@odradek/client/coordination';
 import type { TreeCheck } from '../checkers/tree.ts';

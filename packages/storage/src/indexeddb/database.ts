@@ -1,6 +1,7 @@
 /**
- * Manages the connection to the IndexedDB database in which a broker stores its files. All writes go through this
- * class, which provides fencing: once another web page has taken over the database, writes by the previous owner fail.
+ * Manages the connection to the IndexedDB database in which a broker stores its files. All writes go through the class
+ * `Database`, which provides fencing: once another web page has taken over the database, writes by the previous owner
+ * fail.
  */
 import { VolumeError } from '@odradek/ports';
 import type { IDBPDatabase, StoreNames } from 'idb';

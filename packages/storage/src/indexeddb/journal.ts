@@ -1,7 +1,7 @@
 /**
  * A journal that speeds up appends when a broker stores its files in IndexedDB. Appending directly to a file
- * (extents.ts) takes several IndexedDB requests, whereas appending to the journal takes only one. The journal's
- * contents are also kept in memory. When the journal is full, a single transaction moves them to the files.
+ * (extents.ts) takes several IndexedDB requests, whereas appending to the journal takes only one. When the journal is
+ * full, a single transaction moves its contents to the files. Until then, reads use a copy of the journal in memory.
  */
 import { appendBytes, concat } from './extents.ts';
 import { ignoreRejection, type WriteTransaction } from './schema.ts';

@@ -1,6 +1,7 @@
 /**
- * Appends to a file and truncates it, in the order of the calls. Only one write runs at a time. Appends that arrive
- * during a write are combined in the next write. So callers do not have to combine small appends.
+ * Queues the append and truncate operations on a file, and runs them in order. Only one write runs at a time. Appends
+ * that arrive during a write are combined in the next write, so callers do not have to combine small appends
+ * themselves.
  */
 import type { VolumeError } from '@odradek/ports';
 import { appendFailedError, growthError } from '../volume-errors.ts';

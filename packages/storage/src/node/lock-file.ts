@@ -1,7 +1,7 @@
 /**
- * Locks a data folder, so that only one process uses it. The lock is a file that contains only the process id of the
- * owner, so `kill -9 $(cat odradek.pid)` works. When the owner has ended, another process can take over the lock file
- * (take-lock.ts).
+ * Locks a data folder, so that only one process uses it. The lock is a file, named odradek.pid by default. It contains
+ * only the owner's process id, so `kill -9 $(cat odradek.pid)` works. When the owner has ended, another process can
+ * take over the lock file (take-lock.ts).
  */
 import { join } from 'node:path';
 import {

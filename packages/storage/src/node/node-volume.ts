@@ -2,8 +2,8 @@
  * Implements `Volume`, the interface through which a broker accesses its files, on top of a folder in the file system.
  * A file's name is its path relative to this folder.
  *
- * The folder also holds a lock file, which marks it as in use, and may hold temporary files ('~…'). These files cannot
- * be listed or opened through the volume. The same applies to any file with an invalid name.
+ * Some files in the folder cannot be listed or opened through the volume: the lock file that marks the folder as in
+ * use, temporary files ('~…'), and any other file whose name `isFileName` rejects.
  */
 import { join, resolve as resolvePath } from 'node:path';
 import {

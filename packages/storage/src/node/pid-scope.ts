@@ -1,9 +1,8 @@
 /**
  * When a broker finds that its data folder is locked, it uses the process id of the lock's owner to check whether the
- * owner is still running. But a process id is valid only within a scope: one machine until it reboots and, on Linux,
- * one PID namespace. For example, two brokers in different containers may share a folder and both have process id 1.
- * This module identifies the scope of a process, so that the broker can tell whether it is in the same scope as the
- * owner.
+ * owner is still running. But a process id is valid only within a scope: one boot of one machine and, on Linux, one PID
+ * namespace. For example, two brokers in different containers may share a folder and both have process id 1. This
+ * module identifies the scope of a process, so that the broker can tell whether it is in the same scope as the owner.
  */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, uptime } from 'node:os';

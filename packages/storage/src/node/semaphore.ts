@@ -1,8 +1,9 @@
 /**
- * Limits how many tasks run at the same time. Waiting tasks start in the order in which they were passed to `run`. The
- * broker's file storage (the volume) uses this class for operations that open a file or a folder for a short time. Each
- * operation needs a file descriptor, and thousands of operations may be requested at once. Without a limit, the process
- * could run out of file descriptors.
+ * A semaphore that limits how many tasks run at the same time. Waiting tasks start in the order in which they were
+ * passed to `run`.
+ *
+ * The broker's file storage uses the semaphore for operations that briefly open a file or a folder. Thousands of these
+ * may be requested at once, so without a limit the process could run out of file descriptors.
  */
 export class Semaphore {
   readonly #runningMax: number;

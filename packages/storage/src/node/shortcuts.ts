@@ -3,7 +3,7 @@
  * thousands of partitions at startup. They use synchronous system calls to avoid the cost of a promise per call.
  *
  * Each fast path handles only the common case. If it returns undefined or throws, the caller falls back to the
- * asynchronous file API, and reports any errors from there.
+ * asynchronous file API. Only errors of that API are reported.
  */
 import type * as nodeFs from 'node:fs';
 

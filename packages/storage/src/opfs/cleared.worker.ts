@@ -1,6 +1,6 @@
 /**
- * A worker for testing what happens to open files when the browser's storage is cleared. It writes some files, then
- * waits for a message from the test page, which clears the storage in the meantime. It then tries further file
+ * A worker for testing what happens to open files when the browser's storage is cleared. The worker writes some files
+ * and waits. The test page then clears the storage and sends a message. On that message, the worker tries further file
  * operations and reports the result of each.
  */
 import { openOpfsVolume } from './index.ts';

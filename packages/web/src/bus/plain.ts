@@ -1,8 +1,8 @@
 /**
- * Checks that a message can be stored as JSON, and throws if the conversion would silently change it. The check is for
- * Odradek's durable replacement for BroadcastChannel (channel.ts), which stores its messages as JSON. The browser's own
- * BroadcastChannel also accepts values that JSON cannot represent, such as maps, dates, buffers, and arrays that
- * contain `undefined`.
+ * Odradek's durable replacement for BroadcastChannel (channel.ts) stores its messages as JSON. Unlike the browser's own
+ * BroadcastChannel, it therefore cannot carry values such as maps, dates, buffers, or arrays that contain `undefined`.
+ * `assertPlain` throws if a message contains such a value, so that the conversion to JSON does not silently change the
+ * message.
  */
 export function assertPlain(value: unknown, place = 'the message', above: readonly object[] = []) {
   const refuse = (what: string): never => {

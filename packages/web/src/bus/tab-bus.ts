@@ -1,7 +1,7 @@
 /**
- * Defines `TabBus`, the client through which a browser tab uses the local broker that all tabs share. It extends `Bus`,
- * the general client class of packages/client, in two ways: it creates topics on first use, and it adds methods such as
- * `publish` and `flush` for sending records to a remote server.
+ * Defines `TabBus`, the client through which a tab uses the broker that runs in the browser and is shared by all tabs.
+ * `TabBus` extends `Bus`, the general client class of packages/client, in two ways: it creates topics on first use, and
+ * it adds methods such as `publish` and `flush` for sending records to a remote server.
  */
 import { Bus, toRecord } from '@odradek/client';
 import type {

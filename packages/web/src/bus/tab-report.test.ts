@@ -1,7 +1,7 @@
 /**
  * Tests the broker status that a browser tab reports to the application. All tabs share one broker, which runs in the
- * web worker of the leading tab. When another tab takes over, the former leader's broker may still be stopping, and its
- * problems must no longer be reported.
+ * web worker of the leading tab. A tab that has lost the leadership must no longer report problems of the broker that
+ * it ran, even if that broker is still stopping.
  */
 import type { BusStatus } from '@odradek/client';
 import { expect, it } from 'vitest';

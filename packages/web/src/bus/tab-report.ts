@@ -2,8 +2,8 @@
  * Gives a web page a status report on three things: the page's client, the browser's storage, and the broker that all
  * tabs share. React, Svelte and XState can observe the report through `subscribe` and `getSnapshot`.
  *
- * The broker runs in the worker of one tab, the leading tab. The other tabs cannot see the broker's status directly, so
- * the leading tab broadcasts it to them.
+ * Each tab has a web worker, but only the worker of one tab, the leading tab, runs the broker. The other tabs cannot
+ * see the broker's status directly, so the leading tab broadcasts it to them.
  */
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot, BusStatus } from '@odradek/client';

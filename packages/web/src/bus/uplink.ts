@@ -1,7 +1,7 @@
 /**
- * Forwards a web page's published records to a remote server. Every tab first appends its records to the outbox, a log
- * that is stored in the browser. One elected tab (sender-election.ts) sends them from there to the server. This module
- * is loaded only if the page passes the `upstream` option to `openBus`.
+ * When a web page publishes records, this module forwards them to a remote server. Every tab first appends its records
+ * to the outbox, a log that is stored in the browser. One elected tab (sender-election.ts) sends them from there to the
+ * server. The module is loaded only if the page passes the `upstream` option to `openBus`.
  */
 import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';

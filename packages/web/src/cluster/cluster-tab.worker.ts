@@ -1,7 +1,7 @@
 /**
- * If browser tabs share a cluster of brokers, each tab runs this file in a web worker. The workers of the tabs elect
- * one of themselves to run the cluster. The elected worker starts an additional worker for each broker, and connects
- * clients to the brokers. Tabs that share a single broker use tab.worker.ts instead.
+ * If browser tabs share a cluster of brokers, each tab runs this file in a web worker. One of these workers is elected
+ * to run the cluster. It starts an additional worker for each broker, and connects clients to the brokers. Tabs that
+ * share a single broker use tab.worker.ts instead.
  */
 import { expose } from 'comlink';
 import type { Connection } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * The entry point `odradek/broker` for Cloudflare's runtime (workerd). This module runs a broker in a Durable Object,
- * or in the memory of a Cloudflare Worker. The broker cannot listen on a port there, so the application passes
- * WebSocket requests to the broker.
+ * The entry point `odradek/broker` for Cloudflare's runtime (workerd). It runs a broker in a Cloudflare Worker or a
+ * Durable Object. The broker cannot listen on a port there, so the application passes WebSocket requests to it. The
+ * broker keeps its data in memory, unless it is given the storage of a Durable Object.
  */
 import { Broker, parseBrokerConfig } from '@odradek/broker';
 import { connect, type Bus, type ClientHost, type ConnectOptions } from '@odradek/client';

@@ -1,7 +1,7 @@
 /**
- * In a browser, a broker runs in a Web Worker. This file is used when an application bundles Odradek from source, in
- * which case the application's bundler also builds the worker's script. The prebuilt `odradek` package uses
- * worker-from-package.ts instead.
+ * In a browser, a broker runs in a Web Worker. When an application bundles Odradek from source, this file leaves it to
+ * the application's bundler to build the worker's script. The prebuilt `odradek` package uses worker-from-package.ts
+ * instead.
  */
 
 /**

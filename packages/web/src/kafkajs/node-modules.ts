@@ -1,7 +1,6 @@
 /**
  * The parts of Node's modules that KafkaJS 2.2.4 uses. When KafkaJS is bundled for a web page, this file replaces
- * `events`, `util`, `zlib`, `crypto`, `net` and `tls`. KafkaJS uses `net` and `tls` only if the application passes no
- * `socketFactory`.
+ * `events`, `util`, `zlib`, `crypto`, `net` and `tls`.
  */
 import { PageBuffer } from './buffer.ts';
 
@@ -86,6 +85,7 @@ export function unzip(bytes: Uint8Array, settle: Callback): void {
 export const randomBytes = (size: number): PageBuffer =>
   crypto.getRandomValues(PageBuffer.alloc(size) as PageBuffer & Uint8Array<ArrayBuffer>);
 
+/** A stub for `net` and `tls`. KafkaJS uses these modules only if the application passes no `socketFactory`. */
 export const connect = (): never => {
   throw new Error(
     'a page cannot open TCP connections: pass webSocketSocketFactory() to KafkaJS as socketFactory',

@@ -1,6 +1,7 @@
 /**
- * Starts the mirror, which copies topics from a server to the broker in this browser. The mirror's code is loaded only
- * after that broker has started, so a page can immediately read what was copied earlier, even when it is offline.
+ * Starts the mirror, which copies topics from a server to the broker in this browser. The broker starts first, without
+ * waiting for the mirror's code to load. This lets a page read previously copied records immediately, even when it is
+ * offline.
  */
 import type { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';

@@ -1,7 +1,7 @@
 /**
- * Connects a browser tab to the brokers that all tabs share. These brokers run in the worker of one tab, and that
- * worker is called the leader. When the leader changes or stops sending heartbeats, this module closes the tab's
- * connections, and the tab's Kafka client reconnects.
+ * Connects a browser tab to the brokers that all tabs share. Each tab has a web worker, and one of these workers is
+ * elected as the leader, which runs the brokers. When the leader changes or stops sending heartbeats, this module
+ * closes the tab's connections, and the tab's Kafka client reconnects.
  */
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';

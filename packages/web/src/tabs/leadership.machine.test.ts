@@ -1,6 +1,7 @@
 /**
- * Tests the election of the leading tab for a worker that is closed while it steals the lock from a silent leader. The
- * worker must not start a broker afterwards, and must not keep the lock.
+ * Tests how a browser tab takes over the broker when the leading tab goes silent. The tab's worker steals the leader's
+ * Web Lock and then starts the broker. If the worker is closed while it waits for the lock, it must neither start the
+ * broker nor keep the lock.
  */
 import { describe, expect, it } from 'vitest';
 import { createActor, fromPromise, waitFor } from 'xstate';

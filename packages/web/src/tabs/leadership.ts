@@ -1,8 +1,8 @@
 /**
  * Each browser tab has a worker, and the workers elect a leader that runs the broker for all tabs. The leader is the
- * worker that holds a Web Lock. A state machine (leadership.machine.ts) decides when this worker tries to become the
- * leader, and this file implements its actions: taking the lock, sending heartbeats, and starting and stopping the
- * broker.
+ * worker that holds a Web Lock. In each worker, a state machine (leadership.machine.ts) decides when to try to become
+ * the leader. This file implements the machine's actions: taking the lock, sending heartbeats, and starting and
+ * stopping the broker.
  */
 import { sharingStates } from '@odradek/ports';
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';

@@ -1,7 +1,7 @@
 /**
- * Odradek's brokers can act as ZooKeeper servers. This file implements the role of the ZooKeeper leader, which runs on
- * the broker that leads the metadata quorum. It executes "calls" (calls.ts): the operations that brokers forward to it,
- * such as writes and session renewals.
+ * Odradek's brokers can act as ZooKeeper servers. This file implements the ZooKeeper leader, which runs on the broker
+ * that leads the metadata quorum. Brokers forward operations such as writes and session renewals to the leader, which
+ * executes them. A forwarded operation is a "call" (calls.ts).
  */
 import { MalformedFrame, utf8Decode } from '@odradek/protocol';
 import { QuorumError, type Proposal, type SessionId, type TreeChange } from '@odradek/quorum';

@@ -1,7 +1,7 @@
 /**
  * Deletes expired ZooKeeper nodes: container nodes that have lost their last child, and nodes whose time to live has
- * passed. Only the leader of the metadata quorum deletes nodes. But any server may become the leader, so every server
- * keeps a list of the nodes that can expire.
+ * passed. Only the server that leads the metadata quorum performs this cleanup. But any server may become the leader,
+ * so every server keeps a list of the nodes that can expire.
  */
 import type { TreeChange, TreeNode } from '@odradek/quorum';
 import type { ZooKeeperOptions } from '../options.ts';

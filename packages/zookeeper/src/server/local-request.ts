@@ -1,6 +1,6 @@
 /**
- * Declares the types for ZooKeeper requests that a broker answers locally, from its own copy of the znodes. The broker
- * has this copy because znodes are stored in the same tree as the cluster's metadata.
+ * A broker can act as a ZooKeeper server. It has its own copy of the znodes, because they are stored together with the
+ * cluster's metadata. This file declares the types for the requests that the broker answers locally, from that copy.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';

@@ -1,7 +1,7 @@
 /**
  * Keeps a ZooKeeper client's session alive. The leader of the metadata quorum expires any session that is not renewed
- * within its timeout. While the client is active, the server to which it is connected uses this class to send renewals
- * to the leader.
+ * within its timeout. So the server that holds the client's connection sends renewals to the leader while the client is
+ * active.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { callOf, CallKind, REJECTED } from '../leader/calls.ts';

@@ -1,6 +1,7 @@
 /**
- * The page that main.mjs measures: a table with many rows in TanStack DB. The page stores the rows either in an Odradek
- * topic or in a SQLite database in the browser. The SQLite variant uses TanStack DB's own persistence layer.
+ * The web page for the benchmark in main.mjs. The page queries and updates a TanStack DB collection with many rows. It
+ * stores the rows either in an Odradek topic or in a SQLite database in the browser. The SQLite variant uses TanStack
+ * DB's own persistence layer.
  */
 import { openBus } from '@odradek/web/bus';
 import { topicCollection } from '@odradek/state/tanstack-db';

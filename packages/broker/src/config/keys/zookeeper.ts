@@ -1,6 +1,6 @@
 /**
  * A broker can run an embedded server for ZooKeeper clients. This file defines the `zookeeper.*` settings of that
- * server. They are not the settings with the same prefix that Kafka 3 used to connect to ZooKeeper.
+ * server. Kafka 3 also has `zookeeper.*` settings, but those are different: they configure its connection to ZooKeeper.
  */
 import { atLeast, between, int, list, password, string } from '../key.ts';
 

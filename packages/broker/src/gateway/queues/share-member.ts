@@ -1,8 +1,6 @@
 /**
- * A gateway is a proxy between clients and a Kafka cluster. This class handles the gateway's work for one member of a
- * share group. When the member fetches, the gateway sends a fetch to every broker that leads one of the member's
- * partitions, and responds as soon as one of them returns records. The responses of the other brokers are kept for the
- * member's next fetch.
+ * A gateway is a proxy between clients and a Kafka cluster, and appears to its clients as the leader of all partitions.
+ * A `ShareMember` forwards the fetches and acknowledgements of one share group member to the real leaders.
  */
 import type { Clock } from '@odradek/ports';
 import {
@@ -82,7 +80,13 @@ export class ShareMember {
     return outcomes.flat();
   }
 
-  /** Resolves when a leader has records, or when the time is over. */
+  /**
+   * Fetches from all leaders of the member's partitions. If the member wants fewer records than there are leaders, the
+   * leaders take turns.
+   *
+   * Resolves as soon as one leader returns records, or when the time is over. The other leaders' responses are kept for
+   * the member's next fetch.
+   */
   async fetch(plan: FetchPlan, version: number): Promise<Response['responses']> {
     const wanted = new Map<NodeId, PartitionId[]>();
     for (const id of this.#partitions.values()) {

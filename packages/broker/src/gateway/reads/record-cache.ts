@@ -1,6 +1,7 @@
 /**
- * A gateway is a proxy between Kafka clients and a cluster. It caches fetched records in memory, in units called chunks
- * (chunk.ts). This class limits the size of that cache by evicting the least recently used chunks.
+ * Limits the size of a gateway's record cache. A gateway is a proxy between Kafka clients and a cluster. It keeps
+ * fetched records in memory, in units called chunks (chunk.ts). When the cache grows too large, the least recently used
+ * chunks are evicted.
  */
 import type { Chunk } from './chunk.ts';
 

@@ -1,7 +1,7 @@
 /**
- * A gateway is a proxy between WebSocket clients and a Kafka cluster. This class lets the clients that read the same
- * partition share the gateway's fetches. Records fetched for one client are cached for a while and served to the
- * others. Clients that are waiting for new records share a single fetch request to the cluster (tail.ts).
+ * A gateway is a proxy between WebSocket clients and a Kafka cluster. When several clients read the same partition, a
+ * `SharedPartition` lets them share the gateway's fetches. Records fetched for one client are cached for a while and
+ * served to the others. Clients that are waiting for new records share a single fetch request to the cluster (tail.ts).
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';

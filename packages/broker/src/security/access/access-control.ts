@@ -1,7 +1,7 @@
 /**
  * Checks a client's access rights before its request reaches the handler. A request can be allowed in part. For
  * example, if a Produce request names two topics and the client may write to only one, the handler sees only that
- * topic, and this class adds an error for the other one to the response.
+ * topic. `AccessControl` then completes the response with an error for the other topic.
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { ApiKey, ErrorCode, type CreateAclsRequest, type Message } from '@odradek/protocol';

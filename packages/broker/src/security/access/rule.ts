@@ -1,7 +1,7 @@
 /**
  * Defines the interface `AccessRule`, and functions that combine such rules. A rule authorizes a request before the
- * API's handler sees it. If the request has several parts, for example one per topic, the rule passes on only those
- * that the client is authorized for, and answers the others with an error. table.ts lists the rules of all APIs.
+ * API's handler sees it. If the request has several parts, for example one per topic, the rule forwards only the
+ * authorized parts to the handler, and answers the others with an error. table.ts lists the rules of all APIs.
  */
 import { ErrorCode, ZERO_UUID, type Message, type Uuid } from '@odradek/protocol';
 import type { Refusal } from '../../handlers/refusals.ts';

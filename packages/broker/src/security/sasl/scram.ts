@@ -1,7 +1,7 @@
 /**
  * The mechanisms SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677): client and broker prove to each other that they
- * know the password, without sending it. For an unknown user, the broker performs the same steps as for a wrong
- * password. So a client cannot find out which users exist.
+ * know the password, without sending it. A login with an unknown user name goes through the same steps as a login with
+ * a wrong password, so that a client cannot find out which users exist.
  */
 import type { Cryptography } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';

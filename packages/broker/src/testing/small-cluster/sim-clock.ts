@@ -1,7 +1,6 @@
 /**
- * A simulated clock. Instead of waiting, each call to `step` advances the time to when the next timer is due, and runs
- * that timer. Timers that are due at the same time run in the order in which they were set, so a simulation can be
- * repeated exactly.
+ * A simulated clock that never waits: `step` jumps to the due time of the next timer and runs that timer. Timers that
+ * are due at the same time run in the order in which they were set, so a simulation can be repeated exactly.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 

@@ -1,8 +1,8 @@
 /**
- * Implements a distributed lock with ZooKeeper's recipe. Each process that requests the lock creates a ticket: a node
- * in Odradek's coordination tree, like an ephemeral sequential znode in ZooKeeper. The process whose ticket has the
- * lowest number holds the lock. Each waiting process watches only the ticket before its own, so a release wakes only
- * one process.
+ * Implements a distributed lock with ZooKeeper's recipe. Each process that requests the lock creates a numbered ticket
+ * in Odradek's coordination tree. A ticket is like an ephemeral sequential znode in ZooKeeper. The process whose ticket
+ * has the lowest number holds the lock. Each waiting process watches only the ticket before its own, so a release wakes
+ * only one process.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import { throwIfAborted } from '../../retry.ts';

@@ -1,7 +1,7 @@
 /**
  * Part of the test suite for implementations of `Connection`. The other tests in this folder run twice, once with each
- * end of a connection as the sender. The tests in this file run only once, because the direction does not matter to
- * them, for example when both ends send at the same time.
+ * end of a connection as the sender. The tests in this file do not depend on the direction, so they run only once. In
+ * one of them, for example, both ends send at the same time.
  */
 import { expect, it } from 'vitest';
 import type { Connection } from '../../transport.ts';
