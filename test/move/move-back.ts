@@ -1,8 +1,9 @@
 /**
- * A helper for tests that have moved a topic from Odradek to another cluster with `odradek move`, and have stopped the
- * original broker. `moveBack` brings the topic back as docs/move.md describes: it starts a new Odradek broker, which
- * copies the topic through a cluster link (`odradek link`). Meanwhile, producers and consumers keep using the topic
- * through a gateway, which is a proxy for Kafka clients.
+ * Test helper that moves a topic from another cluster back to Odradek, as docs/move.md describes.
+ *
+ * `moveBack` starts a new Odradek broker, which copies the topic from the other cluster (`odradek link`). During the
+ * copy, the test's producers and consumers still use the other cluster through a gateway (a proxy). In the end, the new
+ * broker takes over the gateway's port.
  */
 import type { Cluster } from '@odradek/client';
 import { createLink, describeLinks, promoteLink, type LinkInfo } from '@odradek/client/links';
