@@ -4,14 +4,17 @@
 //
 // If no packages are named, it checks those that have changed since REV (by default HEAD). --all includes the slow unit
 // tests. The exit code is 1 if a check fails, and 2 for invalid arguments.
-import { parseArgs } from 'node:util';
+import { parseArguments } from './arguments.mjs';
 import { areas, changedPaths } from './check/areas.mjs';
 import { skippedTests } from './check/slow-tests.mjs';
 import { checkTypes, projectsOf, sourceProjects } from './check/types.mjs';
 import { runUnitTests } from './check/unit-tests.mjs';
 
 const startedMs = performance.now();
-const { values, positionals } = readArguments();
+const { values, positionals } = parseArguments({
+  options: { since: { type: 'string' }, all: { type: 'boolean', default: false } },
+  allowPositionals: true,
+});
 const since = values.since ?? 'HEAD';
 const changed = readChanges();
 const chosen = choose();
@@ -75,17 +78,6 @@ function choose() {
 function readChanges() {
   try {
     return changedPaths(since);
-  } catch (error) {
-    return refuse(error.message);
-  }
-}
-
-function readArguments() {
-  try {
-    return parseArgs({
-      options: { since: { type: 'string' }, all: { type: 'boolean', default: false } },
-      allowPositionals: true,
-    });
   } catch (error) {
     return refuse(error.message);
   }

@@ -3,6 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parseSync } from 'rolldown/utils';
+import { commentsByEnd, textOfComment } from './doc-comments.mjs';
 
 /** Properties whose children may have the name of a state, but are not states. */
 const NOT_STATES = new Set(['actions', 'actors', 'after', 'context', 'delays', 'guards', 'on']);
@@ -25,7 +26,7 @@ export function machineComments(file) {
       .filter(({ isMatch }) => isMatch)
       .toSorted((a, b) => b.length - a.length || b.isProperty - a.isProperty)[0]?.text;
   const header = /^\/\*\*([\s\S]*?)\*\//.exec(readFileSync(file, 'utf8'));
-  return { header: header === null ? undefined : textOf(header[1]), commentOf };
+  return { header: header === null ? undefined : textOfComment(header[1]), commentOf };
 }
 
 /**
@@ -42,11 +43,7 @@ function matchOf(names, path) {
 function documentedNames(file) {
   const code = readFileSync(file, 'utf8');
   const { program, comments } = parseSync(file, code);
-  const commentAt = new Map(
-    comments
-      .filter(({ type, value, start }) => type === 'Block' && value.startsWith('*') && start > 0)
-      .map(({ value, end }) => [end + code.slice(end).search(/\S/), value.slice(1)]),
-  );
+  const commentAt = commentsByEnd(code, comments);
   const found = [];
   const visit = (node, outer) => {
     if (node === null || typeof node !== 'object') return;
@@ -76,5 +73,5 @@ function nameOf(node) {
     : undefined;
 }
 
-const textOf = (comment) => comment.replaceAll(/^[ \t]*\* ?/gm, '').trim();
-const firstParagraphOf = (comment) => textOf(comment).split('\n\n')[0].replaceAll(/\s+/g, ' ');
+const firstParagraphOf = (comment) =>
+  textOfComment(comment).split('\n\n')[0].replaceAll(/\s+/g, ' ');

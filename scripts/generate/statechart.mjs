@@ -148,16 +148,12 @@ function stateTable(states, commentOf) {
   );
 }
 
-/** Creates the section about the transitions, actions and tasks that belong to the whole machine. */
+/** Creates the section about the transitions that belong to the whole machine. */
 function machineWide(root) {
   const targetOf = ({ target }) =>
     target?.map(({ path }) => code(path.join('.'))).join(', ') ?? '(the state does not change)';
   const rows = new Map(transitionsOf(root).map((it) => [labelOf(it), targetOf(it)]));
-  const details = Object.entries(DETAILS)
-    .filter(([, of]) => of(root) !== '')
-    .map(([heading, of]) => `\nThe whole state machine (${heading}): ${of(root)}.\n`)
-    .join('');
-  if (rows.size === 0) return details;
+  if (rows.size === 0) return '';
   return `
 ## Events in any state
 
@@ -165,5 +161,5 @@ The diagram does not show these transitions. They apply until the state machine 
 has its own transition for one of these events, that transition takes precedence.
 
 ${table(['event', 'next state'], [...rows])}
-${details}`;
+`;
 }

@@ -1,6 +1,7 @@
 // Parses the type declarations (.d.ts) of one entry point of the package `odradek`, for the API reference. The result
 // contains each exported item, its comment, and the types to which the item refers.
 import { parseSync } from 'rolldown/utils';
+import { commentsByEnd, textOfComment } from '../doc-comments.mjs';
 
 /**
  * Returns `{ exported, declared }`. `exported` maps exported names to local names. `declared` has all declarations by
@@ -118,26 +119,9 @@ function visit(node, see) {
   for (const value of Object.values(node)) visit(value, see);
 }
 
-/** Returns the doc comments by the position of the code that follows them. */
-function commentsByEnd(code, comments) {
-  const byEnd = new Map();
-  for (const { type, value, end } of comments)
-    if (type === 'Block' && value.startsWith('*')) {
-      const next = end + /^\s*/.exec(code.slice(end, end + 200))[0].length;
-      byEnd.set(next, value);
-    }
-  return byEnd;
-}
-
 /** Returns the comment in front of a position as `{ doc, tags }`. Tags are `{ name, text }`. */
 function commentBefore({ comments }, start) {
-  const text = (comments.get(start) ?? '')
-    .replace(/^\*/, '')
-    .split('\n')
-    .map((line) => line.replace(/^\s*\* ?/, ''))
-    .join('\n')
-    .trim()
-    .replaceAll(/\{@link ([^}]+)\}/g, '`$1`');
+  const text = textOfComment(comments.get(start) ?? '').replaceAll(/\{@link ([^}]+)\}/g, '`$1`');
   const [doc = '', ...rest] = text.split(/^@(?=\w)/m);
   const tags = rest.map((tag) => {
     const [, name, text] = /^(\w+)\s*([\s\S]*)$/.exec(tag);

@@ -1,6 +1,6 @@
 /**
- * AddPartitionsToTxn: asks the transaction coordinator to add partitions to a producer's transaction. Who sends the
- * request depends on the producer's version (KIP-890):
+ * AddPartitionsToTxn: asks the transaction coordinator to add partitions to a producer's transaction. The sender of
+ * the request depends on the producer's version (KIP-890):
  *
  * - An older producer sends it before writing to a partition. When the records arrive, the partition leader sends the
  *   request too, but only to verify that the partition was added.

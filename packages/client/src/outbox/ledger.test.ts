@@ -1,7 +1,7 @@
 /**
  * An outbox stores records locally, and its sender uploads them to a server. This file tests the ledger, which holds
- * the sender's state. Whatever the server answers, each record must get exactly one result (sent or refused), and the
- * records of each partition must stay in order.
+ * the sender's state. Each record must get exactly one result (sent or refused), and the records of each partition must
+ * stay in order. Both rules must hold for any sequence of server responses.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
