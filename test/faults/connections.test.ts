@@ -127,17 +127,29 @@ describe('a WebSocket connection', () => {
 const residentMiB = (): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))![1]) / 1024;
 
+/**
+ * Opens connections in batches, and resolves when the broker has accepted all of them. One large burst would overflow
+ * the listen backlog. The broker would then accept some connections seconds after the client has seen them open.
+ */
+async function openIdle(count: number): Promise<Socket[]> {
+  const open: Socket[] = [];
+  while (open.length < count) {
+    const batch = Array.from({ length: Math.min(200, count - open.length) }, () =>
+      connectTcp(broker.kafka.port, broker.kafka.host).on('error', () => {}),
+    );
+    await Promise.all(batch.map((socket) => once(socket, 'connect')));
+    // The broker accepts connections in order, so an answer on a later connection shows that it has accepted the batch.
+    expect(await isServed()).toBe(true);
+    open.push(...batch);
+  }
+  return open;
+}
+
 describe('idle connections', () => {
   it('need little memory and do not delay others, and those above max.connections are closed', async () => {
     expect(await isServed()).toBe(true);
     const before = residentMiB();
-    const open: Socket[] = [];
-    for (let i = 0; i < IDLE_CONNECTIONS; i++) {
-      const socket = connectTcp(broker.kafka.port, broker.kafka.host);
-      socket.on('error', () => {});
-      open.push(socket);
-    }
-    await Promise.all(open.map((socket) => once(socket, 'connect')));
+    const open = await openIdle(IDLE_CONNECTIONS);
     const startedAt = performance.now();
     expect(await isServed()).toBe(true);
     expectWithin(
@@ -146,7 +158,9 @@ describe('idle connections', () => {
       1_000,
     );
     expect(residentMiB() - before).toBeLessThan(RESIDENT_MIB_PER_1000_CONNECTIONS);
-    const more = Array.from({ length: 600 }, () =>
+    open.push(...(await openIdle(400)));
+    // The limit is 1,500, so 100 of these connections are too many.
+    const more = Array.from({ length: 200 }, () =>
       connectTcp(broker.kafka.port, broker.kafka.host),
     );
     let closed = 0;
