@@ -1,4 +1,4 @@
-// Tests what a script prints for `--help` and for a wrong option.
+// Tests what arguments.mjs prints for `--help` and for a wrong option. The tests run simulate.mjs as a sample script.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-// Tests that the page of a state machine shows the right comment for each state, and that a state without a comment is
-// reported.
+// Tests that the documentation page of a state machine shows the right comment for each state, and that a state without
+// a comment is reported.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Creates docs/api.md and docs/api/*.md, which describe everything that the package exports. The descriptions come from
-// the package's type declarations.
+// Creates docs/api.md and docs/api/*.md, which describe everything that the npm package `odradek` exports. The
+// descriptions come from the package's type declarations.
 import { declarationsOf, updateTypes } from '../package/declarations.mjs';
 import { NODE_ENTRIES, PAGE_ENTRIES } from '../package/entries.mjs';
 import { GENERATED, table } from './markdown.mjs';

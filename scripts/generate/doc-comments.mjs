@@ -1,4 +1,4 @@
-// Finds the doc comments in parsed source code, for the API reference and the pages of the state machines.
+// Finds the doc comments in parsed source code, for the API reference and the documentation of the state machines.
 
 /** Returns the doc comments by the position of the code that follows them. */
 export function commentsByEnd(code, comments) {

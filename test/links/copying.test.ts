@@ -1,6 +1,6 @@
 /**
  * Tests cluster links. A link runs in a broker, and copies topics and the committed offsets of consumer groups from
- * another cluster (the source) to the broker's own cluster.
+ * another cluster to the broker's own cluster.
  */
 import { createLink, deleteLink, describeLinks } from '@odradek/client/links';
 import { inlineFiles } from '@odradek/node';

@@ -1,6 +1,6 @@
 /**
- * Tests that a broker and the command `odradek` never reveal the passwords and keys of their configuration. These
- * secrets must not appear in logs, in other output, or in responses.
+ * Tests that a broker and the command `odradek` never reveal the passwords and private keys in their configuration.
+ * These secrets must not appear in logs, in other output, or in responses.
  */
 import { spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * Lists the installed browsers in which Vitest can run tests. For each browser, it gives a function that creates a
- * provider, which Vitest uses to start that browser.
+ * Lists the installed browsers in which Vitest can run tests. Each entry is a function that creates a Vitest browser
+ * provider. Vitest uses the provider to start the browser.
  */
 import { playwright } from '@vitest/browser-playwright';
 import type { BrowserProviderOption } from 'vitest/node';

@@ -1,4 +1,7 @@
-/** Reads a partition from its log start offset to its high watermark, and checks every batch. */
+/**
+ * Reads a partition from its log start offset to its high watermark. Checks that every batch has the right checksum and
+ * that the offsets increase.
+ */
 import type { Crc32c } from '@odradek/ports';
 import { ErrorCode, batchesIn, isCrcValid, type BatchView } from '@odradek/protocol';
 import { fetchOnce, nameOf, offsetOf } from './steps.ts';

@@ -1,6 +1,6 @@
 /**
- * Shows the mouse pointers of the other people on the demo's board. Also sends the position of this page's pointer, so
- * that the other people see it.
+ * The demo is a board with cards that several people share. This element shows the other people's mouse pointers on the
+ * board, and sends them the position of this page's pointer.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
  * Collects cluster data that the client's `Admin` class does not provide, such as feature versions. Values that a
- * broker does not report are undefined.
+ * broker does not report are `undefined`.
  */
 import type { Cluster, ClusterInfo, QuorumInfo, TopicMetadata } from '@odradek/client';
 import { apiVersionsRequest, apiVersionsResponse } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Reads and writes cluster.properties, a file in the data folder of a development cluster. It records the cluster's
- * layout: the number of brokers, their ports and their configuration.
+ * Reads and writes cluster.properties, the file that records the layout of a development cluster: the number of
+ * brokers, their ports and their configuration. The file is in the cluster's data folder.
  */
 import { join } from 'node:path';
 import { votersOf } from './cluster-layout.ts';

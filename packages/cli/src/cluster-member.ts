@@ -1,6 +1,6 @@
 /**
  * Lets `odradek up` restart a single broker of a development cluster. The broker's options are read from the cluster's
- * data folder, so that it listens on the same addresses as before.
+ * data folder, so that the broker listens on the same addresses as before.
  */
 import { basename, dirname } from 'node:path';
 import { readLayout } from './cluster-layout-file.ts';

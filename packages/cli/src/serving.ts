@@ -1,6 +1,6 @@
 /**
- * Helpers for the commands that run a server: `odradek up`, `odradek gateway` and `odradek amqp`. One helper creates
- * the logger, and the other keeps the server running until the process receives a signal.
+ * Two helpers for the commands that run a server (`odradek up`, `odradek gateway` and `odradek amqp`). One creates the
+ * logger, and the other keeps the server running until the process receives a signal.
  */
 import { createNodeLogger } from '@odradek/node';
 import type { RunningBroker } from '@odradek/node';

@@ -1,6 +1,6 @@
 /**
- * Prints rows as a table or as JSON. To make tables easy to process with `grep` and `awk`, they have no borders, and
- * their columns are separated by at least two spaces.
+ * Prints rows as a table or as JSON. Tables have no borders and at least two spaces between columns, so they are easy
+ * to process with `grep` and `awk`.
  */
 import stringWidth from 'string-width';
 import { printMessage } from './messages.ts';

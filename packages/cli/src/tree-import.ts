@@ -1,5 +1,5 @@
 /**
- * `odradek tree import`: copies the nodes of a running ZooKeeper into Odradek's coordination tree, which works like
+ * `odradek tree import`: copies the znodes of a running ZooKeeper into Odradek's coordination tree, which works like
  * ZooKeeper's tree.
  */
 import { importZooKeeperTree } from '@odradek/node';

@@ -1,6 +1,6 @@
 /**
  * Retries a call that has failed. The pause between attempts grows with each failure, up to a limit. The caller can
- * stop waiting with an AbortSignal.
+ * use an AbortSignal to cancel further attempts.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ClientClosed, isRetriable } from './errors.ts';

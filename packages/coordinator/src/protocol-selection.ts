@@ -1,5 +1,5 @@
 /**
- * Selects one of the protocols that the members of a classic group list in their JoinGroup requests. For consumers,
+ * Selects the protocol of a classic group from those that its members offer in their JoinGroup requests. For consumers,
  * each of these protocols is an assignor, such as `range`.
  */
 import type { Protocol } from './member.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the last bytes of a small file from a `Volume`, the broker's file storage. If the volume has no `readEnd`
- * method, this function reads the whole file and returns its end.
+ * Reads the last bytes of a small file from a `Volume`, the broker's file storage. Uses the volume's `readEnd` method
+ * if it has one, and otherwise reads the whole file and returns its end.
  */
 import type { Volume } from '@odradek/ports';
 

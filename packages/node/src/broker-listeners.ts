@@ -1,6 +1,6 @@
 /**
- * Opens the listeners on which a broker accepts TCP or WebSocket connections. A gateway, which forwards client requests
- * to a Kafka cluster, opens its listeners in the same way.
+ * Opens the listeners on which a broker or a gateway accepts TCP or WebSocket connections. A gateway forwards client
+ * requests to a Kafka cluster.
  */
 import { hostname, networkInterfaces } from 'node:os';
 import {

@@ -1,6 +1,6 @@
 /**
- * With the SASL mechanism OAUTHBEARER, a client logs in with a signed token (JWT, RFC 7519). These settings tell the
- * broker how to verify the token.
+ * With the SASL mechanism OAUTHBEARER, a client logs in with a signed token (JWT, RFC 7519). The settings in
+ * `TokenChecks` tell the broker how to verify the token.
  */
 export interface TokenChecks {
   /** The address of the keys that may sign tokens (JWKS, RFC 7517): https:, http: or file:. */

@@ -1,6 +1,5 @@
 /**
- * Defines what the metadata log stores about a partition: the replicas, the ISR, the leader and the epochs. This data
- * is called the partition's registration.
+ * Defines `PartitionAssignment`, a partition's registration in the metadata log: its replicas, ISR, leader and epochs.
  */
 import type { LeaderEpoch, NodeId } from '@odradek/protocol';
 

@@ -1,6 +1,6 @@
 /**
- * Contains one request for each API, for access-matrix.test.ts. The requests are independent: none of them changes
- * anything that another request needs.
+ * Contains one request for each API. access-matrix.test.ts sends these requests to check which ACLs a client needs.
+ * The requests are independent: none of them changes anything that another request needs.
  */
 import { ZERO_UUID, type Uuid } from '@odradek/protocol';
 import { batchOf } from '../../support/batches.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs tests of Curator, a Java client library for ZooKeeper. Each call starts a new JVM and runs selected tests from
- * one test class, with a time limit for each test.
+ * Runs tests of Curator, a Java client library for ZooKeeper. Each call of `runInJvm` starts a new JVM and runs
+ * selected tests from one test class, with a time limit for each test.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** Holds messages in their original order until dispatcher.ts can give them to an AMQP consumer. */
+/**
+ * Holds messages from a queue or a topic until dispatcher.ts can give them to an AMQP consumer. The messages stay in
+ * the order in which the server took them.
+ */
 import type { Delivery } from './delivery.ts';
 
 export class WaitingMessages {

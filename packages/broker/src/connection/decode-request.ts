@@ -1,4 +1,7 @@
-/** Decodes a request and finds its handler. Throws MalformedFrame when the broker cannot answer the request. */
+/**
+ * Decodes a request and finds its handler. Throws MalformedFrame if the request cannot be decoded, or if the broker
+ * does not support its API or version. ApiVersions requests are accepted in any version (see `versionOf`).
+ */
 import { ApiKey, MalformedFrame, decode, decodeRequestHeader } from '@odradek/protocol';
 import { UNSUPPORTED_API_VERSIONS, type Handler } from '../handlers/handler.ts';
 import { REQUEST_SLOTS_MAX } from '../limits.ts';

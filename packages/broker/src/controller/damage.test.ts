@@ -1,5 +1,5 @@
 /**
- * Tests three brokers whose disks fail or have corrupt data. No acknowledged record may be lost, and the damaged
+ * Tests disk failures and corrupt data in a cluster of three brokers. No acknowledged record may be lost, and a damaged
  * replica must recover.
  */
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Finds the items of a request, such as topics, whose name occurs more than once. Like Kafka, the broker refuses these
- * items and processes the others.
+ * Finds the topics or other items that a request names more than once. Like Kafka, the broker refuses these items and
+ * processes the rest.
  */
 export const splitDuplicates = <T>(
   items: readonly T[],

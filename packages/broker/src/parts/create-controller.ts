@@ -1,7 +1,8 @@
 /**
- * Creates the broker's `Controller`, which changes topics and configurations in the cluster's metadata. For a
- * standalone broker, this file also creates the `ClusterController`, which elects partition leaders and manages
- * reassignments.
+ * Creates the broker's `Controller`, which changes topics and configurations in the cluster's metadata.
+ *
+ * A separate class, `ClusterController`, elects partition leaders and manages reassignments. A broker in a cluster
+ * creates it in cluster/local-controller.ts, and a standalone broker creates it here.
  */
 import type { QuorumMember } from '@odradek/quorum';
 import { createClusterController } from '../cluster/create-cluster-controller.ts';

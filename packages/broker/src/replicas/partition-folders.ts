@@ -1,6 +1,6 @@
 /**
- * Operations on the folder of a partition whose log is not open: listing its files, finding out which topic it belongs
- * to, and removing it.
+ * Works on a partition's folder while the partition's log is not open: lists the files, reads the topic id, and removes
+ * the folder.
  */
 import { decodePartitionMetadata } from '@odradek/log';
 import type { FileEntry, Volume } from '@odradek/ports';

@@ -1,6 +1,6 @@
 /**
- * A partition goes offline when the broker runs out of disk space or file descriptors. This class periodically tries to
- * write a test file, and reopens the affected partitions once that succeeds.
+ * A partition goes offline when the broker runs out of disk space or file descriptors. `Shortages` periodically tries
+ * to write a test file, and reopens the affected partitions once that succeeds.
  */
 import type { Clock, Logger, Random, TimerHandle, Volume } from '@odradek/ports';
 import type { ReplicaKey } from '@odradek/replication';

@@ -1,5 +1,5 @@
 /**
- * Defines the TypeScript types for access control entries (ACLs). Operations, resource types and permissions have the
+ * Defines the TypeScript types for access control lists (ACLs). Operations, resource types and permissions have the
  * same numeric codes as in Kafka's protocol.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Lets the share coordinator append and delete records in __share_group_state, the internal topic that holds the state
- * of share groups. The coordinator can only write to the partitions that this broker leads.
+ * of share groups. A write to a partition of this topic fails unless the local broker is its leader.
  */
 import type { AppendedRecords, ShareStateHost } from '@odradek/coordinator';
 import { ErrorCode, offset } from '@odradek/protocol';

@@ -1,6 +1,6 @@
 /**
- * Implements the consumer of the KafkaJS API with Odradek's own consumer. The methods in this file check their
- * arguments, and delegate the work to classes such as `ConsumerLifecycle` and `ConsumerSubscription`.
+ * Implements KafkaJS's consumer API on top of Odradek's own consumer. The methods in this file check their arguments,
+ * and delegate the work to classes such as `ConsumerLifecycle` and `ConsumerSubscription`.
  */
 import { ConsumerLifecycle } from './consumer-lifecycle.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET, consumerEvents } from './constants.ts';

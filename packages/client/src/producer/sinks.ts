@@ -1,4 +1,4 @@
-/** Settles the promises of `send` and `flush` when the records are acknowledged or have failed. */
+/** Settles the promises of a producer's `send` and `flush` calls when their records are acknowledged or have failed. */
 import type { Sink } from './partition-queue.ts';
 
 /** Where a record was written. */

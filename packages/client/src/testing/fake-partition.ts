@@ -1,4 +1,4 @@
-/** A partition of the fake broker. The partition stores its batches in an array. */
+/** A partition that stores its batches in an array. The client's tests use it through fake-broker.ts. */
 import {
   BatchView,
   ErrorCode,

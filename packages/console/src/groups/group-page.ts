@@ -1,6 +1,6 @@
 /**
- * Shows one group of any type. The page lists the members with their partitions, and the lag of each partition. A chart
- * shows the lag of each topic over time.
+ * The web console's page for one group, such as a consumer group or a share group. It lists the members with their
+ * partitions, and the lag of each partition. A chart shows the lag of each topic over time.
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';

@@ -1,6 +1,6 @@
 /**
- * Reads the given offset ranges from a topic's partitions. If retention deletes some of these records before they are
- * read, they are skipped without an error.
+ * Reads the given offset ranges from a topic's partitions. If retention deletes records before they are read, they are
+ * skipped without an error.
  */
 import { BrokerError, readRanges } from '@odradek/client';
 import type { Bus, ReadRangesOptions, ReadRecord } from '@odradek/client';

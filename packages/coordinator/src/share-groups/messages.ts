@@ -1,4 +1,4 @@
-/** Short aliases for the protocol package's types of share group requests and responses. */
+/** Short aliases for the request and response types of the share group APIs in `@odradek/protocol`. */
 import type {
   alterShareGroupOffsetsResponse,
   deleteShareGroupOffsetsResponse,

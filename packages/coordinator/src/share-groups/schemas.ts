@@ -1,6 +1,6 @@
 /**
- * Defines the schemas of the records in which share groups (KIP-932) are stored in __consumer_offsets. The schemas are
- * the same as in Kafka.
+ * Defines the schemas of the records that store share groups (KIP-932) in __consumer_offsets. The schemas are the same
+ * as in Kafka.
  */
 import { array, int8, int32, int64, message, string, uuid } from '@odradek/protocol/schema';
 

@@ -1,6 +1,6 @@
 /**
- * Throttles log compaction so that it does not delay requests, and interrupts it when a more urgent operation is
- * waiting for the log.
+ * Throttles log compaction so that it does not delay requests. Also interrupts compaction when a more urgent operation
+ * is waiting for the log.
  */
 import { STEP_MS_MAX } from '../limits.ts';
 import { nextTurn } from '../log-state.ts';

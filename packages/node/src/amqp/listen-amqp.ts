@@ -1,6 +1,6 @@
 /**
- * Opens a TCP listener for AMQP clients. It is used both by brokers and by the AMQP gateway, which is an AMQP server in
- * front of a separate Kafka cluster.
+ * Opens a TCP listener for AMQP clients. This module is used both by brokers and by the AMQP gateway, which is an AMQP
+ * server in front of a separate Kafka cluster.
  */
 import type { Connection, Listener, Logger } from '@odradek/ports';
 import { listenTcp } from '@odradek/transport/tcp';

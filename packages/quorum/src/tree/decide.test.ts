@@ -1,6 +1,6 @@
 /**
- * Tests operations on the metadata tree, which holds the cluster's state: which operations are accepted, which are
- * refused, and how the accepted ones change the tree.
+ * Tests which operations on the metadata tree are accepted, which are refused, and how the accepted ones change the
+ * tree. The metadata tree holds the cluster's state.
  */
 import { offset, utf8Encode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * The state that a follower keeps for each partition that it fetches from a leader, such as the back-off after an
- * error. The fetching itself is done by `LeaderFetcher`.
+ * Defines a follower's fetch state for one partition, such as the back-off after an error. `LeaderFetcher` does the
+ * actual fetching from the leader.
  */
 import type { LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '../partition-replica.machine.ts';

@@ -1,6 +1,6 @@
 /**
- * Tests the simulator's checkers. They must report every violation of a rule, such as the loss of a record. They must
- * also accept correct behaviour.
+ * Tests the simulator's checkers. They must report every rule violation, such as the loss of a record. They must also
+ * accept correct behaviour.
  */
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../time/scheduler.ts';

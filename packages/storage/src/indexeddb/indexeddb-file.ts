@@ -1,4 +1,4 @@
-/** In a browser, the broker can store its files in IndexedDB. This class is an open handle to one such file. */
+/** In a browser, the broker can store its files in IndexedDB. `IndexedDbFile` is an open handle to one such file. */
 import type { AppendFile, VolumeError } from '@odradek/ports';
 import { appendFailedError, closedError, countError, growthError } from '../volume-errors.ts';
 import type { Database } from './database.ts';

@@ -1,6 +1,6 @@
 /**
- * A volume (a broker's file storage) has synchronous fast paths for small file operations, called shortcuts
- * (shortcuts.ts). These tests check that the results are the same with and without the shortcuts.
+ * Shortcuts (shortcuts.ts) are synchronous fast paths for small file operations. These tests check that a volume (a
+ * broker's file storage) gives the same results with and without the shortcuts.
  */
 import * as nodeFs from 'node:fs';
 import { tmpdir } from 'node:os';

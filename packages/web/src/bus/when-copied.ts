@@ -1,6 +1,6 @@
 /**
- * A browser can keep a local copy (a mirror) of a topic that is stored on a server. `whenCopied` waits until this copy
- * has caught up with the server.
+ * A browser can keep a local copy of a topic that is stored on a server. `whenCopied` waits until this copy has caught
+ * up with the server.
  */
 import type { Cluster } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
@@ -54,6 +54,7 @@ export function whenCopied(
   });
 }
 
+/** `mirror` reports the state of the local copies (mirrors). */
 const isConnected = ({ mirror }: TabBusSnapshot): boolean =>
   mirror !== undefined && mirror.state !== 'connecting';
 

@@ -1,6 +1,6 @@
 /**
- * When several browser tabs share one broker (share-broker.ts), each tab starts this web worker. One of the workers,
- * called the leader, runs the broker. The others stand by to take over.
+ * When several browser tabs share one broker (share-broker.ts), each tab starts this web worker. The workers elect a
+ * leader, which runs the broker. The others stand by to take over.
  */
 import { VolumeError } from '@odradek/ports';
 import { expose } from 'comlink';

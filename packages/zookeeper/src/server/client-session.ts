@@ -1,6 +1,6 @@
 /**
- * Serves the requests that a ZooKeeper client sends over one connection. A ZooKeeper session can outlive its
- * connection: when the client reconnects and resumes the session, a new `ClientSession` takes over.
+ * A `ClientSession` serves the requests that a ZooKeeper client sends over one connection. The ZooKeeper session itself
+ * can outlive the connection: when the client reconnects and resumes the session, a new `ClientSession` takes over.
  */
 import type { Reader } from '@odradek/protocol';
 import type { Session, TreeNode } from '@odradek/quorum';

@@ -1,6 +1,7 @@
 /**
- * A gateway forwards client requests to a Kafka cluster. This part of the gateway answers the ShareFetch and
- * ShareAcknowledge requests of share group members.
+ * Handles ShareFetch and ShareAcknowledge requests in a gateway, which is a proxy between clients and a Kafka cluster.
+ * The gateway keeps a `ShareMember` for each member of a share group. That object forwards the member's fetches and
+ * acknowledgements to the partition leaders.
  */
 import {
   ErrorCode,

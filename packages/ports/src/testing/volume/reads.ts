@@ -1,4 +1,4 @@
-/** Tests how a volume (a broker's file storage) reads a file, even while data is being appended to the file. */
+/** Tests how a volume (a broker's file storage) reads files, including reads that run concurrently with appends. */
 import { describe, expect, it } from 'vitest';
 import {
   bytes,
