@@ -5,13 +5,7 @@
  */
 import type { Compression, CompressionName } from '@odradek/ports';
 import { BatchView } from '@odradek/protocol';
-
-/** The part of a produce request that matters here. */
-interface Batches {
-  readonly topicData: readonly {
-    readonly partitionData: readonly { readonly records: Uint8Array | null }[];
-  }[];
-}
+import { withCopiedRecords, type Batches } from './produced-batches.ts';
 
 /** The lowest bits of this byte of a batch contain the codec; 0 without compression. */
 const CODEC_AT = 22;
@@ -20,9 +14,32 @@ const CODEC_MASK = 7;
 export class CodecLoader {
   readonly #compression: Compression;
   readonly #loaded = new Set<CompressionName>();
+  /** For each connection with waiting requests, the wait of the last one. Requests of other brokers share one entry. */
+  readonly #lastWaits = new Map<number | undefined, Promise<unknown>>();
 
   constructor(compression: Compression) {
     this.#compression = compression;
+  }
+
+  /**
+   * Calls `append` when the request's codecs are loaded. That is normally at once. While a request waits, later
+   * requests of the same connection wait behind it, even if they need no codec. This keeps their batches in order.
+   */
+  whenLoaded<Request extends Batches, Answer>(
+    request: Request,
+    connection: number | undefined,
+    append: (request: Request) => Answer | Promise<Answer>,
+  ): Answer | Promise<Answer> {
+    const earlier = this.#lastWaits.get(connection);
+    const loading = this.load(request);
+    if (earlier === undefined && loading === undefined) return append(request);
+    const copy = withCopiedRecords(request);
+    const wait = Promise.all([earlier, loading]);
+    this.#lastWaits.set(connection, wait);
+    return wait.then(() => {
+      if (this.#lastWaits.get(connection) === wait) this.#lastWaits.delete(connection);
+      return append(copy);
+    });
   }
 
   /**

@@ -182,7 +182,7 @@ export class ClientConnection {
       const refusal = this.#sasl?.refusalOf(apiKeyOf(frame));
       if (refusal !== undefined) throw new MalformedFrame(refusal);
       // The transport reuses its buffer after this call, so requests that take longer need a copy. Produce requests
-      // need none: they are validated during this call, and the log copies the records that it keeps.
+      // need none: the log copies the records that it keeps, and the handler copies those that have to wait.
       const isProduce = isProduceRequest(frame);
       const request = decodeRequest(owned || isProduce ? frame : frame.slice(), handlers);
       if (!this.#isUnderstood) {

@@ -1,7 +1,7 @@
 /**
- * Produce: validates the batch for each partition and appends it to the log. The append happens immediately, which
- * keeps the batches in the order in which they arrived on the connection. The response is sent once the records are as
- * durable as `acks` requires.
+ * Handles Produce requests: validates the batch for each partition and appends it to the log. The batches of a
+ * producer are appended in the order in which they arrived. The response is sent once the records are as durable as
+ * `acks` requires.
  */
 import { ErrorCode, produceRequest, produceResponse, type Body } from '@odradek/protocol';
 import type { RequiredAcks } from '@odradek/replication';
@@ -53,12 +53,11 @@ export const produce = handler({
       });
       return response.answer(body.timeoutMs);
     };
-    const admit = (): Answer<ProduceResponse> | Promise<Answer<ProduceResponse>> =>
-      request.transactionalId === null
-        ? append(request)
-        : admitToTransaction(broker, request, context.apiVersion, append);
-    const loading = broker.codecLoader.load(request);
-    return loading === undefined ? admit() : loading.then(admit);
+    return broker.codecLoader.whenLoaded(request, context.connection, (body) =>
+      body.transactionalId === null
+        ? append(body)
+        : admitToTransaction(broker, body, context.apiVersion, append),
+    );
   },
 });
 

@@ -3,6 +3,7 @@
  * records to a partition, the transaction coordinator must confirm that the partition is in the transaction (KIP-890).
  */
 import { BATCH_HEADER_BYTES, BatchView, type Body, type produceRequest } from '@odradek/protocol';
+import { withCopiedRecords } from '../produced-batches.ts';
 import type { BrokerServices } from '../services.ts';
 import type { PartitionProducer, Refusals } from '../transactions/transaction-gate.ts';
 import { findPartition } from './partitions.ts';
@@ -30,7 +31,7 @@ export const admitToTransaction = <Answer>(
       isAdding: apiVersion >= ADDING_VERSION_MIN,
       producers: () => producersOf(broker, current, apiVersion),
       copyRecords() {
-        current = copied(request);
+        current = withCopiedRecords(request);
       },
     },
     (refusals) => append(current, refusals),
@@ -58,15 +59,3 @@ const producersOf = (
       return [{ replica: found.replica, producerId, producerEpoch }];
     }),
   );
-
-/** Copies the records, because the transport reuses the buffer of the request after this turn of the event loop. */
-const copied = (request: Request): Request => ({
-  ...request,
-  topicData: request.topicData.map((topic) => ({
-    ...topic,
-    partitionData: topic.partitionData.map((it) => ({
-      ...it,
-      records: it.records?.slice() ?? null,
-    })),
-  })),
-});
