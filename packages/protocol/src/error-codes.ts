@@ -1,7 +1,7 @@
 /**
  * Kafka's error codes from -1 to 133, their names, and which of them are retriable. An error code is a value in a
- * response, not an exception. The message for each code is kept separately, in errors.ts, so that the client's browser
- * bundle stays small.
+ * response, not an exception. The message for each code is kept separately, in error-messages.ts, so that the client's
+ * browser bundle stays small.
  */
 
 export const ErrorCode = {

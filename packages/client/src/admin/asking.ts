@@ -1,5 +1,6 @@
 /** Contains the timeout, the error handling and the retries that all admin requests share. */
-import { ErrorCode, errorInfo } from '@odradek/protocol';
+import { ErrorCode } from '@odradek/protocol';
+import { genericMessageOf } from '@odradek/protocol/error-messages';
 import type { Cluster } from '../cluster.ts';
 import { BrokerError } from '../errors.ts';
 import type { ErrorPlace } from '../errors.ts';
@@ -21,7 +22,7 @@ export const missing = (errorCode: number): { readonly retriable?: false } =>
  */
 export function check(code: number, place: ErrorPlace): void {
   if (code !== 0)
-    throw new BrokerError(code, { ...place, detail: place.detail || errorInfo(code).message });
+    throw new BrokerError(code, { ...place, detail: place.detail || genericMessageOf(code) });
 }
 
 /**
