@@ -314,28 +314,28 @@ export class Cluster {
     nodeId: number,
     api: Api<In, Out>,
     body: NoInfer<In>,
-    { extraMs = 0, lane = MAIN_CONNECTION, onPart }: AskOptions<NoInfer<Out>> = {},
+    { extraMs = 0, lane: name = MAIN_CONNECTION, onPart }: AskOptions<NoInfer<Out>> = {},
   ): Promise<Out> {
-    const connection = this.connectionTo(nodeId, lane) ?? (await this.connect(nodeId, lane));
+    const connection = this.connectionTo(nodeId, name) ?? (await this.connect(nodeId, name));
     return connection.request(api, body, this.requestTimeoutMs + extraMs, onPart);
   }
 
   /**
    * Returns the open connection to a broker, or undefined if there is none. Unlike `connect`, this method is
    * synchronous, so you can get the connection and send several requests with no `await` in between. The requests are
-   * sent in the order of your calls.
+   * sent in the order of your calls. `name` selects a separate connection (see `newLane`).
    */
-  connectionTo(nodeId: number, lane: string = MAIN_CONNECTION): BrokerConnection | undefined {
+  connectionTo(nodeId: number, name: string = MAIN_CONNECTION): BrokerConnection | undefined {
     const endpoint = this.#brokers.get(nodeId);
-    return endpoint && this.#connections.find(endpoint, lane);
+    return endpoint && this.#connections.find(endpoint, name);
   }
 
-  /** Resolves with a connection to a broker, which it opens if necessary. */
-  async connect(nodeId: number, lane: string = MAIN_CONNECTION): Promise<BrokerConnection> {
+  /** Resolves with a connection to a broker, which it opens if necessary. `name` is as in `connectionTo`. */
+  async connect(nodeId: number, name: string = MAIN_CONNECTION): Promise<BrokerConnection> {
     const endpoint = this.#brokers.get(nodeId);
     if (endpoint === undefined)
       throw new NoBrokerReachable(`broker ${nodeId} is not in the cluster`);
-    return this.#connections.open(endpoint, lane);
+    return this.#connections.open(endpoint, name);
   }
 
   /**
@@ -406,8 +406,8 @@ export class Cluster {
    * Closes the set of connections that has this name (see `newLane`). Requests that are still waiting for a response
    * on these connections reject with `ClientClosed`.
    */
-  closeLane(lane: string): void {
-    this.#connections.closeNamed(lane);
+  closeLane(name: string): void {
+    this.#connections.closeNamed(name);
   }
 
   /** Closes all connections. Requests that wait for a response, and all later ones, reject with `ClientClosed`. */

@@ -96,13 +96,16 @@ export class ClusterSource {
   /** Fetches records from a leader. The broker holds the request for `request.maxWaitMs` while there are none. */
   async fetch(leader: number, request: Input<typeof fetchRequest>): Promise<FetchResponse> {
     const extraMs = request.maxWaitMs ?? 0;
-    const lane =
+    const connectionName =
       FETCH_CONNECTIONS.find((each) => !this.#busy.has(`${each} of ${leader}`)) ??
       FETCH_CONNECTIONS[0];
-    const use = `${lane} of ${leader}`;
+    const use = `${connectionName} of ${leader}`;
     this.#busy.add(use);
     try {
-      return await this.#cluster.ask(leader, fetchByIdApi, request, { extraMs, lane });
+      return await this.#cluster.ask(leader, fetchByIdApi, request, {
+        extraMs,
+        lane: connectionName,
+      });
     } finally {
       this.#busy.delete(use);
     }

@@ -20,7 +20,7 @@ export interface Position {
 
 export interface FetchOptions {
   readonly topic: string;
-  readonly lane: string;
+  readonly connectionName: string;
   readonly signal?: AbortSignalLike;
   /** How long a broker that has no new records may wait before it answers. */
   readonly maxWaitMs?: number;
@@ -47,7 +47,7 @@ export async function fetchRound(
   positions: readonly Position[],
   options: FetchOptions,
 ): Promise<readonly FetchedPartition[]> {
-  const { topic, lane, maxWaitMs = MAX_WAIT_MS, maxBytes = MAX_BYTES } = options;
+  const { topic, connectionName, maxWaitMs = MAX_WAIT_MS, maxBytes = MAX_BYTES } = options;
   const { partitionMaxBytes = PARTITION_MAX_BYTES } = options;
   const byPartition = new Map(positions.map((position) => [position.partition, position]));
   let failure: unknown;
@@ -77,7 +77,7 @@ export async function fetchRound(
         ],
         forgottenTopicsData: [],
       },
-      { extraMs: maxWaitMs, lane },
+      { extraMs: maxWaitMs, lane: connectionName },
     );
   const answers = await askLeaders(cluster, topic, [...byPartition.keys()], ask, retryLater);
   const results: FetchedPartition[] = [];

@@ -59,9 +59,9 @@ export async function* readTopic(
     options.lane === undefined && options.until === undefined
       ? cluster.newLane(READER_CONNECTION)
       : undefined;
-  const lane = options.lane ?? ownConnection ?? READER_CONNECTION;
+  const connectionName = options.lane ?? ownConnection ?? READER_CONNECTION;
   try {
-    yield* readFrom(cluster, positions, { ...options, lane });
+    yield* readFrom(cluster, positions, { ...options, connectionName });
   } finally {
     if (ownConnection !== undefined) cluster.closeLane(ownConnection);
   }
@@ -83,7 +83,8 @@ export async function* readRanges(
     next: from,
     end: until,
   }));
-  yield* readFrom(cluster, positions, { ...options, lane: options.lane ?? READER_CONNECTION });
+  const connectionName = options.lane ?? READER_CONNECTION;
+  yield* readFrom(cluster, positions, { ...options, connectionName });
 }
 
 async function* readFrom(

@@ -26,7 +26,7 @@ export const consumerHeartbeats = (
   name: 'ConsumerGroupHeartbeat',
   leavingEpoch: options.instanceId === null ? LEAVING_EPOCH : PAUSING_EPOCH,
   instanceId: options.instanceId,
-  send: ({ memberId, memberEpoch, owned }, lane) =>
+  send: ({ memberId, memberEpoch, owned }, connectionName) =>
     coordinator.ask(
       consumerGroupHeartbeatApi,
       {
@@ -42,7 +42,7 @@ export const consumerHeartbeats = (
           topicPartitions: owned,
         }),
       },
-      { lane },
+      { lane: connectionName },
     ),
   adviceFor(errorCode) {
     switch (errorCode) {

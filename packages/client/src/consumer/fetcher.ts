@@ -53,7 +53,7 @@ const LEFT_OUT_WAIT_MS_MAX = 500;
 
 interface FetchPlan {
   readonly session?: FetchSession;
-  readonly lane: string;
+  readonly connectionName: string;
   /** How long the broker may hold the request. */
   readonly waitMs: number;
   /** For how long the broker may send records in several responses. */
@@ -147,7 +147,7 @@ export class Fetcher {
           // A broker that answers the pending request in parts ends it when it receives another one. Then the next
           // request contains all partitions.
           broker.pending = 2;
-          void this.#fetch(nodeId, broker, [], { lane: this.#connectionName, waitMs: 0 });
+          void this.#fetch(nodeId, broker, [], { connectionName: this.#connectionName, waitMs: 0 });
         }
       }
     }
@@ -183,7 +183,7 @@ export class Fetcher {
     broker.pending = 1;
     await this.#fetch(nodeId, broker, states, {
       session: broker.session,
-      lane: this.#connectionName,
+      connectionName: this.#connectionName,
       waitMs: isSomeLeftOut ? Math.min(maxWaitMs, LEFT_OUT_WAIT_MS_MAX) : maxWaitMs,
       answerPartsMs: isSomeLeftOut || maxWaitMs === 0 ? 0 : ANSWER_PARTS_MS,
     });
@@ -202,7 +202,10 @@ export class Fetcher {
     states: readonly PartitionState[],
   ): Promise<void> {
     broker.isFetchingNow = true;
-    await this.#fetch(nodeId, broker, states, { lane: this.#urgentConnectionName, waitMs: 0 });
+    await this.#fetch(nodeId, broker, states, {
+      connectionName: this.#urgentConnectionName,
+      waitMs: 0,
+    });
     broker.isFetchingNow = false;
     this.#continue();
   }
@@ -217,7 +220,7 @@ export class Fetcher {
     nodeId: number,
     broker: Broker,
     states: readonly PartitionState[],
-    { session, lane, waitMs, answerPartsMs = 0 }: FetchPlan,
+    { session, connectionName, waitMs, answerPartsMs = 0 }: FetchPlan,
   ): Promise<void> {
     const { cluster, settings } = this.#consumerState;
     const { host } = cluster;
@@ -248,7 +251,7 @@ export class Fetcher {
         nextFetch(session, states, settings, waitMs, answerPartsMs),
         {
           extraMs: waitMs + answerPartsMs,
-          lane,
+          lane: connectionName,
           onPart: (part) => part.isPart && handle(part),
         },
       );

@@ -57,7 +57,7 @@ export interface HeartbeatApi {
   readonly leavingEpoch: number;
   readonly instanceId: string | null;
   /** Sends a heartbeat once, without retries. */
-  send(report: HeartbeatReport, lane: string): Promise<HeartbeatAnswer>;
+  send(report: HeartbeatReport, connectionName: string): Promise<HeartbeatAnswer>;
   /** Explains an error that a program can avoid. */
   adviceFor(errorCode: number): string | null;
 }

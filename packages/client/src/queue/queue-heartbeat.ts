@@ -14,7 +14,7 @@ export const shareHeartbeats = (
   name: 'ShareGroupHeartbeat',
   leavingEpoch: LEAVING_EPOCH,
   instanceId: null,
-  send: ({ memberId, memberEpoch, owned }, lane) =>
+  send: ({ memberId, memberEpoch, owned }, connectionName) =>
     coordinator.ask(
       shareGroupHeartbeatApi,
       {
@@ -26,7 +26,7 @@ export const shareHeartbeats = (
           subscribedTopicNames: subscription,
         }),
       },
-      { lane },
+      { lane: connectionName },
     ),
   adviceFor(errorCode) {
     switch (errorCode) {

@@ -53,10 +53,10 @@ describe('the tokens of a page', () => {
     ['both clocks, and the time was set back', -9 * HOUR_MS, 8 * HOUR_MS],
   ])('are replaced after a night in which %s went on', async (_, wallMs, bothMs) => {
     const { clock, source } = setUp();
-    const evening = await source.token();
+    const earlier = await source.token();
     clock.aheadMs += wallMs;
     clock.suspend(bothMs);
-    expect(await source.token()).not.toBe(evening);
+    expect(await source.token()).not.toBe(earlier);
   });
 
   it('are replaced when the broker has rejected one', async () => {
