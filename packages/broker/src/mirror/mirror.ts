@@ -26,8 +26,8 @@ export interface MirrorOptions {
   /** Selects the topics that are mirrored, also among `topics`. The mirror does not change any other topic. */
   readonly isWanted: (topic: string) => boolean;
   /**
-   * A mirror starts with records that are at most this old, and deletes older ones. Undefined: all records of the
-   * source.
+   * A mirror starts with records that are at most this old, and its `retention.ms` is at most this value. If
+   * undefined, it starts with all records of the source.
    */
   readonly windowMs?: number | undefined;
   /** Whether mirrors also get the settings for producers, because clients will write to them later. */

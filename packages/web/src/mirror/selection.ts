@@ -9,7 +9,10 @@ export interface MirrorSelection {
   readonly topics: readonly string[];
   /**
    * Limits the browser's copy to recent records. The browser begins by copying the records of the last `windowMs`
-   * milliseconds, and does not keep older ones. By default, it copies all records that the server has.
+   * milliseconds. By default, it copies all records that the server has.
+   *
+   * `windowMs` also limits the retention time of the copy. As in Kafka, the retention time applies only if the topic's
+   * `cleanup.policy` contains `delete`.
    */
   readonly windowMs?: number;
 }

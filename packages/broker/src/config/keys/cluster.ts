@@ -29,7 +29,7 @@ export const clusterKeys = {
   'controller.quorum.fetch.timeout.ms': int(2000, {
     importance: 'high',
     valid: atLeast(1),
-    doc: 'Time that a voter waits for a response from its current leader before it stands for election, in milliseconds.',
+    doc: 'Time that a voter waits for a response from its current leader before it stands for election, in milliseconds. A voter with a slow disk extends its timeouts.',
   }),
   'broker.heartbeat.interval.ms': int(2000, {
     importance: 'high',
