@@ -1,7 +1,7 @@
 /**
  * Loads the code of a compression codec when a produce request first needs it. The partition log checks batches
  * synchronously, so it cannot wait for a codec to load. Instead, the produce request waits here until the codecs of its
- * batches are loaded.
+ * batches and of its topics (`compression.type`) are loaded.
  */
 import type { Compression, CompressionName } from '@odradek/ports';
 import { BatchView } from '@odradek/protocol';
@@ -28,10 +28,11 @@ export class CodecLoader {
   whenLoaded<Request extends Batches, Answer>(
     request: Request,
     connection: number | undefined,
+    topicCodecs: Iterable<CompressionName>,
     append: (request: Request) => Answer | Promise<Answer>,
   ): Answer | Promise<Answer> {
     const earlier = this.#lastWaits.get(connection);
-    const loading = this.load(request);
+    const loading = this.load(request, topicCodecs);
     if (earlier === undefined && loading === undefined) return append(request);
     const copy = withCopiedRecords(request);
     const wait = Promise.all([earlier, loading]);
@@ -46,10 +47,14 @@ export class CodecLoader {
    * Undefined if all codecs are ready. Never rejects: if a codec cannot be loaded, the log refuses its batches with the
    * reason.
    */
-  load(request: Batches): Promise<unknown> | undefined {
+  load(
+    request: Batches,
+    topicCodecs: Iterable<CompressionName> = [],
+  ): Promise<unknown> | undefined {
     const { prepare } = this.#compression;
     if (prepare === undefined) return undefined;
-    const missing = [...codecsOf(request)].filter((codec) => !this.#loaded.has(codec));
+    const needed = new Set([...codecsOf(request), ...topicCodecs]);
+    const missing = [...needed].filter((codec) => !this.#loaded.has(codec));
     if (missing.length === 0) return undefined;
     return Promise.all(
       missing.map((codec) =>

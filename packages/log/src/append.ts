@@ -2,6 +2,7 @@
  * Validates batches and appends them to the log, or rejects them and leaves the log unchanged. An append is synchronous
  * and stores the batches only in memory. Afterwards, writer.ts writes them to disk and reports when they are flushed.
  */
+import { CompressionError } from '@odradek/ports';
 import {
   BatchView,
   ErrorCode,
@@ -215,7 +216,16 @@ function admit(
     (wanted === 'uncompressed' ? undefined : wanted) === batch.compression
   )
     return { batch, marker, maxTimestampMs };
-  const rewritten = recompressed(batch, wanted === 'uncompressed' ? undefined : wanted, ports);
+  let rewritten: BatchView;
+  try {
+    rewritten = recompressed(batch, wanted === 'uncompressed' ? undefined : wanted, ports);
+  } catch (error) {
+    if (!(error instanceof CompressionError)) throw error;
+    return refused(
+      ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+      `the topic has compression.type=${wanted}, but the broker cannot use this codec: ${error.message}`,
+    );
+  }
   return rewritten.sizeBytes > config.maxMessageBytes
     ? tooLarge(rewritten.sizeBytes, config.maxMessageBytes)
     : { batch: rewritten, marker, maxTimestampMs };

@@ -3,6 +3,7 @@
  * producer are appended in the order in which they arrived. The response is sent once the records are as durable as
  * `acks` requires.
  */
+import type { CompressionName } from '@odradek/ports';
 import { ErrorCode, produceRequest, produceResponse, type Body } from '@odradek/protocol';
 import type { RequiredAcks } from '@odradek/replication';
 import {
@@ -53,13 +54,33 @@ export const produce = handler({
       });
       return response.answer(body.timeoutMs);
     };
-    return broker.codecLoader.whenLoaded(request, context.connection, (body) =>
+    const codecs = topicCodecs(broker, request, context.apiVersion);
+    return broker.codecLoader.whenLoaded(request, context.connection, codecs, (body) =>
       body.transactionalId === null
         ? append(body)
         : admitToTransaction(broker, body, context.apiVersion, append),
     );
   },
 });
+
+/** The codecs that the topics of the request require. This is a generator, so a broker with built-in codecs skips it. */
+function* topicCodecs(
+  broker: BrokerServices,
+  { topicData }: Request,
+  apiVersion: number,
+): Iterable<CompressionName> {
+  for (const { name, topicId, partitionData } of topicData)
+    for (const { index } of partitionData) {
+      const found = findPartition(
+        broker,
+        apiVersion >= TOPIC_ID_VERSION ? topicId : null,
+        name,
+        index,
+      );
+      const wanted = (found.ok && found.replica.log?.config.compressionType) || 'producer';
+      if (wanted !== 'producer' && wanted !== 'uncompressed') yield wanted;
+    }
+}
 
 const decompressedBytesMax = ({ topicData }: Request): number => {
   let bytes = 0;

@@ -50,6 +50,15 @@ describe.each(storages)('a broker in a worker, over %s', (storage) => {
     });
   });
 
+  it("loads the codec of a topic's compression.type, and reports a codec that it cannot load", async () => {
+    await using bus = await connected(await start({ zstdWasm: 'data:,' }));
+    for (const name of ['lz4', 'zstd'])
+      await bus.admin.createTopic({ name, partitions: 1, configs: { 'compression.type': name } });
+    await bus.send('lz4', { value: 1 });
+    expect(await read(bus, 'lz4', 1)).toEqual([1]);
+    await expect(bus.send('zstd', { value: 1 })).rejects.toThrow('compression.type=zstd');
+  });
+
   it('stores the offsets of a consumer group', async () => {
     const name = newName();
     const consumeTwo = async (broker: StartedBroker): Promise<unknown[]> => {

@@ -1,6 +1,13 @@
 /** Tests Produce requests that arrive while the broker is still loading a compression codec, as it does in a browser. */
-import type { Compression } from '@odradek/ports';
-import { ZERO_UUID, buildBatch, crc32cJs, encodeRequest, utf8Encode } from '@odradek/protocol';
+import { CompressionError, type Compression } from '@odradek/ports';
+import {
+  ErrorCode,
+  ZERO_UUID,
+  buildBatch,
+  crc32cJs,
+  encodeRequest,
+  utf8Encode,
+} from '@odradek/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { api } from '../testing/api.ts';
 import { batchOf } from '../testing/records.ts';
@@ -24,28 +31,42 @@ const requestOf = (records: Uint8Array) => ({
   topicData: [{ name: 'words', topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],
 });
 
-/** Resolves with the offset that the batch got. */
-async function send(client: TestClient, records: Uint8Array): Promise<number> {
+async function produce(client: TestClient, records: Uint8Array) {
   const { responses } = await client.request(api.produce, VERSION, requestOf(records));
-  return responses[0]!.partitionResponses[0]!.baseOffset;
+  return responses[0]!.partitionResponses[0]!;
 }
 
+/** Resolves with the offset that the batch got. */
+const send = async (client: TestClient, records: Uint8Array): Promise<number> =>
+  (await produce(client, records)).baseOffset;
+
 /** The broker has gzip at once. The download of zstd lasts until the test ends it. */
-async function start() {
+async function start(topicConfig: Readonly<Record<string, string>> = {}) {
   const download = { finish: (): void => {}, fail: (): void => {} };
   const zstd = new Promise<void>((resolve, reject) => {
     download.finish = resolve;
     download.fail = () => reject(new Error('offline'));
   });
+  let hasZstd = false;
+  const ifLoaded: Compression['compress'] = (codec, bytes) => {
+    if (codec === 'zstd' && !hasZstd)
+      throw new CompressionError('unsupported', 'zstd is not loaded');
+    return bytes;
+  };
   const broker = await startTestBroker({
     compression: {
-      ...unchanged,
-      prepare: (codec) => (codec === 'zstd' ? zstd : Promise.resolve()),
+      compress: ifLoaded,
+      decompress: ifLoaded,
+      async prepare(codec) {
+        if (codec !== 'zstd') return;
+        await zstd;
+        hasZstd = true;
+      },
     },
   });
   onTestFinished(() => broker.stop());
   const client = broker.connect();
-  await createTopic(client, 'words', 1);
+  await createTopic(client, 'words', 1, topicConfig);
   return { broker, client, download };
 }
 
@@ -67,10 +88,28 @@ it('other connections do not wait for the codec', async () => {
 
 it('the connection continues when the download of the codec fails', async () => {
   const { client, download } = await start();
-  const waiting = send(client, compressed('zstd'));
+  const waiting = produce(client, compressed('zstd'));
   const later = send(client, batchOf(['plain']));
   download.fail();
-  expect(await later).toBe((await waiting) + 1);
+  expect((await waiting).errorMessage).toContain('zstd is not loaded');
+  expect(await later).toBe(0);
+});
+
+it("an uncompressed batch waits for the codec of the topic's compression.type", async () => {
+  const { client, download } = await start({ 'compression.type': 'zstd' });
+  const waiting = send(client, batchOf(['plain']));
+  download.finish();
+  expect(await waiting).toBe(0);
+});
+
+it("a batch is refused with the reason when the topic's codec cannot be loaded", async () => {
+  const { client, download } = await start({ 'compression.type': 'zstd' });
+  const waiting = produce(client, batchOf(['plain']));
+  download.fail();
+  expect(await waiting).toMatchObject({
+    errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+    errorMessage: expect.stringContaining('zstd is not loaded'),
+  });
 });
 
 it('a waiting batch stays intact when the transport reuses its buffer', async () => {
