@@ -1,5 +1,5 @@
-// Lets programs in this checkout import the package `odradek` and always get the current code. To do so, it writes
-// entry points to dist/ that only re-export the source files.
+// Lets programs in this checkout import the package `odradek` without a build. This module fills dist/ with small
+// files that re-export the source code, so an import always gets the current code.
 //
 // This module is called during `npm install` (by prepare.mjs) and by scripts/setup.mjs. Because setup.mjs runs before
 // any dependency is installed, this module must use only Node's built-in modules.
