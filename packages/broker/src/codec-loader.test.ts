@@ -15,6 +15,10 @@ const requestWith = (...codecs: readonly (CompressionName | undefined)[]) => ({
   }),
 });
 
+/** Returns undefined if the request did not have to wait, and otherwise a promise. */
+const waitOf = (loader: CodecLoader, request: ReturnType<typeof requestWith>) =>
+  loader.whenLoaded(request, 1, [], () => undefined);
+
 it('a produce request waits for each codec that its batches need, but only once', async () => {
   const prepared: string[] = [];
   const loader = new CodecLoader({
@@ -24,16 +28,16 @@ it('a produce request waits for each codec that its batches need, but only once'
       return codec === 'zstd' ? Promise.reject(new Error('offline')) : Promise.resolve();
     },
   });
-  expect(loader.load(requestWith(undefined))).toBeUndefined();
-  await loader.load(requestWith('gzip', undefined, 'lz4'));
-  expect(loader.load(requestWith('lz4', 'gzip'))).toBeUndefined();
+  expect(waitOf(loader, requestWith(undefined))).toBeUndefined();
+  await waitOf(loader, requestWith('gzip', undefined, 'lz4'));
+  expect(waitOf(loader, requestWith('lz4', 'gzip'))).toBeUndefined();
   expect(prepared).toEqual(['gzip', 'lz4']);
   // A codec that could not be loaded is tried again.
-  await loader.load(requestWith('zstd', 'gzip'));
-  await loader.load(requestWith('zstd'));
+  await waitOf(loader, requestWith('zstd', 'gzip'));
+  await waitOf(loader, requestWith('zstd'));
   expect(prepared).toEqual(['gzip', 'lz4', 'zstd', 'zstd']);
 });
 
 it('a host whose codecs are ready does not delay requests', () => {
-  expect(new CodecLoader(compression).load(requestWith('gzip'))).toBeUndefined();
+  expect(waitOf(new CodecLoader(compression), requestWith('gzip'))).toBeUndefined();
 });

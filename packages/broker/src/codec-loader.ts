@@ -14,7 +14,10 @@ const CODEC_MASK = 7;
 export class CodecLoader {
   readonly #compression: Compression;
   readonly #loaded = new Set<CompressionName>();
-  /** For each connection with waiting requests, the wait of the last one. Requests of other brokers share one entry. */
+  /**
+   * Maps a connection to the promise for which its newest request waits. Requests from other brokers use the key
+   * `undefined`.
+   */
   readonly #lastWaits = new Map<number | undefined, Promise<unknown>>();
 
   constructor(compression: Compression) {
@@ -32,7 +35,7 @@ export class CodecLoader {
     append: (request: Request) => Answer | Promise<Answer>,
   ): Answer | Promise<Answer> {
     const earlier = this.#lastWaits.get(connection);
-    const loading = this.load(request, topicCodecs);
+    const loading = this.#load(request, topicCodecs);
     if (earlier === undefined && loading === undefined) return append(request);
     const copy = withCopiedRecords(request);
     const wait = Promise.all([earlier, loading]);
@@ -47,10 +50,7 @@ export class CodecLoader {
    * Undefined if all codecs are ready. Never rejects: if a codec cannot be loaded, the log refuses its batches with the
    * reason.
    */
-  load(
-    request: Batches,
-    topicCodecs: Iterable<CompressionName> = [],
-  ): Promise<unknown> | undefined {
+  #load(request: Batches, topicCodecs: Iterable<CompressionName>): Promise<unknown> | undefined {
     const { prepare } = this.#compression;
     if (prepare === undefined) return undefined;
     const needed = new Set([...codecsOf(request), ...topicCodecs]);

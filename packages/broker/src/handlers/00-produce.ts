@@ -13,7 +13,7 @@ import {
 import type { BrokerServices } from '../services.ts';
 import type { Refusals } from '../transactions/transaction-gate.ts';
 import { handler, type Answer, type RequestContext } from './handler.ts';
-import { findPartition } from './partitions.ts';
+import { findPartition, topicNameOf } from './partitions.ts';
 import { produceProblem } from './produce-checks.ts';
 import {
   ProduceResult,
@@ -63,23 +63,21 @@ export const produce = handler({
   },
 });
 
-/** The codecs that the topics of the request require. This is a generator, so a broker with built-in codecs skips it. */
+/** Yields the codecs in the `compression.type` of the request's topics. Hosts with built-in codecs never run it. */
 function* topicCodecs(
   broker: BrokerServices,
   { topicData }: Request,
   apiVersion: number,
 ): Iterable<CompressionName> {
-  for (const { name, topicId, partitionData } of topicData)
-    for (const { index } of partitionData) {
-      const found = findPartition(
-        broker,
-        apiVersion >= TOPIC_ID_VERSION ? topicId : null,
-        name,
-        index,
-      );
-      const wanted = (found.ok && found.replica.log?.config.compressionType) || 'producer';
-      if (wanted !== 'producer' && wanted !== 'uncompressed') yield wanted;
-    }
+  for (const { name, topicId } of topicData) {
+    const topic = topicNameOf(broker, {
+      topic: name,
+      topicId: apiVersion >= TOPIC_ID_VERSION ? topicId : null,
+    });
+    if (topic === undefined) continue;
+    const { compressionType } = broker.settings.logConfig(topic);
+    if (compressionType !== 'producer' && compressionType !== 'uncompressed') yield compressionType;
+  }
 }
 
 const decompressedBytesMax = ({ topicData }: Request): number => {

@@ -126,8 +126,7 @@ export class Mirror implements BrokerPlugin {
 
   #state(): MirrorSnapshot['state'] {
     const { value } = this.#actor.getSnapshot();
-    if (value === 'refused') return 'refused';
-    if (value === 'full') return 'full';
+    if (value === 'refused' || value === 'full') return value;
     // The state machine leaves its state `away` for each new attempt.
     if (this.#awaySinceMs !== undefined) return 'away';
     return this.#source === undefined ? 'connecting' : 'following';
