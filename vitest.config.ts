@@ -28,34 +28,9 @@ const browserTests = [
   'packages/storage/src/{indexeddb,opfs}/**/*.test.ts',
   'packages/transport/src/message-port/**/*.test.ts',
 ];
-/**
- * These tests run only in campaigns (`npm run campaign`), because they need other tools or a quiet machine.
- * `installations` downloads other tools, `apache-kafka` needs a JVM, and `timings` only measures. `clients` runs the
- * tests of the client over WebSocket from Node. `npm test` runs the same tests over TCP and in a page. `amqp-clients`
- * needs a JVM and Python, `zookeeper-locks` needs Python, and `zookeeper-apache` needs a JVM.
- */
-const campaignTests = [
-  ...(process.env['TEST_KAFKA'] === '1'
-    ? []
-    : ['test/java/**', 'test/{client,links}/apache-kafka.test.ts']),
-  ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/amqp/other-clients.test.ts']),
-  ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/zookeeper/{locks,apache}.test.ts']),
-  ...(process.env['TEST_TIMINGS'] === 'measure' ? [] : ['test/cluster/idle.test.ts']),
-  ...(process.env['TEST_CLIENTS'] === 'all' ? [] : ['test/client/websocket.test.ts']),
-  ...(process.env['TEST_INSTALLATIONS'] === 'all'
-    ? []
-    : ['test/installations/{container,tools}.test.ts']),
-];
-/**
- * Browsers have two kinds of storage, and `npm test` tests only one of them. The current commit determines which one.
- * The campaign `storages` tests both.
- */
-const storages = (['opfs', 'indexeddb'] as const).filter(
-  (_, at) =>
-    process.env['TEST_STORAGES'] === 'all' || at === Number(process.env['COMMIT_SEED']) % 2,
-);
+const storages = ['opfs', 'indexeddb'] as const;
 const leftOut = [
-  // `npm test` runs only one part of the long tests, and sets TEST_PART to its number.
+  // `npm test` sets TEST_PART to `all`, or to the number that `--part` gives.
   ...leftOutOfPart(process.env['TEST_PART']),
   // `npm run check` sets TEST_SKIP to the patterns of slow tests.
   ...(process.env['TEST_SKIP']?.match(/\S+/g) ?? []),
@@ -66,6 +41,12 @@ const IN_ALL_BROWSERS = [
   'packages/storage/src/indexeddb/contract.test.ts',
   'test/browser/reopened-bus.test.ts',
 ];
+/** OPFS does not work in WebKitGTK, and only Chromium has a command that clears it. */
+const NOT_IN = {
+  chromium: [],
+  firefox: ['packages/storage/src/opfs/cleared.test.ts'],
+  webkit: ['packages/storage/src/opfs/**'],
+};
 const server = { deps: { external: [COMPILED_FILES] } };
 /** `expect.poll` waits up to a minute, because the machine may be busy. */
 const patient = { poll: { timeout: 60_000 } };
@@ -77,7 +58,7 @@ const SYSTEM_FILES_AT_ONCE = 3;
 
 export default defineConfig({
   test: {
-    reporters: ['default', new FailureReport()],
+    reporters: ['default', new FailureReport({ refusesSkipped: isNpmTest })],
     projects: [
       {
         plugins: [compiledSources()],
@@ -98,31 +79,38 @@ export default defineConfig({
           sequence: { groupOrder: 0 },
         },
       },
-      {
-        plugins: [compiledSources()],
-        test: {
-          // Tests of the whole system: processes, other Kafka clients and browsers.
-          name: 'system',
-          server,
-          provide: { storages },
-          include: ['test/**/*.test.ts'],
-          exclude: ['test/browser/**', ...campaignTests, ...leftOut],
-          setupFiles: ['test/support/explain-failures.ts'],
-          environment: 'node',
-          isolate: false,
-          testTimeout: 300_000,
-          expect: patient,
-          hookTimeout: 300_000,
-          maxWorkers: SYSTEM_FILES_AT_ONCE,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      ...(providers.chromium === undefined ? [] : [browser('chromium', 2), bundle()]),
-      providers.firefox === undefined ? without('firefox') : browser('firefox', 4),
-      providers.webkit === undefined ? without('webkit') : browser('webkit', 5),
+      system('system', 'test/**/*.test.ts'),
+      // These programs need Java, Python, downloads or a quiet machine. Only `npm run campaign` runs them.
+      system('campaign', 'test/**/*.campaign.ts'),
+      browser('chromium', 2),
+      bundle(),
+      browser('firefox', 4),
+      browser('webkit', 5),
     ],
   },
 });
+
+/** Returns a project for tests of the whole system: processes, other Kafka clients and browsers. */
+function system(name: string, files: string) {
+  return {
+    plugins: [compiledSources()],
+    test: {
+      name,
+      server,
+      provide: { storages },
+      include: [files],
+      exclude: ['test/browser/**', ...leftOut],
+      setupFiles: ['test/support/explain-failures.ts'],
+      environment: 'node',
+      isolate: false,
+      testTimeout: 300_000,
+      expect: patient,
+      hookTimeout: 300_000,
+      maxWorkers: SYSTEM_FILES_AT_ONCE,
+      sequence: { groupOrder: 1 },
+    },
+  };
+}
 
 /**
  * Returns the project for tests in a browser, with one page for each test file. The project for Chromium has the name
@@ -139,20 +127,11 @@ function browser(engine: keyof typeof providers, groupOrder: number) {
         isNpmTest && engine !== 'chromium'
           ? IN_ALL_BROWSERS
           : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
-      // OPFS does not work in WebKitGTK.
-      exclude: [...leftOut, ...(engine === 'webkit' ? ['packages/storage/src/opfs/**'] : [])],
+      exclude: [...leftOut, ...NOT_IN[engine]],
       sequence: { groupOrder },
       ...inBrowser(engine),
     },
   };
-}
-
-/**
- * Returns an empty project for a browser that is not installed. So commands can use the name of the project, although
- * there are no tests to run.
- */
-function without(name: string) {
-  return { test: { name, include: ['no tests'] } };
 }
 
 /**
@@ -189,7 +168,7 @@ function inBrowser(engine: keyof typeof providers) {
       enabled: true,
       headless: true,
       screenshotFailures: false,
-      provider: providers[engine]!(),
+      provider: providers[engine](),
       instances: [{ browser: engine }],
       commands: brokerCommands,
     },

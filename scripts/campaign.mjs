@@ -69,7 +69,7 @@ await Promise.all(running.values());
 clearInterval(ticking);
 
 print(
-  `${done.turns} turns in ${Math.round((performance.now() - startedMs) / 60_000)} minutes; results are in docs/campaign.jsonl`,
+  `${done.turns} turns in ${Math.round((performance.now() - startedMs) / 60_000)} minutes; results are in .cache/campaign.jsonl`,
 );
 for (const failure of done.failures) print(`FAILED  ${failure}`);
 print(`${done.turns - done.failures.length} passed, ${done.failures.length} failed`);

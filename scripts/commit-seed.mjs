@@ -12,13 +12,3 @@ export function commitSeed() {
   const seed = Number.parseInt((stdout ?? '').slice(0, HEX_DIGITS), 16);
   return Number.isNaN(seed) ? SEED_WITHOUT_COMMIT : seed;
 }
-
-/**
- * Chooses `count` of the test cases for `npm test`. The choice depends on the commit. In a campaign, which sets
- * TEST_ROUNDS, all test cases are chosen.
- */
-export function chosenByCommit(cases, count, seed = Number(process.env.COMMIT_SEED)) {
-  if (process.env.TEST_ROUNDS !== undefined || count >= cases.length) return cases;
-  const step = Math.floor(cases.length / count);
-  return Array.from({ length: count }, (_, at) => cases[(seed + at * step) % cases.length]);
-}

@@ -1,6 +1,5 @@
-// Lists the long tests: the test files that need the most processor time. Running them all for every commit would take
-// too long, so the list is divided into parts of about equal cost. `npm test` runs one part, plus all tests that are
-// not on the list. The hash of the current git commit selects the part. `npm test -- --part all` runs every part.
+// Lists the long tests: the test files that need the most processor time, in parts of about equal cost. `npm test` runs
+// all of them. `npm test -- --part N` is a shorter run for use by hand: part N, and all tests that are not on the list.
 //
 // `npm run campaign`, which repeats tests to search for bugs, offers part N under the name `long-tests-N`.
 export const LONG_TESTS = [

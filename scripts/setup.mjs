@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { oneAtATime } from './one-at-a-time.mjs';
 import { referToSources } from './package/checkout.mjs';
-import { installSystemTools } from './setup/system-tools.mjs';
+import { provideSystemTools } from './setup/system-tools.mjs';
 import { buildIsStale, root } from './tree.mjs';
 
 const product = process.argv.includes('--product');
@@ -75,11 +75,8 @@ function build() {
 }
 
 function provideTestTools() {
-  const missing = installSystemTools(print);
-  if (missing.length === 0) return;
-  const hint = `the tests need ${missing.join(' and ')}: apt-get install ${missing.join(' ')}`;
-  if (process.env.CI === 'true') fail(hint);
-  print(`${hint} (tests that need them are skipped)`);
+  const missing = provideSystemTools(print);
+  if (missing !== undefined) fail(missing);
 }
 
 function run(command, args, failure) {

@@ -6,11 +6,11 @@ import { parseArguments } from './arguments.mjs';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';
 import { failedSeeds } from './campaign/record.mjs';
 import { endTurns, runTurn } from './campaign/turn.mjs';
-import { chosenByCommit, commitSeed } from './commit-seed.mjs';
+import { commitSeed } from './commit-seed.mjs';
 import { KNOWN_BUGS } from './known-bugs.mjs';
 
 // --seeds is the number of new seeds for each simulation that must find no bug. --mutants is the number of known bugs
-// to try. --jobs is the number of simulations that run at the same time.
+// to try, from the beginning of their list. --jobs is the number of simulations that run at the same time.
 const { values: given } = parseArguments({
   options: {
     seeds: { type: 'string', default: '1' },
@@ -34,20 +34,27 @@ const runs = CAMPAIGNS.filter(({ simulate }) => simulate !== undefined).map((cam
   otherSeeds: failedSeeds(campaign.name),
 }));
 /** Simulations with a known bug, which is added to the sources on purpose. */
-const searches = chosenByCommit(
-  KNOWN_BUGS.filter(({ isRare, isForQuorumAlone }) => !isRare && !isForQuorumAlone),
-  Number(given.mutants),
-  seed,
-).map(({ name, shape, transactions }) => ({
-  name,
-  isSearch: true,
-  simulate: [
-    ...['--mutant', name, '--shape', shape, '--brokers', '3', '--seconds', String(SEARCH_SECONDS)],
-    ...(transactions ? ['--transactions'] : []),
-  ],
-  rounds: SEARCH_SEEDS,
-  seed,
-}));
+const searches = KNOWN_BUGS.filter(({ isRare, isForQuorumAlone }) => !isRare && !isForQuorumAlone)
+  .slice(0, Number(given.mutants))
+  .map(({ name, shape, transactions }) => ({
+    name,
+    isSearch: true,
+    simulate: [
+      ...[
+        '--mutant',
+        name,
+        '--shape',
+        shape,
+        '--brokers',
+        '3',
+        '--seconds',
+        String(SEARCH_SECONDS),
+      ],
+      ...(transactions ? ['--transactions'] : []),
+    ],
+    rounds: SEARCH_SEEDS,
+    seed,
+  }));
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.on(signal, () => {

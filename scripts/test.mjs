@@ -2,21 +2,19 @@
 // stage that fails. The failures (test/support/failure-report.ts) and the totals are printed last, because some tools
 // show only the end of the output.
 //
-// The most expensive tests are divided into parts (long-tests.mjs). By default only one part runs, chosen by the hash
-// of the current git commit. `--part N` runs part N instead, and `--part all` runs all parts.
+// Every test file runs. The commit chooses only the seeds. `--part N` is for use by hand: of the most expensive tests
+// (long-tests.mjs), it runs only part N.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArguments } from './arguments.mjs';
 import { commitSeed } from './commit-seed.mjs';
 import { LONG_TESTS } from './long-tests.mjs';
+import { PROJECTS } from './test-projects.mjs';
 import { root } from './tree.mjs';
 
 const seed = Number(process.env.COMMIT_SEED ?? commitSeed());
-// The lowest bits of the seed choose the storage and the browser. Other bits choose the part, so that every part is
-// tested with every storage and browser.
-const partOfCommit = (Math.floor(seed / 16) % LONG_TESTS.length) + 1;
 const { part } = parseArguments({
-  options: { part: { type: 'string', default: String(partOfCommit) } },
+  options: { part: { type: 'string', default: 'all' } },
 }).values;
 if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
   process.stderr.write(`--part ${part}: use a number from 1 to ${LONG_TESTS.length}, or "all"\n`);
@@ -25,12 +23,8 @@ if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
 
 const script = (name, ...args) => [join(root, 'scripts', name), ...args];
 const tool = (path, ...args) => [join(root, 'node_modules', path), ...args];
-const tests = (projects, ...rest) =>
-  tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]), ...rest);
-/** One of the two browsers runs with each commit. */
-const otherBrowsers = ['firefox', 'webkit'].filter(
-  (_, at) => part === 'all' || at === Math.floor(seed / 2) % 2,
-);
+const tests = (projects) =>
+  tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]));
 /** The jobs of a stage run in parallel. A job is one command, or `{ inOrder }` with a list of commands. */
 const stages = [
   ['lint', [tool('oxlint/bin/oxlint', '--deny-warnings')]],
@@ -60,25 +54,22 @@ const stages = [
   [
     'tests, simulation',
     [
-      tests(['system']),
-      tests(['unit']),
+      tests(PROJECTS.system),
+      tests(PROJECTS.unit),
       {
-        inOrder: [
-          tests(['browser', ...otherBrowsers], '--passWithNoTests'),
-          script('simulate-stage.mjs', '--jobs', '1'),
-        ],
+        inOrder: [tests(PROJECTS.browsers), script('simulate-stage.mjs', '--jobs', '1')],
       },
     ],
   ],
 ];
 const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;
 
-/** The reports about the failed tests, up to the totals. */
-const FAILURES = /^FAILED {2}[^]*(?=^\d+ passed, \d+ failed)/m;
+/** The reports about the tests that failed or did not run, up to the totals. */
+const FAILURES = /^(FAILED|NOT RUN) {2}[^]*(?=^\d+ passed, \d+ failed)/m;
 
 const env = { ...process.env, COMMIT_SEED: String(seed), TEST_PART: part };
 print(`seed ${env.TEST_SEED ?? seed}`);
-print(`long tests: ${part === 'all' ? part : `part ${part} of ${LONG_TESTS.length}`}`);
+if (part !== 'all') print(`only part ${part} of ${LONG_TESTS.length} of the long tests`);
 const startedMs = performance.now();
 const secondsSince = (ms) => ((performance.now() - ms) / 1000).toFixed(1);
 const results = [];
@@ -96,6 +87,7 @@ for (const { output } of lastStage) print(FAILURES.exec(output)?.[0] ?? '');
 const notRun = stages.slice(results.length).map(([name]) => name);
 print(`\n${results.join('\n')}`);
 if (notRun.length > 0) print(`not run: ${notRun.join(', ')}`);
+if (!PROJECTS.browsers.includes('webkit')) print('not run: the tests in WebKit, which need Linux');
 print(`total time: ${secondsSince(startedMs)} s`);
 const totals = lastStage.flatMap(({ output }) => [...output.matchAll(TOTAL)]);
 const sum = (at) => totals.reduce((total, found) => total + Number(found[at] ?? 0), 0);

@@ -1,5 +1,5 @@
 // Lists the bundles whose sizes are measured (docs/bundle-size.md). Each bundle's size is saved under its `name` in
-// docs/bundle-size.jsonl, and growth.mjs compares new measurements with the saved sizes. Some bundles also have
+// recorded.jsonl, and growth.mjs compares new measurements with the saved sizes. Some bundles also have
 // `promisedKiB`, the maximum gzipped size that the project promises.
 
 const PRODUCER_AND_CONSUMER_KIB = 35;

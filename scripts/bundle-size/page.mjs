@@ -31,7 +31,7 @@ export function page({ builtAhead, later, fromSources, brokers, consoleLoads }) 
     'larger than on this page, or larger than the promised size. A smaller growth passes, so this page may be',
     'slightly out of date.',
     '',
-    '`node scripts/bundle-size.mjs` writes the current sizes to this page and to bundle-size.jsonl. That file also',
+    '`node scripts/bundle-size.mjs` writes the current sizes to this page and to scripts/bundle-size/recorded.jsonl. That file also',
     'shows how many bytes each library and each source folder contributes to a bundle.',
     '',
     '## Built ahead',

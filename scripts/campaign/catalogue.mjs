@@ -9,7 +9,7 @@ const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
  * The fields of a campaign:
  *
  * - `test`: test files that read TEST_SEED and TEST_ROUNDS (test/support/campaign.ts)
- * - `project`: one or several projects of vitest; the default is `system`
+ * - `project`: one or several projects of vitest; the default is `system` and `campaign`
  * - `variables`: additional environment variables
  * - `simulate`: arguments of scripts/simulate.mjs
  * - `rounds`: the work of one turn. For a simulation, this is the number of seeds. Without it, a test does as much
@@ -126,14 +126,14 @@ export const CAMPAIGNS = [
       ...['browser-failures', 'frozen-tab', 'shared-list'].map(inFolder('test/page')),
     ],
     project: ['browser', 'firefox', 'webkit', 'system'],
-    variables: { TEST_STORAGES: 'all' },
+    variables: { TEST_BROWSERS: 'all' },
     rounds: 1,
   },
   {
     name: 'clients',
-    what: 'the whole test suite of the client over WebSocket, and in a page with the bundle of `npm run build`',
-    test: ['test/client/websocket.test.ts', 'test/browser/client-suite.test.ts'],
-    project: ['system', 'bundle'],
+    what: 'the whole test suite of the client in a page, with the bundle of `npm run build`',
+    test: 'test/browser/client-suite.test.ts',
+    project: 'bundle',
     variables: { TEST_CLIENTS: 'all' },
     rounds: 1,
   },
@@ -165,12 +165,13 @@ export const CAMPAIGNS = [
     what: 'comparison with the responses, files and tools of Apache Kafka; needs Java and Maven',
     test: [
       'test/java',
+      'test/same-answers',
       'test/amqp/gateway.test.ts',
-      'test/client/apache-kafka.test.ts',
-      'test/client/gateway-apache-kafka.test.ts',
+      'test/client/apache-kafka.campaign.ts',
+      'test/client/gateway-apache-kafka.campaign.ts',
       'test/command/administration.test.ts',
       'test/interop',
-      'test/links/apache-kafka.test.ts',
+      'test/links/apache-kafka.campaign.ts',
       'test/move',
       'test/security/access-matrix.test.ts',
       'test/security/acl-command.test.ts',
@@ -201,13 +202,12 @@ export const CAMPAIGNS = [
   {
     name: 'amqp-clients',
     what: "Qpid JMS, Qpid Proton, pika and RabbitMQ's client for AMQP 1.0; needs Java, Maven and Python",
-    test: 'test/amqp/other-clients.test.ts',
-    variables: { TEST_CLIENTS: 'all' },
+    test: 'test/amqp/other-clients.campaign.ts',
     rounds: 1,
   },
   {
     name: 'kazoo',
-    what: "kazoo's own tests against Apache ZooKeeper and Odradek; writes docs/zookeeper-kazoo.json; needs Java, Maven and Python",
+    what: "kazoo's own tests against Apache ZooKeeper and Odradek; writes the figures of docs/zookeeper-tests.md; needs Java, Maven and Python",
     script: ['test/zookeeper/kazoo/main.mjs'],
   },
   {
@@ -219,20 +219,18 @@ export const CAMPAIGNS = [
   {
     name: 'zookeeper-apache',
     what: 'random requests to Apache ZooKeeper and Odradek, the import of a tree, and zkCli; needs Java and Maven',
-    test: 'test/zookeeper/apache.test.ts',
-    variables: { TEST_CLIENTS: 'all' },
+    test: 'test/zookeeper/apache.campaign.ts',
     rounds: 10,
   },
   {
     name: 'zookeeper-locks',
     what: 'kill -9 of brokers while kazoo clients contend for a lock; needs Python',
-    test: ['test/zookeeper/locks.test.ts', 'test/zookeeper/locks-history.test.ts'],
-    variables: { TEST_CLIENTS: 'all' },
+    test: ['test/zookeeper/locks.campaign.ts', 'test/zookeeper/locks-history.test.ts'],
     rounds: 8,
   },
   ...LONG_TESTS.map((files, at) => ({
     name: `long-tests-${at + 1}`,
-    what: `part ${at + 1} of the tests that are too long for every commit`,
+    what: `part ${at + 1} of the longest tests, with new seeds`,
     test: files,
     project: ['unit', 'system', 'browser'],
   })),
@@ -248,14 +246,15 @@ export const CAMPAIGNS = [
     name: 'timings',
     what: 'delays for other clients after faults and greedy clients, and times of pages, compared with limits for this machine',
     test: [
-      ...['idle', 'kills', 'moves', 'reads', 'scale', 'voters'].map(inFolder('test/cluster')),
+      'test/cluster/idle.campaign.ts',
+      ...['kills', 'moves', 'reads', 'scale', 'voters'].map(inFolder('test/cluster')),
       ...['bad-clients', 'connections', 'greedy-clients'].map(inFolder('test/faults')),
       ...['bus', 'demo', 'frozen-tab', 'mirror'].map(inFolder('test/page')),
       'test/console/million.test.ts',
       'test/fuzz/batches.test.ts',
       'test/speed',
     ],
-    variables: { TEST_TIMINGS: 'measure', TEST_STORAGES: 'all' },
+    variables: { TEST_TIMINGS: 'measure', TEST_BROWSERS: 'all' },
     rounds: 4,
     isAlone: true,
   },

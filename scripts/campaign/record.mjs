@@ -1,12 +1,12 @@
 // A campaign is a test or simulation that is run repeatedly with new seeds. Each run is called a turn. This module adds
-// up the results of the turns and stores the totals in docs/campaign.jsonl, one line per campaign.
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+// up the results of the turns and stores the totals in .cache/campaign.jsonl, one line per campaign.
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { root } from '../tree.mjs';
 import { CAMPAIGNS } from './catalogue.mjs';
 import { combined } from './turn.mjs';
 
-const RECORD = join(root, 'docs/campaign.jsonl');
+const RECORD = join(root, '.cache/campaign.jsonl');
 const FAILED_SEEDS = join(root, 'test/failed-seeds.json');
 const NEW = { nextSeed: 1, turns: 0, seconds: 0, figures: {}, failedTurns: 0 };
 
@@ -74,6 +74,7 @@ const readFailedSeeds = () => JSON.parse(readFileSync(FAILED_SEEDS, 'utf8'));
 
 function replace(file, text) {
   const draft = `${file}.${process.pid}`;
+  mkdirSync(dirname(file), { recursive: true });
   writeFileSync(draft, text);
   renameSync(draft, file);
 }

@@ -54,7 +54,10 @@ async function simulate({ simulate: args, rounds, otherSeeds = [] }, seed) {
   }
 }
 
-async function runTest({ test, project = 'system', rounds, variables, isAlone }, seed) {
+async function runTest(
+  { test, project = ['system', 'campaign'], rounds, variables, isAlone },
+  seed,
+) {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-campaign-'));
   const file = join(folder, 'figures.jsonl');
   const work = rounds === undefined ? {} : { TEST_ROUNDS: String(rounds) };

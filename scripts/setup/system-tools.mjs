@@ -1,82 +1,81 @@
-// Installs the Debian packages that the tests need, for example kcat and Chromium. Uses only built-in modules of Node,
-// because setup.mjs imports this file before the npm packages are installed.
+// Lists the programs that the tests need besides npm's packages, and installs them with apt where that is allowed. Uses
+// only built-in modules of Node, because setup.mjs imports this file before the npm packages are installed.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { findFirefox, findProgram, findWebKit, findWholeChromium } from './programs.mjs';
 
 const APT_LOCK_TIMEOUT_S = 300;
+const HEADLESS_SHELL = 'chromium-headless-shell';
 
-/** `package` is the name of the Debian package. */
+/**
+ * `packages` names the package for each system on which the tests use the tool: Debian's for Linux, Homebrew's for
+ * macOS, and winget's for Windows. On the other systems, the tests that need the tool say that they cannot run there.
+ */
 const TOOLS = [
-  { package: 'kcat', present: () => onPath('kcat') },
-  { package: 'wamerican', present: () => existsSync('/usr/share/dict/words') },
-  { package: 'openssl', present: () => onPath('openssl') },
-  { package: 'chromium', present: () => onPath('chromium') || onPath('chromium-browser') },
-  // The packages below are optional, because some distributions do not have them. Without the headless shell, tests run
-  // with Chromium, but slower. If Firefox or WebKit is missing, the tests in that browser are skipped.
   {
-    package: 'chromium-headless-shell',
-    present: () => onPath('chromium-headless-shell'),
-    isOptional: true,
+    name: 'Chromium, Chrome or Edge',
+    find: findWholeChromium,
+    packages: { linux: 'chromium', darwin: 'google-chrome', win32: 'Google.Chrome' },
   },
   {
-    package: 'firefox-esr',
-    present: () => onPath('firefox-esr') || onPath('firefox'),
-    isOptional: true,
+    name: 'Firefox',
+    find: findFirefox,
+    packages: { linux: 'firefox-esr', darwin: 'firefox', win32: 'Mozilla.Firefox' },
+  },
+  { name: 'WebKitGTK', find: findWebKit, packages: { linux: 'libwebkit2gtk-4.1-0' } },
+  { name: 'Xvfb', find: () => findProgram('Xvfb'), packages: { linux: 'xvfb' } },
+  { name: 'kcat', find: () => findProgram('kcat'), packages: { linux: 'kcat', darwin: 'kcat' } },
+  {
+    name: 'OpenSSL',
+    find: () => findProgram('openssl'),
+    packages: { linux: 'openssl', darwin: 'openssl', win32: 'ShiningLight.OpenSSL.Light' },
   },
   {
-    package: 'libwebkit2gtk-4.1-0',
-    present: () =>
-      existsSync('/usr/lib') &&
-      readdirSync('/usr/lib').some((it) => existsSync(`/usr/lib/${it}/webkit2gtk-4.1/MiniBrowser`)),
-    isOptional: true,
+    name: 'a list of words',
+    find: () => existsSync('/usr/share/dict/words'),
+    packages: { linux: 'wamerican' },
   },
-  // A virtual screen, which WebKit needs.
-  { package: 'xvfb', present: () => onPath('Xvfb'), isOptional: true },
 ];
 
-/** Installs missing packages with apt, if possible. Returns the required packages that are still missing. */
-export function installSystemTools(print) {
-  const missing = (isOptional) =>
-    TOOLS.filter((tool) => (tool.isOptional ?? false) === isOptional && !tool.present()).map(
-      (tool) => tool.package,
-    );
-  // Installs the optional packages one by one, because apt installs nothing if one of the packages does not exist.
-  for (const packages of [missing(false), ...missing(true).map((name) => [name])])
-    if (packages.length > 0) aptGet(packages, print);
-  return missing(false);
+const INSTALLERS = {
+  linux: 'sudo apt-get install --no-install-recommends',
+  darwin: 'brew install',
+  win32: 'winget install',
+};
+
+/** Installs what is missing, as root or in CI. Returns a message for the user if something is still missing. */
+export function provideSystemTools(print) {
+  const { platform } = process;
+  const missing = () => TOOLS.filter((it) => platform in it.packages && !it.find());
+  const packagesOf = (tools) => tools.map((it) => it.packages[platform]);
+  const isRoot = process.getuid?.() === 0;
+  if ((isRoot || process.env.CI === 'true') && findProgram('apt-get') !== undefined) {
+    aptGet(packagesOf(missing()), isRoot, print);
+    // The headless shell only makes the tests faster, and some distributions do not have it. It is installed on its
+    // own, because apt installs nothing if one of the packages does not exist.
+    if (findProgram(HEADLESS_SHELL) === undefined) aptGet([HEADLESS_SHELL], isRoot, print);
+  }
+  const left = missing();
+  if (left.length === 0) return undefined;
+  return [
+    `the tests cannot run without: ${left.map((it) => it.name).join('; ')}. Install them with`,
+    `\n  ${INSTALLERS[platform]} ${packagesOf(left).join(' ')}\n`,
+    'TEST_CHROMIUM and TEST_FIREFOX can name a browser in another place. `npm run test:unit` needs none of these tools.',
+  ].join('\n');
 }
 
-function aptGet(packages, print) {
-  if (!onPath('apt-get')) return;
-  const asRoot = process.getuid?.() === 0 ? [] : ['sudo', '-n'];
-  if (asRoot.length > 0 && spawnSync('sudo', ['-n', 'true'], { stdio: 'ignore' }).status !== 0)
-    return;
+function aptGet(packages, isRoot, print) {
+  if (packages.length === 0) return;
   print(`installing ${packages.join(', ')} with apt-get`);
-  const apt = (...args) => {
-    const [command, ...rest] = [
-      ...asRoot,
-      'env',
-      'DEBIAN_FRONTEND=noninteractive',
-      'apt-get',
-      '-qq',
-      ...args,
-    ];
-    return spawnSync(command, rest, { stdio: ['ignore', 2, 2] }).status === 0;
-  };
+  const [command, ...prefix] = [
+    ...(isRoot ? [] : ['sudo', '-n']),
+    ...['env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', '-qq'],
+  ];
+  const apt = (...args) =>
+    spawnSync(command, [...prefix, ...args], { stdio: ['ignore', 2, 2] }).status === 0;
   // Waits for another process that uses apt on this machine.
   const wait = `DPkg::Lock::Timeout=${APT_LOCK_TIMEOUT_S}`;
   const add = () => apt('install', '-y', '--no-install-recommends', '-o', wait, ...packages);
   // The package lists of a new machine are empty or old. They are updated only if the first attempt fails.
   if (!add() && apt('update')) add();
-}
-
-function onPath(program) {
-  return (process.env.PATH ?? '').split(delimiter).some((folder) => {
-    try {
-      return statSync(join(folder, program)).isFile();
-    } catch {
-      return false;
-    }
-  });
 }

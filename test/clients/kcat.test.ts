@@ -2,23 +2,22 @@
  * Tests the broker with kcat and librdkafka 2.0.2 (Debian 12). This version of librdkafka is the oldest client that is
  * still in common use.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { Kafka, logLevel } from 'kafkajs';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { run } from '../support/run.ts';
 import { until } from '../support/until.ts';
+import { needsUnix } from '../support/systems.ts';
 
 const WORDS = '/usr/share/dict/words';
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** The smallest value that the broker accepts. A killed member leaves its group after this time. */
 const SESSION_TIMEOUT_MS = 1_500;
 
-const hasKcat = spawnSync('kcat', ['-V']).status === 0;
-if (!hasKcat && process.env.CI !== 'true')
-  process.stderr.write('The kcat tests are skipped. To run them: apt-get install kcat wamerican\n');
+beforeEach(() => needsUnix('kcat'));
 
 let broker: InProcessBroker;
 beforeAll(async () => {
@@ -137,7 +136,7 @@ afterEach(async () => {
   for (const member of members.splice(0)) await member.kill('SIGKILL');
 });
 
-describe.skipIf(!hasKcat && process.env.CI !== 'true')('kcat', () => {
+describe('kcat', () => {
   it.each(CODECS)('writes and reads a large file without changes, with codec %s', async (codec) => {
     const words = await readFile(WORDS);
     const topic = `words-${codec}`;
@@ -292,7 +291,7 @@ describe.skipIf(!hasKcat && process.env.CI !== 'true')('kcat', () => {
   });
 });
 
-describe.skipIf(!hasKcat && process.env.CI !== 'true')('a group of kcat consumers', () => {
+describe('a group of kcat consumers', () => {
   it('continues from the committed offsets', async () => {
     await produce('queue', 'a\nb\n');
     const read = async () =>

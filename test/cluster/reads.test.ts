@@ -3,15 +3,14 @@
  * librdkafka. The leader redirects the client to the replica in that rack. If the replica stops, the client reads from
  * the leader again.
  */
-import { spawnSync } from 'node:child_process';
 import { Admin, Consumer, Producer, type Cluster } from '@odradek/client';
 import { ErrorCode, fetchRequest, fetchResponse, utf8Decode } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
-import { run } from '../support/run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectWithin } from '../support/timing.ts';
 import { WireClient } from '../support/wire-client.ts';
+import { runKcat } from '../support/kcat.ts';
 
 const FETCH = { request: fetchRequest, response: fetchResponse };
 const TOPIC = 'near';
@@ -19,7 +18,6 @@ const RECORDS = 2_000;
 const VALUE = new Uint8Array(1_000).fill(0x61);
 /** The approximate size of all records. If a broker has sent less than this, it has not served all records. */
 const READ_BYTES = RECORDS * VALUE.length;
-const hasKcat = spawnSync('kcat', ['-V']).status === 0;
 const rackOf = (nodeId: number): string => `rack-${nodeId}`;
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -168,12 +166,12 @@ describe('the client of Odradek', () => {
   });
 });
 
-describe.skipIf(!hasKcat && process.env.CI !== 'true')('kcat', () => {
+describe('kcat', () => {
   it('reads from the replica in its rack', async () => {
     const { leader, follower } = await replicas();
     const before = { leader: await bytesOut(leader), follower: await bytesOut(follower) };
     const bootstrap = brokers.broker(leader).bootstrap;
-    const { code, stdout } = await run('kcat', [
+    const { code, stdout } = await runKcat([
       ...['-b', bootstrap, '-C', '-t', TOPIC, '-e', '-q', '-f', '%s\n'],
       ...['-X', `client.rack=${rackOf(follower)}`],
     ]);

@@ -11,6 +11,7 @@ import { kafkaToCompare } from '../support/java.ts';
 import { KafkaProcess } from '../support/kafka-process.ts';
 import { run } from '../support/run.ts';
 import { until } from '../support/until.ts';
+import { needsLinux } from '../support/systems.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
 let broker: InProcessBroker;
@@ -282,17 +283,15 @@ describe('odradek doctor', () => {
   });
 });
 
-it.runIf(process.platform === 'linux')(
-  'odradek tail exits when the reader of its output has exited, even without new records',
-  async () => {
-    await odradek(['produce', 'piped'], { input: 'one\ntwo\n' });
-    const script = '"$NODE" "$COMMAND" tail piped --from earliest | head -1';
-    const { stdout } = await run('bash', ['-c', script], {
-      env: { ...process.env, NODE: process.execPath, COMMAND, ODRADEK_BROKERS: broker.bootstrap },
-    });
-    expect(stdout.toString()).toBe('one\n');
-  },
-);
+it('odradek tail exits when the reader of its output has exited, even without new records', async () => {
+  needsLinux('the watch on a pipe');
+  await odradek(['produce', 'piped'], { input: 'one\ntwo\n' });
+  const script = '"$NODE" "$COMMAND" tail piped --from earliest | head -1';
+  const { stdout } = await run('bash', ['-c', script], {
+    env: { ...process.env, NODE: process.execPath, COMMAND, ODRADEK_BROKERS: broker.bootstrap },
+  });
+  expect(stdout.toString()).toBe('one\n');
+});
 
 describe('odradek completion', () => {
   it.each([

@@ -12,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { run } from '../support/run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { runKcat } from '../support/kcat.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
 const START_TIMEOUT_MS = 60_000;
@@ -106,7 +107,7 @@ describe('odradek up --brokers 3', () => {
       ((await json('cluster'))['troubled'] as readonly unknown[]).length;
     const produce = async (text: string): Promise<void> => {
       const kcat = ['-b', kafka, '-P', '-t', 'orders', '-X', 'acks=all', '-E'];
-      expect(await run('kcat', kcat, { input: text })).toMatchObject({ code: 0 });
+      expect(await runKcat(kcat, { input: text })).toMatchObject({ code: 0 });
     };
 
     expect(await odradek('topic', 'create', 'orders', '-p', '3', '-r', '3')).toMatchObject({

@@ -9,6 +9,7 @@ import { BrokerDidNotStart, BrokerProcess } from '../support/broker-process.ts';
 import { run } from '../support/run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { needsLinux } from '../support/systems.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
 const odradek = (args: readonly string[], options: Parameters<typeof run>[2] = {}) =>
@@ -171,25 +172,24 @@ describe('the built command', () => {
     expect(output).toMatch(/^1 record to t/);
   });
 
-  // The program `script` of util-linux provides a terminal.
-  if (process.platform === 'linux')
-    it('prints hints, colours and progress, and asks for confirmation at a terminal', async () => {
-      await using folder = await temporaryFolder();
-      await using broker = await BrokerProcess.start({ dataDirectory: join(folder.path, 'data') });
-      const env = { ...process.env, NO_COLOR: undefined };
-      const atTerminal = async (args: string, input = ''): Promise<string> => {
-        const line = `"${process.execPath}" "${COMMAND}" ${args} -b ${broker.bootstrap}`;
-        const { stdout } = await run('script', ['-qec', line, '/dev/null'], { input, env });
-        return stdout.toString().replaceAll('\r', '');
-      };
-      expect(await atTerminal('topic create t')).toContain('next: odradek produce t');
-      expect(await atTerminal('topic list')).toContain('\u001b[1mTOPIC');
-      expect(await atTerminal('topic list --no-color')).toMatch(/^TOPIC/m);
-      expect(await atTerminal('topic delete t', 'no\n')).toContain(
-        'not confirmed: t was not deleted',
-      );
-      expect(await atTerminal('bench produce -n 500')).toContain('\u2588');
-      expect(await atTerminal('top -i 1 -n 2')).toMatch(/\u001b\[\d+A/);
-      expect(await atTerminal('topic delete t', 't\n')).toContain('deleted t');
-    });
+  it('prints hints, colours and progress, and asks for confirmation at a terminal', async () => {
+    needsLinux('the program `script` of util-linux, which provides a terminal');
+    await using folder = await temporaryFolder();
+    await using broker = await BrokerProcess.start({ dataDirectory: join(folder.path, 'data') });
+    const env = { ...process.env, NO_COLOR: undefined };
+    const atTerminal = async (args: string, input = ''): Promise<string> => {
+      const line = `"${process.execPath}" "${COMMAND}" ${args} -b ${broker.bootstrap}`;
+      const { stdout } = await run('script', ['-qec', line, '/dev/null'], { input, env });
+      return stdout.toString().replaceAll('\r', '');
+    };
+    expect(await atTerminal('topic create t')).toContain('next: odradek produce t');
+    expect(await atTerminal('topic list')).toContain('\u001b[1mTOPIC');
+    expect(await atTerminal('topic list --no-color')).toMatch(/^TOPIC/m);
+    expect(await atTerminal('topic delete t', 'no\n')).toContain(
+      'not confirmed: t was not deleted',
+    );
+    expect(await atTerminal('bench produce -n 500')).toContain('\u2588');
+    expect(await atTerminal('top -i 1 -n 2')).toMatch(/\u001b\[\d+A/);
+    expect(await atTerminal('topic delete t', 't\n')).toContain('deleted t');
+  });
 });

@@ -9,7 +9,6 @@ import { createClientHost } from '@odradek/node';
 import type { Locator, Page } from 'playwright-core';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { ConsoleBrowser } from './console-page.ts';
 import type { ConsolePage } from './console-page.ts';
 import { Controls } from './controls.ts';
@@ -18,7 +17,7 @@ const LONG = 'x'.repeat(70_000);
 /** With this many records, a search takes long enough to be stopped. */
 const MANY = 400_000;
 
-describe.skipIf(findChromium() === undefined)('all controls of the console', () => {
+describe('all controls of the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   const controls = new Controls();

@@ -2,7 +2,6 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { findChromium } from '../support/chromium.ts';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import type { TemporaryFolder } from '../support/temporary-folder.ts';
@@ -11,7 +10,7 @@ import { ConsoleBrowser } from './console-page.ts';
 
 const PARTITIONS = 6;
 
-describe.skipIf(findChromium() === undefined)('brokers in the console', () => {
+describe('brokers in the console', () => {
   const browser = new ConsoleBrowser();
   let folder: TemporaryFolder;
   let cluster: ClusterProcesses;

@@ -1,13 +1,12 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { Admin } from '@odradek/client';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
-import { findChromium } from '../support/chromium.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import type { TemporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
-describe.skipIf(findChromium() === undefined)('the console of a cluster', () => {
+describe('the console of a cluster', () => {
   const browser = new ConsoleBrowser();
   let folder: TemporaryFolder;
   let cluster: ClusterProcesses;

@@ -121,7 +121,7 @@ export class ConsoleBrowser implements AsyncDisposable {
     { isNarrow = false, isDark = false }: PageOptions = {},
   ): Promise<ConsolePage> {
     this.#browser ??= await chromium.launch({
-      executablePath: findChromium()!,
+      executablePath: findChromium(),
       args: [...chromiumFlags],
     });
     const context = await patientContext(this.#browser, {

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { startSite } from '../page/page.ts';
 import { controlBrokers } from '../support/broker-control-node.ts';
-import { findChromium } from '../support/chromium.ts';
 import { until } from '../support/until.ts';
 
 const dist = join(import.meta.dirname, '../../packages/console/dist/console');
@@ -34,7 +33,7 @@ const { openConsole } = await import(program);
 app.open = (brokers) => void openConsole({ brokers });
 `;
 
-describe.skipIf(findChromium() === undefined)('the console in another page', () => {
+describe('the console in another page', () => {
   const brokers = controlBrokers();
   afterAll(() => brokers[Symbol.asyncDispose]());
 

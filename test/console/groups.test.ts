@@ -4,12 +4,11 @@ import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
 const MARKUP = '<img src=x onerror="globalThis.injected=1">/../#?&%2e';
 
-describe.skipIf(findChromium() === undefined)('groups in the console', () => {
+describe('groups in the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   let broker: ControlledBroker;

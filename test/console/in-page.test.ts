@@ -1,7 +1,6 @@
 /** Tests the web console in a page that also runs a cluster of three brokers, each in a worker. */
 import { describe, expect, it } from 'vitest';
 import { startSite } from '../page/page.ts';
-import { findChromium } from '../support/chromium.ts';
 
 const policy =
   "default-src 'none'; script-src 'self'; worker-src 'self'; connect-src 'self'; trusted-types lit-html";
@@ -24,7 +23,7 @@ app.leader = async () => (await element.bus.admin.describeQuorum()).leaderId;
 document.body.append(element);
 `;
 
-describe.skipIf(findChromium() === undefined)('the console next to a cluster in the page', () => {
+describe('the console next to a cluster in the page', () => {
   it('shows the brokers, an election and an actor', async () => {
     await using site = await startSite({ code: besideACluster });
     await using opened = await site.open(policy);

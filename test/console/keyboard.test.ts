@@ -4,10 +4,9 @@ import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
-describe.skipIf(findChromium() === undefined)('the console', () => {
+describe('the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   let broker: ControlledBroker;

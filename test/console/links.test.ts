@@ -5,11 +5,10 @@ import { createLink, promoteLink } from '@odradek/client/links';
 import { createClientHost } from '@odradek/node';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { freePort } from '../support/free-port.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
-describe.skipIf(findChromium() === undefined)('links in the console', () => {
+describe('links in the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   let source: ControlledBroker;

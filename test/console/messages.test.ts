@@ -4,7 +4,6 @@ import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
 const MARKUP = [
@@ -15,7 +14,7 @@ const MARKUP = [
   '\u202etxet desrever\u0000\u001b[31m',
 ];
 
-describe.skipIf(findChromium() === undefined)('messages in the console', () => {
+describe('messages in the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   let broker: ControlledBroker;

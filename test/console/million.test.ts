@@ -9,7 +9,6 @@ import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { expectWithin, isMeasured, samples } from '../support/timing.ts';
 import { ConsoleBrowser } from './console-page.ts';
 import type { ConsolePage } from './console-page.ts';
@@ -21,69 +20,66 @@ const MEMORY_MB_MAX = 150;
 const BUFFERED = 50_000;
 const ROUNDS = samples(4);
 
-describe.skipIf(findChromium() === undefined)(
-  `the console with ${RECORDS.toLocaleString('en')} records`,
-  () => {
-    const brokers = controlBrokers();
-    const browser = new ConsoleBrowser();
-    let broker: ControlledBroker;
-    let bus: Bus;
-    beforeAll(async () => {
-      broker = await brokers.start();
-      bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
-      await bus.admin.createTopic({ name: 'million', partitions: PARTITIONS });
-      const encoder = new TextEncoder();
-      let sent: Promise<unknown>[] = [];
-      for (let n = 0; n < RECORDS; n += 1) {
-        sent.push(
-          bus.producer.send('million', {
-            partition: n % PARTITIONS,
-            key: null,
-            value: encoder.encode(`{"n":${n},"text":"somebody must have been telling lies"}`),
-            timestampMs: FIRST_MS + n,
-          }),
-        );
-        if (sent.length === BUFFERED) {
-          await Promise.all(sent);
-          sent = [];
-        }
-      }
-    });
-    afterAll(async () => {
-      await browser[Symbol.asyncDispose]();
-      await bus.close();
-      await brokers[Symbol.asyncDispose]();
-    });
-
-    it('opens at any position, scrolls without pauses and uses little memory', async () => {
-      await using console = await browser.open(broker.webSocket);
-      const { page } = console;
-      await console.goTo('/topics/million/messages');
-      await page.getByText(`"n":${RECORDS - 1},`).waitFor();
-      const openings: number[] = [];
-      for (const n of [0.4 * RECORDS, 4, RECORDS - 1_000, RECORDS / 8]) {
-        const offset = `/topics/million/messages?partition=${n % PARTITIONS}&offset=${Math.floor(n / PARTITIONS)}`;
-        openings.push(await timeToShow(page, offset, `"n":${n},`));
-        const later = n + 500;
-        const time = `/topics/million/messages?order=oldest&time=${FIRST_MS + later}`;
-        openings.push(await timeToShow(page, time, `"n":${later},`));
-      }
-      await console.goTo('/topics/million/messages');
-      await page.getByText(`"n":${RECORDS - 1},`).waitFor();
-      // The fastest round counts, since other programs can delay a round.
-      const rounds: number[] = [];
-      for (let round = 0; round < ROUNDS; round += 1) rounds.push(await longestFrame(page));
-      const frameMs = Math.min(...rounds);
-      const memoryMb = await memoryOf(console);
-      process.stdout.write(
-        `opened in ${openings.map(Math.round).join(', ')} ms; longest frame of each round ${rounds.map(Math.round).join(', ')} ms; ${memoryMb.toFixed(1)} MB\n`,
+describe(`the console with ${RECORDS.toLocaleString('en')} records`, () => {
+  const brokers = controlBrokers();
+  const browser = new ConsoleBrowser();
+  let broker: ControlledBroker;
+  let bus: Bus;
+  beforeAll(async () => {
+    broker = await brokers.start();
+    bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
+    await bus.admin.createTopic({ name: 'million', partitions: PARTITIONS });
+    const encoder = new TextEncoder();
+    let sent: Promise<unknown>[] = [];
+    for (let n = 0; n < RECORDS; n += 1) {
+      sent.push(
+        bus.producer.send('million', {
+          partition: n % PARTITIONS,
+          key: null,
+          value: encoder.encode(`{"n":${n},"text":"somebody must have been telling lies"}`),
+          timestampMs: FIRST_MS + n,
+        }),
       );
-      expectWithin('time to open a position among a million records', Math.max(...openings), 300);
-      expectWithin('the longest frame while scrolling', frameMs, 50);
-      expect(memoryMb).toBeLessThan(MEMORY_MB_MAX);
-    });
-  },
-);
+      if (sent.length === BUFFERED) {
+        await Promise.all(sent);
+        sent = [];
+      }
+    }
+  });
+  afterAll(async () => {
+    await browser[Symbol.asyncDispose]();
+    await bus.close();
+    await brokers[Symbol.asyncDispose]();
+  });
+
+  it('opens at any position, scrolls without pauses and uses little memory', async () => {
+    await using console = await browser.open(broker.webSocket);
+    const { page } = console;
+    await console.goTo('/topics/million/messages');
+    await page.getByText(`"n":${RECORDS - 1},`).waitFor();
+    const openings: number[] = [];
+    for (const n of [0.4 * RECORDS, 4, RECORDS - 1_000, RECORDS / 8]) {
+      const offset = `/topics/million/messages?partition=${n % PARTITIONS}&offset=${Math.floor(n / PARTITIONS)}`;
+      openings.push(await timeToShow(page, offset, `"n":${n},`));
+      const later = n + 500;
+      const time = `/topics/million/messages?order=oldest&time=${FIRST_MS + later}`;
+      openings.push(await timeToShow(page, time, `"n":${later},`));
+    }
+    await console.goTo('/topics/million/messages');
+    await page.getByText(`"n":${RECORDS - 1},`).waitFor();
+    // The fastest round counts, since other programs can delay a round.
+    const rounds: number[] = [];
+    for (let round = 0; round < ROUNDS; round += 1) rounds.push(await longestFrame(page));
+    const frameMs = Math.min(...rounds);
+    const memoryMb = await memoryOf(console);
+    process.stdout.write(
+      `opened in ${openings.map(Math.round).join(', ')} ms; longest frame of each round ${rounds.map(Math.round).join(', ')} ms; ${memoryMb.toFixed(1)} MB\n`,
+    );
+    expectWithin('time to open a position among a million records', Math.max(...openings), 300);
+    expectWithin('the longest frame while scrolling', frameMs, 50);
+    expect(memoryMb).toBeLessThan(MEMORY_MB_MAX);
+  });
+});
 
 /** The time from the change of the address until the record is visible, as this process measures it. */
 const timeToShow = async (page: Page, place: string, text: string): Promise<number> => {

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SignJWT, exportJWK, generateKeyPair, type CryptoKey } from 'jose';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findChromium } from '../support/chromium.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { logRecorder } from '../support/log-recorder.ts';
 import { plainUsers } from '../support/plain-users.ts';
@@ -13,7 +12,7 @@ import { ConsoleBrowser } from './console-page.ts';
 
 const TOKEN_S = 4;
 
-describe.skipIf(findChromium() === undefined)('signing in to the console', () => {
+describe('signing in to the console', () => {
   const browser = new ConsoleBrowser();
   let folder: TemporaryFolder;
   let broker: InProcessBroker;

@@ -5,7 +5,6 @@
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { WebSocket } from 'ws';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -14,6 +13,7 @@ import { temporaryFolder, type TemporaryFolder } from '../support/temporary-fold
 import { expectWithin } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { WireClient } from '../support/wire-client.ts';
+import { residentBytesOf } from '../support/resident-memory.ts';
 
 const REQUEST_BYTES_MAX = 1024 * 1024;
 const IDLE_CONNECTIONS = 1_000;
@@ -124,8 +124,7 @@ describe('a WebSocket connection', () => {
   });
 });
 
-const residentMiB = (): number =>
-  Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))![1]) / 1024;
+const residentMiB = (): number => residentBytesOf(broker.pid) / 2 ** 20;
 
 /**
  * Opens connections in batches, and resolves when the broker has accepted all of them. One large burst would overflow

@@ -1,5 +1,4 @@
 /** Tests that a broker exits with a clear message if its data folder or its port is already in use. */
-import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -16,9 +15,10 @@ import { startInProcess } from '../support/in-process-broker.ts';
 import { createTopic, fetchOnce, produce } from '../support/steps.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { WireClient } from '../support/wire-client.ts';
+import { needsLinux, UNSHARE } from '../support/systems.ts';
 
 /** Runs a command in a PID namespace of its own, as a container does. */
-const OTHER_CONTAINER = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
+const OTHER_CONTAINER = [...UNSHARE, '--pid', '--fork', '--mount-proc', '--kill-child'];
 
 /**
  * Runs a command that cannot start. Returns its exit code and its output. The code is 1, or 2 if the arguments or the
@@ -61,25 +61,23 @@ describe('a data folder', () => {
     await broker.stop();
   });
 
-  it.runIf(spawnSync(OTHER_CONTAINER[0]!, [...OTHER_CONTAINER.slice(1), 'true']).status === 0)(
-    'in use refuses a broker of another container, also if both have process id 1, until the first one is killed',
-    async () => {
-      await using folder = await temporaryFolder();
-      const options = { dataDirectory: folder.path, within: OTHER_CONTAINER };
-      const first = await BrokerProcess.start(options);
-      const client = await WireClient.connect(first.kafka);
-      await createTopic(client, 'words');
-      const { code, output } = await startFailure(options);
-      expect(code).toBe(1);
-      expect(output).toMatch(/in use by process 1 of another container or machine \(.+\)/);
-      expect((await produce(client, 'words', 0, batchOf('a'))).errorCode).toBe(ErrorCode.NONE);
-      await first.kill('SIGKILL');
-      await using second = await BrokerProcess.start(options);
-      const again = await WireClient.connect(second.kafka);
-      expect(valuesIn((await fetchOnce(again, 'words', 0, 0)).records)).toEqual(['a']);
-      again.close();
-    },
-  );
+  it('in use refuses a broker of another container, also if both have process id 1, until the first one is killed', async () => {
+    needsLinux('unshare');
+    await using folder = await temporaryFolder();
+    const options = { dataDirectory: folder.path, within: OTHER_CONTAINER };
+    const first = await BrokerProcess.start(options);
+    const client = await WireClient.connect(first.kafka);
+    await createTopic(client, 'words');
+    const { code, output } = await startFailure(options);
+    expect(code).toBe(1);
+    expect(output).toMatch(/in use by process 1 of another container or machine \(.+\)/);
+    expect((await produce(client, 'words', 0, batchOf('a'))).errorCode).toBe(ErrorCode.NONE);
+    await first.kill('SIGKILL');
+    await using second = await BrokerProcess.start(options);
+    const again = await WireClient.connect(second.kafka);
+    expect(valuesIn((await fetchOnce(again, 'words', 0, 0)).records)).toEqual(['a']);
+    again.close();
+  });
 
   it('of a killed broker can be used again, also if another process has its process id now', async () => {
     await using folder = await temporaryFolder();

@@ -1,16 +1,15 @@
 /**
- * Tests a broker whose disk is full. The test mounts a small file system and fills it while the broker writes. Mounting
- * needs root, so these tests usually run only in CI. failed-flush.test.ts simulates disk errors without root.
+ * Tests a broker whose disk is full. The test mounts a small file system and fills it while the broker writes.
+ * failed-flush.test.ts simulates other errors of a disk.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Admin, Producer } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';
-import { expect, it, type TestContext } from 'vitest';
+import { expect, it } from 'vitest';
 import { batchOf, batchOfBytes, valuesIn } from '../support/batches.ts';
 import { BrokerProcess } from '../support/broker-process.ts';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
+import { smallDisk } from '../support/small-disk.ts';
 import { createTopic, fetchOnce, offsetOf, produce } from '../support/steps.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -20,41 +19,8 @@ const DISK_BYTES = 24 * 1024 * 1024;
 const BATCH_BYTES = 256 * 1024;
 const TOPICS_MAX = 500;
 
-interface SmallDisk extends AsyncDisposable {
-  readonly path: string;
-  /** Uses all free space. */
-  fill(): Promise<void>;
-  freeSpace(): Promise<void>;
-}
-
-/** Mounts a small file system at `path`, or in a new folder. */
-const smallDisk = async (context: TestContext, path?: string): Promise<SmallDisk> => {
-  if (path !== undefined) await mkdir(path);
-  const folder =
-    path === undefined ? await temporaryFolder() : { path, [Symbol.asyncDispose]: async () => {} };
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_BYTES}`, 'tmpfs', folder.path], {
-      stdio: 'pipe',
-    });
-  } catch (error) {
-    await folder[Symbol.asyncDispose]();
-    if (process.env['CI'] === 'true') throw error;
-    context.skip('run as root, to mount a small file system');
-  }
-  const filler = join(folder.path, 'file-of-another-program');
-  return {
-    path: folder.path,
-    fill: () => writeFile(filler, Buffer.alloc(DISK_BYTES)).catch(() => {}),
-    freeSpace: () => rm(filler),
-    async [Symbol.asyncDispose]() {
-      execFileSync('umount', [folder.path]);
-      await folder[Symbol.asyncDispose]();
-    },
-  };
-};
-
-it('a broker with a full disk refuses new records, serves the stored ones and loses no acknowledged record', async (context) => {
-  await using disk = await smallDisk(context);
+it('a broker with a full disk refuses new records, serves the stored ones and loses no acknowledged record', async () => {
+  await using disk = await smallDisk(DISK_BYTES);
   const options = { dataDirectory: join(disk.path, 'data') };
   await using broker = await BrokerProcess.start(options);
   const writer = await WireClient.connect(broker.kafka);
@@ -125,8 +91,8 @@ it('a broker with a full disk refuses new records, serves the stored ones and lo
   expect(await again.kill('SIGTERM')).toEqual({ code: 0, signal: null });
 });
 
-it('partitions and the metadata log continue on their own after space was freed', async (context) => {
-  await using disk = await smallDisk(context);
+it('partitions and the metadata log continue on their own after space was freed', async () => {
+  await using disk = await smallDisk(DISK_BYTES);
   await using broker = await BrokerProcess.start({ dataDirectory: join(disk.path, 'data') });
   const client = await WireClient.connect(broker.kafka);
   await createTopic(client, 'words');
@@ -156,9 +122,9 @@ it('partitions and the metadata log continue on their own after space was freed'
   expect(await broker.kill('SIGTERM')).toEqual({ code: 0, signal: null });
 });
 
-it('a broker of a cluster returns to the ISR after its full disk was freed', async (context) => {
+it('a broker of a cluster returns to the ISR after its full disk was freed', async () => {
   await using folder = await temporaryFolder();
-  await using disk = await smallDisk(context, join(folder.path, 'broker-2'));
+  await using disk = await smallDisk(DISK_BYTES, join(folder.path, 'broker-2'));
   await using cluster = await ClusterProcesses.start({ folder: folder.path });
   const client = cluster.connect();
   const admin = new Admin(client);

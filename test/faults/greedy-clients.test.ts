@@ -124,10 +124,10 @@ describe('unread responses', () => {
     for (let n = 0; n < 40; n++) await produce(writer, 'large', 0, batchOfBytes(BATCH_BYTES, n));
     const peak = memory.stop();
     print(
-      `6 clients requested ${(6 * FETCHES * FETCH_BYTES) / 2 ** 30} GB and read nothing: RSS ${inMebibytes(before ?? 0)} -> ${inMebibytes(peak)} MiB; probe ${JSON.stringify(meanwhile)}`,
+      `6 clients requested ${(6 * FETCHES * FETCH_BYTES) / 2 ** 30} GB and read nothing: RSS ${inMebibytes(before)} -> ${inMebibytes(peak)} MiB; probe ${JSON.stringify(meanwhile)}`,
     );
     expectWithin('an answer while other clients read nothing, p50', meanwhile.p50Ms, 2_000);
-    if (before !== undefined) expect(peak - before).toBeLessThan(900 * MEBIBYTE);
+    expect(peak - before).toBeLessThan(900 * MEBIBYTE);
     // Now the first client reads its responses.
     const [first, ...others] = readers;
     for (const other of others) other.destroy();
@@ -167,10 +167,10 @@ describe('a flood of requests', () => {
     const meanwhile = probe.takeLatencies();
     const peak = memory.stop();
     print(
-      `4 clients produced ${inMebibytes(sent)} MiB and read no response: RSS ${inMebibytes(before ?? 0)} -> ${inMebibytes(peak)} MiB; probe ${JSON.stringify(meanwhile)}`,
+      `4 clients produced ${inMebibytes(sent)} MiB and read no response: RSS ${inMebibytes(before)} -> ${inMebibytes(peak)} MiB; probe ${JSON.stringify(meanwhile)}`,
     );
     expectWithin('the slowest answer during a flood of requests', meanwhile.maxMs, 2_000);
-    if (before !== undefined) expect(peak - before).toBeLessThan(500 * MEBIBYTE);
+    expect(peak - before).toBeLessThan(500 * MEBIBYTE);
     for (const flooder of flooders) flooder.destroy();
     await probe.stop();
   });
@@ -190,9 +190,9 @@ describe('a flood of requests', () => {
     await probe.completes(100);
     const peak = memory.stop();
     print(
-      `100 requests of 100 MiB announced, 25 MiB in total sent: RSS ${inMebibytes(before ?? 0)} -> ${inMebibytes(peak)} MiB`,
+      `100 requests of 100 MiB announced, 25 MiB in total sent: RSS ${inMebibytes(before)} -> ${inMebibytes(peak)} MiB`,
     );
-    if (before !== undefined) expect(peak - before).toBeLessThan(8 * 25 * MEBIBYTE);
+    expect(peak - before).toBeLessThan(8 * 25 * MEBIBYTE);
     expectWithin('the slowest answer beside partial requests', probe.takeLatencies().maxMs, 1_000);
     for (const socket of partial) socket.destroy();
     await probe.stop();
@@ -226,11 +226,10 @@ describe('a connection', () => {
     await until(() => idle.every((it) => it.isClosed));
     const closedAfterMs = Math.round(performance.now() - openedAt);
     print(
-      `1,000 idle connections: RSS ${inMebibytes(before ?? 0)} -> ${inMebibytes(after ?? 0)} MiB, ${Math.round(((after ?? 0) - (before ?? 0)) / 1000 / 1024)} KiB each; ` +
+      `1,000 idle connections: RSS ${inMebibytes(before)} -> ${inMebibytes(after)} MiB, ${Math.round((after - before) / 1000 / 1024)} KiB each; ` +
         `probe alone ${JSON.stringify(alone)}, among them ${JSON.stringify(amongIdle)}; closed after ${closedAfterMs} ms`,
     );
-    if (before !== undefined && after !== undefined)
-      expect(after - before).toBeLessThan(64 * MEBIBYTE);
+    expect(after - before).toBeLessThan(64 * MEBIBYTE);
     expectWithin(
       'an answer while 1,000 connections are idle, p99',
       amongIdle.p99Ms,

@@ -6,11 +6,13 @@ import { BrokerProcess } from '../support/broker-process.ts';
 import { createTopic, fetchOnce, produce } from '../support/steps.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { WireClient } from '../support/wire-client.ts';
+import { needsUnix } from '../support/systems.ts';
 
 const LIMIT = 300;
 const PARTITIONS = 1_000;
 
 it('a broker writes to all partitions at once although it may not open so many files', async () => {
+  needsUnix('ulimit');
   await using folder = await temporaryFolder({ isInMemory: true });
   await using broker = await BrokerProcess.start({
     dataDirectory: folder.path,

@@ -145,7 +145,7 @@ describe('decompression bombs', () => {
       const answer = await steps.produce(client, 'bombed', 0, records);
       await until(() => probe.count > 0);
       print(
-        `a ${codec} bomb of 200 MiB: ${steps.nameOf(answer.errorCode)}, RSS ${Math.round((before ?? 0) / MEBIBYTE)} -> ${Math.round(memory.stop() / MEBIBYTE)} MiB, probe ${JSON.stringify(probe.takeLatencies())}`,
+        `a ${codec} bomb of 200 MiB: ${steps.nameOf(answer.errorCode)}, RSS ${Math.round(before / MEBIBYTE)} -> ${Math.round(memory.stop() / MEBIBYTE)} MiB, probe ${JSON.stringify(probe.takeLatencies())}`,
       );
       expect(answer.errorCode).toBe(ErrorCode.MESSAGE_TOO_LARGE);
     }
@@ -174,11 +174,11 @@ describe('decompression bombs', () => {
     const meanwhile = probe.takeLatencies();
     const peak = memory.stop();
     print(
-      `30 zstd bombs of 100 MiB in ${Math.round((30 * small.length) / 1024)} KiB sent at once: ${Math.round(performance.now() - startedMs)} ms, RSS ${Math.round((before ?? 0) / MEBIBYTE)} -> ${Math.round(peak / MEBIBYTE)} MiB, probe ${JSON.stringify(meanwhile)}`,
+      `30 zstd bombs of 100 MiB in ${Math.round((30 * small.length) / 1024)} KiB sent at once: ${Math.round(performance.now() - startedMs)} ms, RSS ${Math.round(before / MEBIBYTE)} -> ${Math.round(peak / MEBIBYTE)} MiB, probe ${JSON.stringify(meanwhile)}`,
     );
     expect(meanwhile.count).toBeGreaterThan(5);
     expectWithin('the slowest answer to another client during 30 bombs', meanwhile.maxMs, 2_000);
-    if (before !== undefined) expect(peak - before).toBeLessThan(640 * MEBIBYTE);
+    expect(peak - before).toBeLessThan(640 * MEBIBYTE);
     socket.destroy();
     client.close();
     await probe.stop();

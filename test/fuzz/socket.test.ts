@@ -3,14 +3,14 @@
  * close the connection, and continue to serve other clients.
  */
 import { connect as connectTcp } from 'node:net';
-import { readFileSync } from 'node:fs';
 import { damagedRequests } from '@odradek/protocol/testing';
 import { WebSocket } from 'ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BrokerProcess } from '../support/broker-process.ts';
 import { campaign } from '../support/campaign.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
-import { run } from '../support/run.ts';
+import { runKcat } from '../support/kcat.ts';
+import { residentBytesOf } from '../support/resident-memory.ts';
 
 const { seeds, rounds, report } = campaign('sockets', 3_000);
 const WEBSOCKET_FRAMES = rounds / 5;
@@ -92,11 +92,10 @@ describe.each(seeds)('a broker that gets damaged frames (seed %d)', (seed) => {
 
   it('still serves other clients, uses limited memory and logs no error', async () => {
     const address = `${broker.kafka.host}:${broker.kafka.port}`;
-    await run('kcat', ['-b', address, '-P', '-t', 'afterwards'], { input: 'still here\n' });
-    const { stdout } = await run('kcat', ['-b', address, '-C', '-t', 'afterwards', '-e', '-q']);
+    await runKcat(['-b', address, '-P', '-t', 'afterwards'], { input: 'still here\n' });
+    const { stdout } = await runKcat(['-b', address, '-C', '-t', 'afterwards', '-e', '-q']);
     expect(stdout.toString()).toBe('still here\n');
-    const status = readFileSync(`/proc/${broker.pid}/status`, 'utf8');
-    expect(Number(/VmRSS:\s+(\d+)/.exec(status)![1]) / 1024).toBeLessThan(RESIDENT_MIB_MAX);
+    expect(residentBytesOf(broker.pid) / 2 ** 20).toBeLessThan(RESIDENT_MIB_MAX);
     const errors = broker.log.filter((it) => it.level === 'error').map((it) => it.msg);
     expect([...new Set(errors)]).toEqual([]);
   });

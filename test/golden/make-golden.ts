@@ -23,7 +23,6 @@ process.on('unhandledRejection', (error) => {
   process.exit(1);
 });
 const kafka = await findKafka();
-if (kafka === undefined) process.exit(1);
 const server = await KafkaProcess.start(kafka, {
   'offsets.topic.num.partitions': '1',
   'log.cleaner.backoff.ms': '200',

@@ -143,7 +143,7 @@ async function served(
 
 async function inBrowser(origin: string, broker: string): Promise<Support> {
   const browser = await chromium.launch({
-    executablePath: findChromium()!,
+    executablePath: findChromium(),
     args: [...chromiumFlags],
   });
   try {

@@ -9,7 +9,7 @@ import { findKafka } from '../support/java.ts';
 import { javaVectors } from './java-vectors.ts';
 
 const kafka = await findKafka();
-const lines = kafka && (await javaVectors(kafka));
+const lines = await javaVectors(kafka);
 if (lines === undefined) process.exit(1);
 const isHash = (line: string): boolean => line.startsWith('{"key"');
 const write = (name: string, vectors: readonly string[]) =>

@@ -4,7 +4,6 @@
  * record-cases.ts, once per compression codec that it supports. A client skips the samples that it cannot write. The
  * files in clients/ declare these limits for each client.
  */
-import { spawnSync } from 'node:child_process';
 import { batchesIn } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kafkaToCompare } from '../support/java.ts';
@@ -18,10 +17,6 @@ import { odradek } from './clients/odradek.ts';
 import { platformatic } from './clients/platformatic.ts';
 import { cases, type CaseName, type Sample } from './record-cases.ts';
 
-// In CI, the kcat tests fail if kcat is missing.
-const hasKcat = spawnSync('kcat', ['-V']).status === 0 || process.env.CI === 'true';
-if (!hasKcat)
-  process.stderr.write('Records of kcat are left out. To test them: apt-get install kcat\n');
 const all = { odradek, kafkajs, platformatic, kcat };
 type Name = keyof typeof all;
 
@@ -36,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => broker.dispose());
 
-const names = (Object.keys(all) as Name[]).filter((name) => name !== 'kcat' || hasKcat);
+const names = Object.keys(all) as Name[];
 const rows = names.flatMap((writer) =>
   codecsOfClient(writer).map((codec) => ({ writer, codec, topic: `${writer}-${codec}` })),
 );

@@ -53,19 +53,16 @@ describe('an application written for KafkaJS', () => {
   });
 });
 
-describe.skipIf(findChromium() === undefined)(
-  'an application written for KafkaJS, in Chromium,',
-  () => {
-    it('runs with the bundled, unmodified KafkaJS', async () => {
-      expect(await inPage('page-with-kafkajs.mjs', 'page')).toEqual(expected('page'));
-    });
+describe('an application written for KafkaJS, in Chromium,', () => {
+  it('runs with the bundled, unmodified KafkaJS', async () => {
+    expect(await inPage('page-with-kafkajs.mjs', 'page')).toEqual(expected('page'));
+  });
 
-    it('runs with one import changed', async () => {
-      const outcome = await inPage('page-with-ours.mjs', 'page-ours', '@odradek/web/kafkajs');
-      expect(outcome).toEqual(expected('page-ours'));
-    });
-  },
-);
+  it('runs with one import changed', async () => {
+    const outcome = await inPage('page-with-ours.mjs', 'page-ours', '@odradek/web/kafkajs');
+    expect(outcome).toEqual(expected('page-ours'));
+  });
+});
 
 const webAddress = (): string => {
   const { host, port } = broker.addresses.http!;
@@ -88,7 +85,7 @@ async function inNode(
 async function inPage(entry: string, topic: string, from?: string): Promise<Outcome> {
   await bundleForPage(entry, join(folder.path, `${topic}.js`), from);
   const browser = await chromium.launch({
-    executablePath: findChromium()!,
+    executablePath: findChromium(),
     args: [...chromiumFlags],
   });
   try {

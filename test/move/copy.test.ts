@@ -118,11 +118,12 @@ describe.each(targets)('a move to $name', ({ name, start }) => {
     await expect(startMove(source, source, [TOPIC])).rejects.toThrow('the same cluster');
   });
 
-  it.skipIf(name === 'Odradek')('refuses a source that cannot pause topics', async () => {
-    const { source, target } = await startBoth();
-    await new Admin(target).createTopic({ name: TOPIC, partitions: 1 });
-    await expect(startMove(target, source, [TOPIC])).rejects.toThrow('cannot pause topics');
-  });
+  if (name !== 'Odradek')
+    it('refuses a source that cannot pause topics', async () => {
+      const { source, target } = await startBoth();
+      await new Admin(target).createTopic({ name: TOPIC, partitions: 1 });
+      await expect(startMove(target, source, [TOPIC])).rejects.toThrow('cannot pause topics');
+    });
 
   it('notices records that somebody writes to the copy', async () => {
     const { source, target } = await startBoth();

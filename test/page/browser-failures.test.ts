@@ -6,7 +6,6 @@
 import type { CDPSession, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { controlBrokers } from '../support/broker-control-node.ts';
-import { findChromium } from '../support/chromium.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import type { TemporaryFolder } from '../support/temporary-folder.ts';
@@ -75,7 +74,7 @@ const status = (page: Page) => page.evaluate(() => tab.status());
 const QUOTA_BYTES = 10_000_000;
 const PIECES = 160;
 
-describe.skipIf(findChromium() === undefined)('a bus in a browser', () => {
+describe('a bus in a browser', () => {
   let site: ServedSite;
   let profile: TemporaryFolder;
   let browser: PersistentBrowser;

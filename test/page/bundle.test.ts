@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Endpoint } from '@odradek/ports';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import type { BundledApp, Outcome } from './bundled-app.ts';
 import { startSite } from './page.ts';
 import type { OpenPage, Site } from './page.ts';
@@ -15,7 +14,7 @@ const dist = join(import.meta.dirname, '../../packages/web/dist');
 const policy = "default-src 'none'; script-src 'self'; connect-src 'self' ws://127.0.0.1:*";
 const FIRST_LOAD = ['/client-core.js', '/client.js'];
 
-describe.skipIf(findChromium() === undefined)('the built bundle client.js', () => {
+describe('the built bundle client.js', () => {
   const brokers = controlBrokers({ 'odradek.websocket.allowed.origins': 'http://127.0.0.1:*' });
   let broker: ControlledBroker;
   let site: Site;

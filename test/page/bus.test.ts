@@ -6,7 +6,6 @@
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';
-import { findChromium } from '../support/chromium.ts';
 import { expectWithin } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { startSite } from './page.ts';
@@ -174,9 +173,7 @@ class Tabs implements AsyncDisposable {
 const longestMs = async (tabs: readonly Page[]): Promise<number> =>
   Math.round(Math.max(...(await Promise.all(tabs.map((tab) => ask(tab, 'takeLongestMs'))))));
 
-const missesChromium = findChromium() === undefined && process.env['CI'] !== 'true';
-
-it.skipIf(missesChromium)(
+it(
   'tabs receive all events in one order while the leading tab is closed or crashes',
   async () => {
     await using tabs = await Tabs.open();
@@ -201,7 +198,7 @@ it.skipIf(missesChromium)(
   300_000 + rounds * 60_000,
 );
 
-it.skipIf(missesChromium)(
+it(
   'tabs continue while the leading tab hangs, and the hanging tab works again later, without leading',
   async () => {
     await using tabs = await Tabs.open();

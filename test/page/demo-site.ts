@@ -41,7 +41,7 @@ export async function startDemo(): Promise<DemoSite> {
   const server = await preview({ ...options, preview: { host: '127.0.0.1', port: 0 } });
   const url = server.resolvedUrls!.local[0]!;
   const browser = await chromium.launch({
-    executablePath: findChromium()!,
+    executablePath: findChromium(),
     args: [...chromiumFlags],
   });
   return {

@@ -5,7 +5,6 @@
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findChromium } from '../support/chromium.ts';
 import { expectWithin, samples } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { addCard, boardOf, moveCard, screenshot, startDemo } from './demo-site.ts';
@@ -19,7 +18,7 @@ const linksInSync = (page: Page): Promise<number> => page.locator('.cluster .lin
 const atRest = (page: Page) =>
   until(async () => (await page.locator('.card.pending, .card.sent').count()) === 0);
 
-describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')('the demo', () => {
+describe('the demo', () => {
   let site: DemoSite;
   beforeAll(async () => {
     site = await startDemo();

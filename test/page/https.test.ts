@@ -36,38 +36,35 @@ interface Tab {
 }
 declare const tab: Tab;
 
-it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
-  'a page over https reaches a broker behind a proxy, and reconnects when the proxy has closed the connections',
-  async () => {
-    await using site = await serveSite({ code });
-    const { hostname, port } = new URL(site.origin);
-    await using proxy = await startHttpsProxy({ host: hostname, port: Number(port) });
-    await using brokers = controlBrokers({
-      'advertised.listeners': `WS://localhost:${proxy.port}`,
-      'odradek.websocket.allowed.origins': proxy.origin,
-    });
-    proxy.broker = (await brokers.start()).webSocket;
-    // The certificate is self-signed.
-    const browser = await chromium.launch({
-      executablePath: findChromium()!,
-      args: [...chromiumFlags, '--ignore-certificate-errors'],
-    });
-    try {
-      for (const upstream of [`wss://localhost:${proxy.port}`, `localhost:${proxy.port}`]) {
-        const context = await patientContext(browser);
-        const page = await context.newPage();
-        await page.goto(proxy.origin);
-        await page.waitForFunction(() => 'tab' in globalThis);
-        await page.evaluate((address) => tab.open(address), upstream);
-        expect(await page.evaluate(() => tab.publish('two books'))).toBe('sent');
-        proxy.cutWebSockets();
-        expect(await page.evaluate(() => tab.publish('a third one'))).toBe('sent');
-        const received = () => page.evaluate(() => tab.received());
-        await until(async () => (await received()).at(-1) === 'a third one');
-        await context.close();
-      }
-    } finally {
-      await browser.close();
+it('a page over https reaches a broker behind a proxy, and reconnects when the proxy has closed the connections', async () => {
+  await using site = await serveSite({ code });
+  const { hostname, port } = new URL(site.origin);
+  await using proxy = await startHttpsProxy({ host: hostname, port: Number(port) });
+  await using brokers = controlBrokers({
+    'advertised.listeners': `WS://localhost:${proxy.port}`,
+    'odradek.websocket.allowed.origins': proxy.origin,
+  });
+  proxy.broker = (await brokers.start()).webSocket;
+  // The certificate is self-signed.
+  const browser = await chromium.launch({
+    executablePath: findChromium(),
+    args: [...chromiumFlags, '--ignore-certificate-errors'],
+  });
+  try {
+    for (const upstream of [`wss://localhost:${proxy.port}`, `localhost:${proxy.port}`]) {
+      const context = await patientContext(browser);
+      const page = await context.newPage();
+      await page.goto(proxy.origin);
+      await page.waitForFunction(() => 'tab' in globalThis);
+      await page.evaluate((address) => tab.open(address), upstream);
+      expect(await page.evaluate(() => tab.publish('two books'))).toBe('sent');
+      proxy.cutWebSockets();
+      expect(await page.evaluate(() => tab.publish('a third one'))).toBe('sent');
+      const received = () => page.evaluate(() => tab.received());
+      await until(async () => (await received()).at(-1) === 'a third one');
+      await context.close();
     }
-  },
-);
+  } finally {
+    await browser.close();
+  }
+});

@@ -4,7 +4,6 @@
  * must retry it. Once all code is loaded, the page must work offline.
  */
 import { expect, it } from 'vitest';
-import { findChromium } from '../support/chromium.ts';
 import { until } from '../support/until.ts';
 import { startSite } from './page.ts';
 import type { OpenPage } from './page.ts';
@@ -30,25 +29,22 @@ declare const app: {
 const hasRequested = ({ requested }: OpenPage, part: string): boolean =>
   requested.some((path) => path.startsWith(`/${part}-`));
 
-it.skipIf(findChromium() === undefined)(
-  'opens a bus when the client can be fetched, and needs no network afterwards',
-  async () => {
-    await using site = await startSite({ code });
-    await using opened = await site.open('');
-    const { page, errors } = opened;
-    expect(hasRequested(opened, 'tab-bus')).toBe(false);
-    let failures = 2;
-    await page.route('**/tab-bus-*.js', (route) =>
-      failures-- > 0 ? route.abort('internetdisconnected') : route.continue(),
-    );
-    expect(await page.evaluate(() => app.open())).toBe(0);
-    expect(failures).toBeLessThan(0);
+it('opens a bus when the client can be fetched, and needs no network afterwards', async () => {
+  await using site = await startSite({ code });
+  await using opened = await site.open('');
+  const { page, errors } = opened;
+  expect(hasRequested(opened, 'tab-bus')).toBe(false);
+  let failures = 2;
+  await page.route('**/tab-bus-*.js', (route) =>
+    failures-- > 0 ? route.abort('internetdisconnected') : route.continue(),
+  );
+  expect(await page.evaluate(() => app.open())).toBe(0);
+  expect(failures).toBeLessThan(0);
 
-    // The code for `bus.admin` is downloaded later than the rest of the client library.
-    await until(() => hasRequested(opened, 'admin-functions'));
-    await page.evaluate(() => app.administration());
-    await page.context().setOffline(true);
-    expect(await page.evaluate(() => app.topics())).toContain('events');
-    expect(errors).toEqual([]);
-  },
-);
+  // The code for `bus.admin` is downloaded later than the rest of the client library.
+  await until(() => hasRequested(opened, 'admin-functions'));
+  await page.evaluate(() => app.administration());
+  await page.context().setOffline(true);
+  expect(await page.evaluate(() => app.topics())).toContain('events');
+  expect(errors).toEqual([]);
+});

@@ -6,7 +6,6 @@
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { controlBrokers } from '../support/broker-control-node.ts';
-import { findChromium } from '../support/chromium.ts';
 import { expectWithin, isMeasured } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { startSite } from './page.ts';
@@ -64,37 +63,34 @@ const inTab = <Name extends keyof Tab>(
     [name as string, args as unknown[]] as const,
   ) as Promise<Awaited<ReturnType<Tab[Name]>>>;
 
-it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
-  'a record that one browser context publishes arrives in another one through the server',
-  async () => {
-    await using site = await startSite({ code });
-    const policy = "default-src 'none'; script-src 'self'; connect-src 'self' ws://127.0.0.1:*";
-    await using a = await site.open(policy);
-    await using b = await site.open(policy);
-    const { origin } = new URL(a.page.url());
-    await using brokers = controlBrokers({ 'odradek.websocket.allowed.origins': origin });
-    const { webSocket } = await brokers.start();
-    const tabs = { a: a.page, b: b.page };
-    for (const page of Object.values(tabs)) {
-      await page.waitForFunction(() => 'tab' in globalThis);
-      await inTab(page, 'open', `ws://${webSocket.host}:${webSocket.port}`);
-    }
-    const received = (page: Page, from: string) =>
-      inTab(page, 'took').then((all) => all.filter((it) => it.from === from));
-    // The first record creates the topic and its mirrors.
-    await inTab(a.page, 'publish', 'warm-up', 1);
-    for (const page of Object.values(tabs))
-      await until(async () => (await received(page, 'warm-up')).length === 1);
-    const [first] = await received(a.page, 'warm-up');
-    expectWithin('delay of the first record of a new topic', first!.tookMs, NEW_TOPIC_MS_MAX);
+it('a record that one browser context publishes arrives in another one through the server', async () => {
+  await using site = await startSite({ code });
+  const policy = "default-src 'none'; script-src 'self'; connect-src 'self' ws://127.0.0.1:*";
+  await using a = await site.open(policy);
+  await using b = await site.open(policy);
+  const { origin } = new URL(a.page.url());
+  await using brokers = controlBrokers({ 'odradek.websocket.allowed.origins': origin });
+  const { webSocket } = await brokers.start();
+  const tabs = { a: a.page, b: b.page };
+  for (const page of Object.values(tabs)) {
+    await page.waitForFunction(() => 'tab' in globalThis);
+    await inTab(page, 'open', `ws://${webSocket.host}:${webSocket.port}`);
+  }
+  const received = (page: Page, from: string) =>
+    inTab(page, 'took').then((all) => all.filter((it) => it.from === from));
+  // The first record creates the topic and its mirrors.
+  await inTab(a.page, 'publish', 'warm-up', 1);
+  for (const page of Object.values(tabs))
+    await until(async () => (await received(page, 'warm-up')).length === 1);
+  const [first] = await received(a.page, 'warm-up');
+  expectWithin('delay of the first record of a new topic', first!.tookMs, NEW_TOPIC_MS_MAX);
 
-    await inTab(a.page, 'publish', 'a', COUNT);
-    await until(async () => (await received(b.page, 'a')).length === COUNT);
-    const arrived = await received(b.page, 'a');
-    expect(arrived.map(({ n }) => n)).toEqual(Array.from({ length: COUNT }, (_, n) => n));
-    const sorted = arrived.map(({ tookMs }) => tookMs).toSorted((one, other) => one - other);
-    const at = (share: number) => sorted[Math.floor(share * COUNT)]!;
-    expectWithin('delay from one browser context to another, p50', at(0.5), P50_MS_MAX);
-    for (const { errors } of [a, b]) expect(errors).toEqual([]);
-  },
-);
+  await inTab(a.page, 'publish', 'a', COUNT);
+  await until(async () => (await received(b.page, 'a')).length === COUNT);
+  const arrived = await received(b.page, 'a');
+  expect(arrived.map(({ n }) => n)).toEqual(Array.from({ length: COUNT }, (_, n) => n));
+  const sorted = arrived.map(({ tookMs }) => tookMs).toSorted((one, other) => one - other);
+  const at = (share: number) => sorted[Math.floor(share * COUNT)]!;
+  expectWithin('delay from one browser context to another, p50', at(0.5), P50_MS_MAX);
+  for (const { errors } of [a, b]) expect(errors).toEqual([]);
+});

@@ -8,7 +8,6 @@ import { seeded } from '@odradek/protocol/testing';
 import type { Randomness } from '@odradek/protocol/testing';
 import { expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';
-import { findChromium } from '../support/chromium.ts';
 import { until } from '../support/until.ts';
 import { OfflineSetup, TABS } from './offline-setup.ts';
 
@@ -63,7 +62,7 @@ async function cycle(setup: OfflineSetup, randomness: Randomness): Promise<void>
   await flushing;
 }
 
-it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true').each(seeds)(
+it.each(seeds)(
   'records that tabs publish without a network arrive in the cluster once and in order (seed %d)',
   async (seed) => {
     const randomness = seeded(seed);

@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
-import { findChromium } from '../support/chromium.ts';
 import { until } from '../support/until.ts';
 import type { App } from './app.ts';
 import { startSite } from './page.ts';
@@ -15,7 +14,7 @@ const zstdWasm = readFileSync(
 );
 const strict = "default-src 'none'; script-src 'self'; connect-src 'self' ws://127.0.0.1:*";
 
-describe.skipIf(findChromium() === undefined)('a bundled application', () => {
+describe('a bundled application', () => {
   const brokers = controlBrokers({ 'odradek.websocket.allowed.origins': 'http://127.0.0.1:*' });
   let broker: ControlledBroker;
   let site: Site;

@@ -62,7 +62,7 @@ export const startSite = async (
     url: site.origin,
     async open(contentPolicy) {
       browser ??= await chromium.launch({
-        executablePath: findChromium()!,
+        executablePath: findChromium(),
         args: [...chromiumFlags],
       });
       policy = contentPolicy;

@@ -10,7 +10,6 @@ import { build } from 'esbuild';
 import { seeded } from '@odradek/protocol/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { campaign } from '../support/campaign.ts';
-import { findChromium } from '../support/chromium.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -40,7 +39,7 @@ const randomness = seeded(seed);
 /** The last test sets the quota so that the page has this much free space. */
 const ROOM_BYTES = 12_000_000;
 
-describe.skipIf(findChromium() === undefined)('storage in a browser', () => {
+describe('storage in a browser', () => {
   let server: Server;
   let origin: string;
   let profile: TemporaryFolder;

@@ -2,7 +2,6 @@
  * Tests the documentation: runs the code blocks of README.md and of pages in docs/, and checks the links of these
  * pages. A comment above a code block can change how the block runs (blocks.ts).
  */
-import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -10,12 +9,12 @@ import { fileURLToPath } from 'node:url';
 import { Admin, Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findChromium } from '../support/chromium.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { until } from '../support/until.ts';
 import { startSite } from '../page/page.ts';
 import { blocksOf, type Block } from './blocks.ts';
 import { READER, runBlock, withAddresses, type BlockContext } from './run-block.ts';
+import { needsUnix } from '../support/systems.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const BLOCKS_MIN = 2;
@@ -49,12 +48,6 @@ const OF_CHECKOUT = ['test/readme/older-programs.md'];
 const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   readonly scripts: Readonly<Record<string, string>>;
 };
-
-// In CI, a missing program makes its tests fail. Elsewhere they are skipped.
-const inCi = process.env.CI === 'true';
-const hasKcat = inCi || spawnSync('kcat', ['-V']).status === 0;
-if (!hasKcat)
-  process.stderr.write('the blocks with kcat are skipped. To run them: apt-get install kcat\n');
 
 /**
  * Returns the groups that still have members. There should be none, because a consumer that stops cleanly leaves its
@@ -105,27 +98,24 @@ describe.each(Object.entries(pages))('%s', (path, setup) => {
   });
 
   it.each(inProcess)('$title', async (block) => {
-    if (block.code.includes('kcat') && !hasKcat) return;
+    if (block.code.includes('kcat')) needsUnix('kcat');
     await runBlock(block, `${path.replaceAll(/\W/g, '-')}-${block.line}`, context);
     if (block.code.includes("'SIGINT'")) expect(await groupsWithMembers(broker)).toEqual([]);
   });
 
   if (inPage.length > 0)
-    it.skipIf(findChromium() === undefined && !inCi).each(inPage)(
-      '$title (in a browser)',
-      async (block) => {
-        const code = withAddresses(block.code, context);
-        await using site = await startSite(
-          context.isCheckout ? { code } : { code, resolveDir: READER },
-        );
-        const { origin } = new URL(`http://${context.http}`);
-        await using page = await site.open(
-          `default-src 'none'; script-src 'self'; worker-src 'self' blob:; connect-src 'self' ${origin.replace('http', 'ws')}`,
-        );
-        await until(() => page.consoleLines.some((line) => line.includes(block.runsUntil!)));
-        expect(page.errors).toEqual([]);
-      },
-    );
+    it.each(inPage)('$title (in a browser)', async (block) => {
+      const code = withAddresses(block.code, context);
+      await using site = await startSite(
+        context.isCheckout ? { code } : { code, resolveDir: READER },
+      );
+      const { origin } = new URL(`http://${context.http}`);
+      await using page = await site.open(
+        `default-src 'none'; script-src 'self'; worker-src 'self' blob:; connect-src 'self' ${origin.replace('http', 'ws')}`,
+      );
+      await until(() => page.consoleLines.some((line) => line.includes(block.runsUntil!)));
+      expect(page.errors).toEqual([]);
+    });
 
   it('names only existing scripts of package.json', () => {
     const named = [...text.matchAll(/\bnpm (?:run )?([a-z:]+)/g)]

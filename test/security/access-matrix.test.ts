@@ -3,7 +3,7 @@
  * packages/broker/src/security/access/table.ts. Four clients with different rights send a request to every API, in the
  * lowest and in the highest version that the broker supports.
  *
- * `npm run campaign -- --only apache-kafka` also sends the requests to Apache Kafka and compares the responses.
+ * The responses are also compared with those of Apache Kafka, which are stored in access-matrix/.
  */
 import { handlers } from '@odradek/broker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,6 +11,7 @@ import { CLUSTER_NAME, ResourceType } from '../../packages/broker/src/security/a
 import type { AccessRule, Right } from '../../packages/broker/src/security/access/rule.ts';
 import { accessTable } from '../../packages/broker/src/security/access/table.ts';
 import { kafkaToCompare } from '../support/java.ts';
+import { KafkaAnswers } from '../support/kafka-answers.ts';
 import {
   apiOf,
   startKafka,
@@ -126,36 +127,41 @@ describe.each(cases)('$name v$version', (each) => {
     expect(answers.anonymous).toEqual(answers.withoutRights);
   });
 
-  it.runIf(isOpen)('gives every user the same answer', () => {
-    for (const [path, text] of Object.entries(answers.withoutRights).filter(([it]) => isAnswer(it)))
-      expect([path, answers.superUser[path]]).toEqual([path, text]);
-  });
+  if (isOpen)
+    it('gives every user the same answer', () => {
+      for (const [path, text] of Object.entries(answers.withoutRights).filter(([it]) =>
+        isAnswer(it),
+      ))
+        expect([path, answers.superUser[path]]).toEqual([path, text]);
+    });
 
-  it.runIf(!isOpen)('shows nothing to a user without rights', () => {
-    const { withoutRights, superUser } = answers;
-    expect(withoutRights).not.toEqual(superUser);
-    const shown = Object.entries(withoutRights).filter(
-      ([path, text]) =>
-        path !== '' &&
-        !isRefusal(text) &&
-        // Topic ids are no secret. A response may list a topic only to report the errors of its partitions.
-        text !== 'UNKNOWN_TOPIC_ID' &&
-        !(text === 'listed' && `${path}/0` in withoutRights),
-    );
-    expect(shown).toEqual([]);
-  });
+  if (!isOpen)
+    it('shows nothing to a user without rights', () => {
+      const { withoutRights, superUser } = answers;
+      expect(withoutRights).not.toEqual(superUser);
+      const shown = Object.entries(withoutRights).filter(
+        ([path, text]) =>
+          path !== '' &&
+          !isRefusal(text) &&
+          // Topic ids are no secret. A response may list a topic only to report the errors of its partitions.
+          text !== 'UNKNOWN_TOPIC_ID' &&
+          !(text === 'listed' && `${path}/0` in withoutRights),
+      );
+      expect(shown).toEqual([]);
+    });
 
-  it.runIf(!isOpen)('needs exactly the rights of the table', () => {
-    const { withRights, superUser } = answers;
-    for (const [path, text] of Object.entries(superUser).filter(([it]) => isAnswer(it))) {
-      const found = withRights[path];
-      // In a transaction, either all partitions of the request are added or none.
-      if (isAllowed(path) && found !== 'OPERATION_NOT_ATTEMPTED')
-        expect([path, found]).toEqual([path, text]);
-      else if (found !== undefined && found !== 'listed' && found !== 'UNKNOWN_TOPIC_ID')
-        expect([path, isRefusal(found)]).toEqual([path, true]);
-    }
-  });
+  if (!isOpen)
+    it('needs exactly the rights of the table', () => {
+      const { withRights, superUser } = answers;
+      for (const [path, text] of Object.entries(superUser).filter(([it]) => isAnswer(it))) {
+        const found = withRights[path];
+        // In a transaction, either all partitions of the request are added or none.
+        if (isAllowed(path) && found !== 'OPERATION_NOT_ATTEMPTED')
+          expect([path, found]).toEqual([path, text]);
+        else if (found !== undefined && found !== 'listed' && found !== 'UNKNOWN_TOPIC_ID')
+          expect([path, isRefusal(found)]).toEqual([path, true]);
+      }
+    });
 
   it('does not reveal which topics and groups exist', () => {
     for (const outcome of [answers.withoutRights, answers.withRights]) {
@@ -183,6 +189,8 @@ const DIFFERENCES: ReadonlySet<string> = new Set([
   // The answer contains an allowed partition only if its state is already loaded.
   'ShareFetch words',
   'ShareFetch words/0',
+  'ShareFetch hidden, superUser',
+  'ShareFetch hidden/0, superUser',
 ]);
 /** The APIs from this key on are Odradek's own. */
 const OWN_KEYS_MIN = 20_000;
@@ -190,17 +198,20 @@ const OWN_KEYS_MIN = 20_000;
 /** The tests above have created these groups and topics in Odradek, but not in Apache Kafka. */
 const LEFT_OVER = new Set(['altered', 'heard', '__share_group_state']);
 
-it.runIf(process.env['TEST_KAFKA'] === '1')('Apache Kafka gives the same answers', async () => {
+it('Apache Kafka gives the same answers', async () => {
   const kafka = await kafkaToCompare();
-  if (kafka === undefined) return;
-  const other = await startKafka(kafka, users, acls);
+  const stored = new KafkaAnswers(new URL('access-matrix/', import.meta.url));
+  const other = kafka && (await startKafka(kafka, users, acls));
   const comparable = (name: string, answers: Readonly<Record<string, Outcome>>): object =>
     Object.fromEntries(
       Object.entries(answers).map(([user, outcome]) => [
         user,
         Object.fromEntries(
           Object.entries(outcome).filter(
-            ([path]) => !DIFFERENCES.has(`${name} ${path}`) && !LEFT_OVER.has(path),
+            ([path]) =>
+              !DIFFERENCES.has(`${name} ${path}`) &&
+              !DIFFERENCES.has(`${name} ${path}, ${user}`) &&
+              !LEFT_OVER.has(path),
           ),
         ),
       ]),
@@ -208,11 +219,14 @@ it.runIf(process.env['TEST_KAFKA'] === '1')('Apache Kafka gives the same answers
   try {
     for (const each of cases) {
       if (each.api.request.info.key! >= OWN_KEYS_MIN) continue;
-      const [ours, theirs] = [await askAll(odradek, each), await askAll(other, each)];
-      const { name, user } = each;
-      expect({ [user]: comparable(name, ours) }).toEqual({ [user]: comparable(name, theirs) });
+      const answers = [await askAll(odradek, each), ...(other ? [await askAll(other, each)] : [])];
+      stored.expectSame(
+        each.user,
+        answers.map((it) => comparable(each.name, it)),
+      );
     }
+    stored.save();
   } finally {
-    await other.dispose();
+    await other?.dispose();
   }
 });

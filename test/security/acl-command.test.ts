@@ -52,25 +52,27 @@ it('reports what a broker refuses', async () => {
   expect(err).toContain('"alice" is not a principal: write it as User:name');
 });
 
-it.runIf(process.env['TEST_KAFKA'] === '1')("Kafka's tool manages the same ACLs", async () => {
-  const kafka = await kafkaToCompare();
-  if (kafka === undefined) return;
-  const tool = async (...args: readonly string[]) => {
-    const all = ['--bootstrap-server', broker.bootstrap, ...args];
-    const { code, stdout, stderr } = await kafka.run('org.apache.kafka.tools.AclCommand', all);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    return String(stdout);
-  };
-  const user = ['--allow-principal', 'User:java'];
-  await tool('--add', ...user, '--consumer', '--topic', 'java', '--group', 'java');
-  const rows = (await acl('list', '--topic', 'java', '--group', 'java')).out;
-  expect(rows.match(/User:java +ALLOW +\w+ +\w+/g)?.map((it) => it.split(/ +/).slice(2))).toEqual([
-    ['READ', 'GROUP'],
-    ['DESCRIBE', 'TOPIC'],
-    ['READ', 'TOPIC'],
-  ]);
-  await acl('add', ...user, '--operation', 'alter-configs', '--topic', 'java');
-  expect(await tool('--list', '--topic', 'java')).toContain('operation=ALTER_CONFIGS');
-  await tool('--remove', '--force', '--topic', 'java');
-  expect((await acl('list', '--topic', 'java')).err).toBe('no ACLs\n');
-});
+const kafka = await kafkaToCompare();
+if (kafka !== undefined)
+  it("Kafka's tool manages the same ACLs", async () => {
+    const tool = async (...args: readonly string[]) => {
+      const all = ['--bootstrap-server', broker.bootstrap, ...args];
+      const { code, stdout, stderr } = await kafka.run('org.apache.kafka.tools.AclCommand', all);
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+      return String(stdout);
+    };
+    const user = ['--allow-principal', 'User:java'];
+    await tool('--add', ...user, '--consumer', '--topic', 'java', '--group', 'java');
+    const rows = (await acl('list', '--topic', 'java', '--group', 'java')).out;
+    expect(rows.match(/User:java +ALLOW +\w+ +\w+/g)?.map((it) => it.split(/ +/).slice(2))).toEqual(
+      [
+        ['READ', 'GROUP'],
+        ['DESCRIBE', 'TOPIC'],
+        ['READ', 'TOPIC'],
+      ],
+    );
+    await acl('add', ...user, '--operation', 'alter-configs', '--topic', 'java');
+    expect(await tool('--list', '--topic', 'java')).toContain('operation=ALTER_CONFIGS');
+    await tool('--remove', '--force', '--topic', 'java');
+    expect((await acl('list', '--topic', 'java')).err).toBe('no ACLs\n');
+  });

@@ -73,124 +73,121 @@ const inSync = async (): Promise<string> => {
 const refusals = () =>
   log.lines.filter(({ message }) => message === 'access denied').map(({ fields }) => fields);
 
-describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
-  'a broker in a tab, in a cluster with TLS',
-  () => {
-    beforeAll(async () => {
-      authority = await createAuthority();
-      const { store } = await authority.issue('broker', '/O=Example/CN=broker');
-      const { publicKey, privateKey } = await generateKeyPair('ES256');
-      key = privateKey;
-      const jwks = join(authority.folder, 'jwks.json');
-      const keys = [{ ...(await exportJWK(publicKey)), kid: '1' }];
-      await writeFile(jwks, JSON.stringify({ keys }));
-      site = await serveSite('./member-application.ts');
-      ports = [await freePort(), await freePort(), await freePort()];
-      voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join();
-      brokers = await Promise.all(
-        ports.map((port, index) =>
-          startInProcess({
-            logger: log,
-            config: {
-              'node.id': String(index + 1),
-              'controller.quorum.voters': voters,
-              listeners: `PLAINTEXT://127.0.0.1:0,SASL_WSS://127.0.0.1:${port}`,
-              'ssl.keystore.type': 'PEM',
-              'ssl.keystore.location': store,
-              'ssl.truststore.type': 'PEM',
-              'ssl.truststore.location': authority.certificate,
-              'sasl.enabled.mechanisms': 'OAUTHBEARER',
-              'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwks).href,
-              'sasl.oauthbearer.expected.audience': 'odradek',
-              'odradek.peer.allowed.origins': site.origin,
-              'super.users': 'User:ANONYMOUS;User:carol',
-            },
-          }),
-        ),
+describe('a broker in a tab, in a cluster with TLS', () => {
+  beforeAll(async () => {
+    authority = await createAuthority();
+    const { store } = await authority.issue('broker', '/O=Example/CN=broker');
+    const { publicKey, privateKey } = await generateKeyPair('ES256');
+    key = privateKey;
+    const jwks = join(authority.folder, 'jwks.json');
+    const keys = [{ ...(await exportJWK(publicKey)), kid: '1' }];
+    await writeFile(jwks, JSON.stringify({ keys }));
+    site = await serveSite('./member-application.ts');
+    ports = [await freePort(), await freePort(), await freePort()];
+    voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join();
+    brokers = await Promise.all(
+      ports.map((port, index) =>
+        startInProcess({
+          logger: log,
+          config: {
+            'node.id': String(index + 1),
+            'controller.quorum.voters': voters,
+            listeners: `PLAINTEXT://127.0.0.1:0,SASL_WSS://127.0.0.1:${port}`,
+            'ssl.keystore.type': 'PEM',
+            'ssl.keystore.location': store,
+            'ssl.truststore.type': 'PEM',
+            'ssl.truststore.location': authority.certificate,
+            'sasl.enabled.mechanisms': 'OAUTHBEARER',
+            'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwks).href,
+            'sasl.oauthbearer.expected.audience': 'odradek',
+            'odradek.peer.allowed.origins': site.origin,
+            'super.users': 'User:ANONYMOUS;User:carol',
+          },
+        }),
+      ),
+    );
+    bus = await connect({ host: createClientHost(), brokers: brokers[0]!.bootstrap });
+    browser = await chromium.launch({
+      executablePath: findChromium(),
+      args: [...chromiumFlags],
+    });
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await bus?.close();
+    await Promise.all(brokers.map((it) => it.dispose()));
+    await site?.[Symbol.asyncDispose]();
+    await authority?.[Symbol.asyncDispose]();
+  });
+
+  it('replicates a topic with a valid token, and returns with a new token when the first has expired', async () => {
+    let asked = 0;
+    const page = await open(() => ((asked += 1), sign('carol')));
+    await joinCluster(page, { hasTokens: true });
+    await bus.admin.createTopic({ name: 'notes', assignments: [[1, 2, TAB]] });
+    await expect.poll(inSync).toBe(`1,2,${TAB}`);
+    await bus.send('notes', { value: 'with the first token' });
+
+    const hasEnded = () =>
+      log.lines.some(({ fields }) =>
+        String(fields['reason']).includes('token of node 4 has ended'),
       );
-      bus = await connect({ host: createClientHost(), brokers: brokers[0]!.bootstrap });
-      browser = await chromium.launch({
-        executablePath: findChromium()!,
-        args: [...chromiumFlags],
-      });
-    });
-    afterAll(async () => {
-      await browser?.close();
-      await bus?.close();
-      await Promise.all(brokers.map((it) => it.dispose()));
-      await site?.[Symbol.asyncDispose]();
-      await authority?.[Symbol.asyncDispose]();
-    });
+    await until(hasEnded);
+    await expect.poll(inSync).toBe(`1,2,${TAB}`);
+    await bus.send('notes', { value: 'with the next token' });
+    expect(asked).toBeGreaterThanOrEqual(2);
 
-    it('replicates a topic with a valid token, and returns with a new token when the first has expired', async () => {
-      let asked = 0;
-      const page = await open(() => ((asked += 1), sign('carol')));
-      await joinCluster(page, { hasTokens: true });
-      await bus.admin.createTopic({ name: 'notes', assignments: [[1, 2, TAB]] });
-      await expect.poll(inSync).toBe(`1,2,${TAB}`);
-      await bus.send('notes', { value: 'with the first token' });
+    const bytes = replicaBytes(brokers[0]!.dataDirectory, 'notes', 0);
+    const sha256 = createHash('sha256').update(bytes).digest('hex');
+    await expect
+      .poll(() => page.evaluate(() => app.replica('notes')))
+      .toEqual({ sizeBytes: bytes.length, sha256 });
+    expect(refusals()).toEqual([]);
+    await page.context().close();
+  });
 
-      const hasEnded = () =>
-        log.lines.some(({ fields }) =>
-          String(fields['reason']).includes('token of node 4 has ended'),
-        );
-      await until(hasEnded);
-      await expect.poll(inSync).toBe(`1,2,${TAB}`);
-      await bus.send('notes', { value: 'with the next token' });
-      expect(asked).toBeGreaterThanOrEqual(2);
+  it('is refused without a token', async () => {
+    const page = await open(() => sign('carol'));
+    await expect(joinCluster(page, {})).rejects.toThrow(/pass the option `credentials`/);
+    expect(refusals()).toContainEqual(
+      expect.objectContaining({ host: '127.0.0.1', reason: 'the page has sent no token' }),
+    );
+    await page.context().close();
+  });
 
-      const bytes = replicaBytes(brokers[0]!.dataDirectory, 'notes', 0);
-      const sha256 = createHash('sha256').update(bytes).digest('hex');
-      await expect
-        .poll(() => page.evaluate(() => app.replica('notes')))
-        .toEqual({ sizeBytes: bytes.length, sha256 });
-      expect(refusals()).toEqual([]);
-      await page.context().close();
-    });
+  it('is refused with the token of a user who may not join', async () => {
+    const page = await open(() => sign('bob'));
+    await expect(joinCluster(page, { hasTokens: true })).rejects.toThrow(
+      /User:bob needs the right CLUSTER_ACTION on CLUSTER kafka-cluster/,
+    );
+    expect(refusals()).toContainEqual(
+      expect.objectContaining({ principal: 'User:bob', operation: 'CLUSTER_ACTION' }),
+    );
+    await page.context().close();
+  });
 
-    it('is refused without a token', async () => {
-      const page = await open(() => sign('carol'));
-      await expect(joinCluster(page, {})).rejects.toThrow(/pass the option `credentials`/);
-      expect(refusals()).toContainEqual(
-        expect.objectContaining({ host: '127.0.0.1', reason: 'the page has sent no token' }),
-      );
-      await page.context().close();
-    });
+  it('reports why the page has no token', async () => {
+    const page = await open(() => Promise.reject(new Error('nobody is signed in')));
+    await expect(joinCluster(page, { hasTokens: true })).rejects.toThrow(/nobody is signed in/);
+    await page.context().close();
+  });
 
-    it('is refused with the token of a user who may not join', async () => {
-      const page = await open(() => sign('bob'));
-      await expect(joinCluster(page, { hasTokens: true })).rejects.toThrow(
-        /User:bob needs the right CLUSTER_ACTION on CLUSTER kafka-cluster/,
-      );
-      expect(refusals()).toContainEqual(
-        expect.objectContaining({ principal: 'User:bob', operation: 'CLUSTER_ACTION' }),
-      );
-      await page.context().close();
-    });
-
-    it('reports why the page has no token', async () => {
-      const page = await open(() => Promise.reject(new Error('nobody is signed in')));
-      await expect(joinCluster(page, { hasTokens: true })).rejects.toThrow(/nobody is signed in/);
-      await page.context().close();
-    });
-
-    it('is the only member without a certificate: programs and pages of other origins are refused', async () => {
-      const upgrade = async (...more: readonly string[]): Promise<string> => {
-        const headers = [
-          ...['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'],
-          ...['Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==', ...more],
-        ];
-        const { stdout } = await run('curl', [
-          ...['-s', '-i', '--http1.1', '--max-time', '2', '--cacert', authority.certificate],
-          ...headers.flatMap((it) => ['-H', it]),
-          `https://127.0.0.1:${ports[0]}/peer`,
-        ]);
-        return stdout.toString();
-      };
-      expect(await upgrade()).toMatch(/403 Forbidden[^]*the client has sent no certificate/);
-      expect(await upgrade('Origin: https://other.example')).toMatch(
-        /403 Forbidden[^]*not one of the allowed origins/,
-      );
-    });
-  },
-);
+  it('is the only member without a certificate: programs and pages of other origins are refused', async () => {
+    const upgrade = async (...more: readonly string[]): Promise<string> => {
+      const headers = [
+        ...['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'],
+        ...['Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==', ...more],
+      ];
+      const { stdout } = await run('curl', [
+        ...['-s', '-i', '--http1.1', '--max-time', '2', '--cacert', authority.certificate],
+        ...headers.flatMap((it) => ['-H', it]),
+        `https://127.0.0.1:${ports[0]}/peer`,
+      ]);
+      return stdout.toString();
+    };
+    expect(await upgrade()).toMatch(/403 Forbidden[^]*the client has sent no certificate/);
+    expect(await upgrade('Origin: https://other.example')).toMatch(
+      /403 Forbidden[^]*not one of the allowed origins/,
+    );
+  });
+});

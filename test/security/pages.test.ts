@@ -100,7 +100,7 @@ const documented = async (): Promise<readonly [server: string, config: string, p
   return [server![1]!, config![1]!, page![1]!];
 };
 
-describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')('a page', () => {
+describe('a page', () => {
   beforeAll(async () => {
     authority = await createAuthority();
     const { store } = await authority.issue('server', '/CN=broker');
@@ -124,7 +124,7 @@ describe.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')('a
     });
     await using bus = await connect({ host: createClientHost(), brokers: broker.bootstrap });
     await bus.admin.createTopic({ name: 'orders', partitions: 1 });
-    browser = await chromium.launch({ executablePath: findChromium()!, args: [...chromiumFlags] });
+    browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
   });
   afterAll(async () => {
     await browser?.close();

@@ -11,8 +11,8 @@ import { run as odradek } from '../../packages/cli/src/run.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { kafkaToCompare } from '../support/java.ts';
 import { plainUsers } from '../support/plain-users.ts';
-import { run } from '../support/run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { runKcat } from '../support/kcat.ts';
 
 /** With `quota.window.num=2` the broker accepts the bytes of one second at once. */
 const BYTES_PER_SECOND = 100_000;
@@ -147,8 +147,7 @@ it('kcat reports that the broker throttles it', async () => {
   await quota('set', `producer_byte_rate=${BYTES_PER_SECOND}`, '--for-client-id', 'kcat');
   const login = ['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=PLAIN'];
   const user = ['sasl.username=bob', 'sasl.password=bob', 'client.id=kcat', 'batch.size=60000'];
-  const { code, stderr } = await run(
-    'kcat',
+  const { code, stderr } = await runKcat(
     [
       '-P',
       '-v',
@@ -165,47 +164,47 @@ it('kcat reports that the broker throttles it', async () => {
   expect(await throttledClients('bob')).toEqual(['kcat']);
 });
 
-it.runIf(process.env['TEST_KAFKA'] === '1')("Kafka's tool manages the same quotas", async () => {
-  const kafka = await kafkaToCompare();
-  if (kafka === undefined) return;
-  await using folder = await temporaryFolder();
-  const settings = join(folder.path, 'client.properties');
-  const module = 'org.apache.kafka.common.security.plain.PlainLoginModule';
-  await writeFile(
-    settings,
-    [
-      'security.protocol=SASL_PLAINTEXT',
-      'sasl.mechanism=PLAIN',
-      `sasl.jaas.config=${module} required username="bob" password="bob";`,
-    ].join('\n'),
-  );
-  const tool = async (...args: readonly string[]) => {
-    const { code, stdout, stderr } = await kafka.run('kafka.admin.ConfigCommand', [
-      ...['--bootstrap-server', broker.bootstrap, '--command-config', settings],
-      ...args,
+const kafka = await kafkaToCompare();
+if (kafka !== undefined)
+  it("Kafka's tool manages the same quotas", async () => {
+    await using folder = await temporaryFolder();
+    const settings = join(folder.path, 'client.properties');
+    const module = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+    await writeFile(
+      settings,
+      [
+        'security.protocol=SASL_PLAINTEXT',
+        'sasl.mechanism=PLAIN',
+        `sasl.jaas.config=${module} required username="bob" password="bob";`,
+      ].join('\n'),
+    );
+    const tool = async (...args: readonly string[]) => {
+      const { code, stdout, stderr } = await kafka.run('kafka.admin.ConfigCommand', [
+        ...['--bootstrap-server', broker.bootstrap, '--command-config', settings],
+        ...args,
+      ]);
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+      return String(stdout);
+    };
+    const user = ['--entity-type', 'users', '--entity-name', 'java'];
+    await tool('--alter', ...user, '--add-config', 'producer_byte_rate=1024,request_percentage=50');
+    const both = [...user, '--entity-type', 'clients', '--entity-default'];
+    await tool('--alter', ...both, '--add-config', 'consumer_byte_rate=2048');
+    const ip = ['--entity-type', 'ips', '--entity-name', '10.0.0.9'];
+    await tool('--alter', ...ip, '--add-config', 'connection_creation_rate=5');
+    const { out } = await quota('list', '--for-user', 'java', '--json');
+    expect(
+      out
+        .trim()
+        .split('\n')
+        .map((it) => JSON.parse(it) as object),
+    ).toEqual([
+      { user: 'java', clientId: null, key: 'consumer_byte_rate', value: 2048 },
+      { user: 'java', key: 'producer_byte_rate', value: 1024 },
+      { user: 'java', key: 'request_percentage', value: 50 },
     ]);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    return String(stdout);
-  };
-  const user = ['--entity-type', 'users', '--entity-name', 'java'];
-  await tool('--alter', ...user, '--add-config', 'producer_byte_rate=1024,request_percentage=50');
-  const both = [...user, '--entity-type', 'clients', '--entity-default'];
-  await tool('--alter', ...both, '--add-config', 'consumer_byte_rate=2048');
-  const ip = ['--entity-type', 'ips', '--entity-name', '10.0.0.9'];
-  await tool('--alter', ...ip, '--add-config', 'connection_creation_rate=5');
-  const { out } = await quota('list', '--for-user', 'java', '--json');
-  expect(
-    out
-      .trim()
-      .split('\n')
-      .map((it) => JSON.parse(it) as object),
-  ).toEqual([
-    { user: 'java', clientId: null, key: 'consumer_byte_rate', value: 2048 },
-    { user: 'java', key: 'producer_byte_rate', value: 1024 },
-    { user: 'java', key: 'request_percentage', value: 50 },
-  ]);
-  expect(await tool('--describe', ...user)).toMatch(/'java' are .*producer_byte_rate=1024\.0/);
-  expect(await tool('--describe', ...ip)).toContain('connection_creation_rate=5.0');
-  await tool('--alter', ...ip, '--delete-config', 'connection_creation_rate');
-  expect((await quota('list', '--for-ip', '10.0.0.9')).err).toBe('no quotas\n');
-});
+    expect(await tool('--describe', ...user)).toMatch(/'java' are .*producer_byte_rate=1024\.0/);
+    expect(await tool('--describe', ...ip)).toContain('connection_creation_rate=5.0');
+    await tool('--alter', ...ip, '--delete-config', 'connection_creation_rate');
+    expect((await quota('list', '--for-ip', '10.0.0.9')).err).toBe('no quotas\n');
+  });

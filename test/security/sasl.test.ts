@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { run } from '../support/run.ts';
+import { runKcat } from '../support/kcat.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
 const LOGIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
@@ -36,8 +37,7 @@ const odradek = async (args: string, input = '') => {
 
 const kcat = (settings: Readonly<Record<string, string>>, args: readonly string[], input = '') => {
   const flags = Object.entries({ 'security.protocol': 'SASL_PLAINTEXT', ...settings });
-  return run(
-    'kcat',
+  return runKcat(
     [
       '-b',
       broker.bootstrap,

@@ -2,7 +2,6 @@
  * Tests listeners that use TLS. The tests connect with KafkaJS, with kcat and with Odradek's own client. They also
  * check TLS connections between brokers.
  */
-import { spawnSync } from 'node:child_process';
 import { copyFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -24,8 +23,7 @@ import { startInProcess, type InProcessBroker } from '../support/in-process-brok
 import { logRecorder } from '../support/log-recorder.ts';
 import { run } from '../support/run.ts';
 import { until } from '../support/until.ts';
-
-const hasKcat = spawnSync('kcat', ['-V']).status === 0;
+import { runKcat } from '../support/kcat.ts';
 
 let authority: TestAuthority;
 let stranger: TestAuthority;
@@ -127,11 +125,10 @@ describe('an SSL listener', () => {
     await until(() => broker.log.problems.includes('the client uses TLS'));
   });
 
-  it.skipIf(!hasKcat && process.env.CI !== 'true')('serves kcat', async () => {
+  it('serves kcat', async () => {
     const broker = await start();
     const kcat = (...args: string[]) =>
-      run(
-        'kcat',
+      runKcat(
         [
           '-b',
           broker.bootstrap,

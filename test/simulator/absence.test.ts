@@ -12,9 +12,7 @@ const RETURNS_AT_MS = STOPS_AT_MS + HOUR_MS;
 const AFTERWARDS_MS = 5_000;
 
 describe('a follower', () => {
-  // `npm test` runs only one of the two variants. The current commit determines which one.
-  const faults = ['kill', 'powerCut'] as const;
-  it.each([faults[Number(process.env['COMMIT_SEED']) % faults.length]!])(
+  it.each(['kill', 'powerCut'] as const)(
     'catches up after an hour without its broker (%s)',
     async (act) => {
       // Without faults, the simulation requires that all replicas are in sync and all readers reach the end.

@@ -46,7 +46,7 @@ const bundled = async (): Promise<string> => {
 };
 
 describe('a simulation', () => {
-  it.skipIf(executablePath === undefined)(
+  it(
     'has the same trace in two runs in Node and in a run in Chromium',
     async () => {
       const script = await bundled();
@@ -54,7 +54,7 @@ describe('a simulation', () => {
       expect(new Set(inNode).size).toBe(SIMULATIONS.length);
       expect(again).toEqual(inNode);
       const browser = await chromium.launch({
-        executablePath: executablePath!,
+        executablePath: executablePath,
         args: [...chromiumFlags],
       });
       try {

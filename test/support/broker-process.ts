@@ -7,7 +7,10 @@ import { fileURLToPath } from 'node:url';
 import type { Endpoint } from '@odradek/ports';
 import { keepLog } from './broker-logs.ts';
 
-const COMMAND = fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
+/** The benchmark sets TEST_COMMAND to the command of the installed package. */
+export const COMMAND =
+  process.env['TEST_COMMAND'] ??
+  fileURLToPath(new URL('../../packages/cli/bin/odradek.js', import.meta.url));
 /**
  * A broker makes about twenty writes during its start, one after another. On a slow disk, each of them can take
  * seconds.

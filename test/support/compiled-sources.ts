@@ -54,7 +54,7 @@ async function compileChangedFiles(): Promise<ReadonlySet<string>> {
     .map((folder) => join(folder, 'src'))
     .concat(join(ROOT, 'test'))
     .flatMap(filesBelow)
-    .filter((path) => path.endsWith('.ts') && !/\.(test|d)\.ts$/.test(path));
+    .filter((path) => path.endsWith('.ts') && !/\.(test|campaign|d)\.ts$/.test(path));
   const outputs = new Set(sources.map(outputOf));
   mkdirSync(OUTPUT, { recursive: true });
   for (const path of filesBelow(OUTPUT))

@@ -1,30 +1,25 @@
 /**
- * Lists the installed browsers in which Vitest can run tests. Each entry is a function that creates a Vitest browser
+ * Lists the browsers in which Vitest can run tests. Each entry is a function that creates a Vitest browser
  * provider. Vitest uses the provider to start the browser.
  */
 import { playwright } from '@vitest/browser-playwright';
 import type { BrowserProviderOption } from 'vitest/node';
+import { findChromium } from '../../scripts/setup/programs.mjs';
 import { browserProvider } from './browser-provider.ts';
-import { chromiumFlags, findChromium } from './chromium.ts';
-import { findFirefox, Firefox } from './firefox/firefox.ts';
+import { chromiumFlags } from './chromium.ts';
+import { Firefox } from './firefox/firefox.ts';
 import { temporaryFolder } from './temporary-folder.ts';
-import { findWebKit, openWebKit } from './webkit.ts';
+import { openWebKit } from './webkit.ts';
 
 type Provider = () => BrowserProviderOption;
 
-const executablePath = findChromium();
+/** Every run of Vitest loads this module. So a missing Chromium is an error only when Playwright starts it. */
+const executablePath = findChromium() ?? 'chromium (not installed: run "npm run setup")';
 
-/** A browser that is not installed has no entry. */
-export const providers: {
-  readonly chromium?: Provider;
-  readonly firefox?: Provider;
-  readonly webkit?: Provider;
-} = {
-  ...(executablePath && {
-    chromium: () => playwright({ launchOptions: { executablePath, args: [...chromiumFlags] } }),
-  }),
-  ...(findFirefox() && { firefox: () => browserProvider('firefox', openFirefox) }),
-  ...(findWebKit() && { webkit: () => browserProvider('webkit', openWebKit) }),
+export const providers: Readonly<Record<'chromium' | 'firefox' | 'webkit', Provider>> = {
+  chromium: () => playwright({ launchOptions: { executablePath, args: [...chromiumFlags] } }),
+  firefox: () => browserProvider('firefox', openFirefox),
+  webkit: () => browserProvider('webkit', openWebKit),
 };
 
 async function openFirefox(url: string): Promise<AsyncDisposable> {

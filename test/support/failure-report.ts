@@ -2,6 +2,8 @@
  * A Vitest reporter that describes each failed test: the error, the seed, the brokers' last log lines, and the command
  * that reruns only that test. It prints these reports at the end of the run, because often only the end of a long
  * output is kept.
+ *
+ * In `npm test` a skipped test is a failure, unless it has said that it needs another operating system (systems.ts).
  */
 import { relative } from 'node:path';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
@@ -19,7 +21,16 @@ interface Failure {
   readonly pattern: string | undefined;
 }
 
+const OTHER_SYSTEM = /^needs Linux/;
+
 export class FailureReport implements Reporter {
+  readonly #refusesSkipped: boolean;
+
+  /** `refusesSkipped` must be off in a run that selects tests by name, because Vitest reports the others as skipped. */
+  constructor({ refusesSkipped }: { readonly refusesSkipped: boolean }) {
+    this.#refusesSkipped = refusesSkipped;
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
     const tests = modules.flatMap((module) => [...module.children.allTests()]);
     const inState = (state: string): number =>
@@ -28,12 +39,24 @@ export class FailureReport implements Reporter {
     const shown = failures.slice(0, FAILURES_SHOWN_MAX).map(describe);
     if (failures.length > shown.length) shown.push(`and ${failures.length - shown.length} more`);
     const skipped = inState('skipped');
+    // Vitest also skips the tests of a file whose set-up has failed. Then the failure is what matters.
+    if (this.#refusesSkipped && failures.length === 0) shown.push(...tests.flatMap(refuseSkipped));
     const count = `${inState('passed')} passed, ${failures.length} failed`;
     process.stdout.write(
       `${['', ...shown, skipped > 0 ? `${count}, ${skipped} skipped` : count].join('\n')}\n`,
     );
   }
 }
+
+/** Returns a line for a test that did not run, and makes the run fail unless the test needs another system. */
+const refuseSkipped = (test: TestCase): readonly string[] => {
+  const result = test.result();
+  if (result.state !== 'skipped') return [];
+  const isExcused = process.platform !== 'linux' && OTHER_SYSTEM.test(result.note ?? '');
+  if (!isExcused) process.exitCode = 1;
+  const name = `${relative(process.cwd(), test.module.moduleId)} > ${test.fullName}`;
+  return [`NOT RUN  ${name}: ${result.note ?? 'a test may not be skipped'}`];
+};
 
 const failuresIn = (module: TestModule): readonly Failure[] => {
   const file = relative(process.cwd(), module.moduleId);

@@ -25,7 +25,6 @@ export class GatewayCluster implements AsyncDisposable {
 
   static async start({ config, own }: GatewayClusterOptions): Promise<GatewayCluster> {
     const found = await findKafka();
-    if (found === undefined) throw new Error('these tests need Apache Kafka');
     const kafka = await startKafkaCluster(found, 3, config);
     const brokers = kafka.map(({ bootstrap }) => bootstrap);
     const gateways = [

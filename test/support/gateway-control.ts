@@ -27,7 +27,6 @@ export function controlGateways(): BrokerControl & AsyncDisposable {
   return {
     async start({ config = {} }: BrokerOptions = {}) {
       const kafka = await findKafka();
-      if (kafka === undefined) throw new Error('these tests need Apache Kafka');
       const own = Object.entries(config).filter(([key]) => key.startsWith('odradek.'));
       const others = Object.entries(config).filter(([key]) => !key.startsWith('odradek.'));
       const cluster = await startKafkaCluster(kafka, 3, Object.fromEntries(others));

@@ -1,7 +1,7 @@
 /**
  * Runs Apache Kafka's own programs, so that tests can compare Odradek with them. Maven downloads Kafka's jars once into
- * .cache/, and the installed `java` runs them. If Java is missing or the jars cannot be downloaded, `findKafka` prints
- * the reason to stderr and returns undefined. Tests then skip the comparison.
+ * .cache/, and the installed `java` runs them. A missing Java or Maven is an error, so only campaigns use this module
+ * to run a program.
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -41,23 +41,23 @@ export const kafkaVersion = (): string =>
   /<kafka\.version>([^<]+)</.exec(readFileSync(POM, 'utf8'))![1]!;
 
 /**
- * Returns undefined in `npm test`, which skips the comparisons with Apache Kafka because a JVM takes seconds to start.
- * `npm run campaign -- --only apache-kafka` sets TEST_KAFKA=1 and runs them.
+ * For test files that `npm test` runs too. They register their comparison with Apache Kafka only if this function
+ * returns one, which it does in the campaign `apache-kafka` (TEST_KAFKA=1).
  */
 export const kafkaToCompare = async (): Promise<Kafka | undefined> =>
   process.env['TEST_KAFKA'] === '1' ? findKafka() : undefined;
 
-export const findKafka = async (): Promise<Kafka | undefined> => {
+export const findKafka = async (): Promise<Kafka> => {
   const version = kafkaVersion();
   const jars = join(ROOT, '.cache', `kafka-${version}`);
   if (javaVersion() < JAVA_VERSION_MIN) {
-    return without(
+    throw without(
       `install Java ${JAVA_VERSION_MIN} or newer, for example Debian's package default-jre-headless`,
     );
   }
   if (!existsSync(jars)) {
     const problem = await fetchJars(POM, jars);
-    if (problem !== undefined) return without(problem);
+    if (problem !== undefined) throw without(problem);
   }
   const command = (mainClass: string, ...args: string[]): string[] => [
     ...JAVA_FLAGS,
@@ -73,11 +73,7 @@ export const findKafka = async (): Promise<Kafka | undefined> => {
   };
 };
 
-const without = (advice: string): undefined => {
-  process.stderr.write(
-    `Java tests: ${advice}. Without it, the comparison with Apache Kafka is left out.\n`,
-  );
-};
+const without = (advice: string): Error => new Error(`Apache Kafka cannot be run: ${advice}`);
 
 /** 0 if Java is not installed. */
 const javaVersion = (): number => {

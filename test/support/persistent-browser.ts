@@ -15,7 +15,7 @@ export class PersistentBrowser implements AsyncDisposable {
 
   static async start(profile: string): Promise<PersistentBrowser> {
     const child = spawn(
-      findWholeChromium()!,
+      findWholeChromium(),
       [
         ...chromiumFlags,
         '--headless=new',

@@ -1,6 +1,6 @@
 /**
- * Tells browser tests which kinds of storage to use: the origin private file system (OPFS), IndexedDB or both. The
- * choice is made in vitest.config.ts.
+ * Tells browser tests which kinds of storage to use: the origin private file system (OPFS) and IndexedDB, or only
+ * IndexedDB in a browser whose OPFS does not work (vitest.config.ts).
  */
 import { inject } from 'vitest';
 

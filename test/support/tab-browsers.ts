@@ -4,8 +4,7 @@
  * persistent-browser.ts, which supports only Chromium.
  */
 import type { Page } from 'playwright-core';
-import { findWholeChromium } from './chromium.ts';
-import { findFirefox, Firefox } from './firefox/firefox.ts';
+import { Firefox } from './firefox/firefox.ts';
 import { PersistentBrowser } from './persistent-browser.ts';
 
 export interface Tab {
@@ -65,22 +64,14 @@ const chromiumTab = (page: Page): Tab => ({
   close: () => page.close(),
 });
 
-const installed: readonly InstalledBrowser[] = [
-  ...(findWholeChromium() === undefined ? [] : [{ name: 'Chromium', start: startChromium }]),
-  ...(findFirefox() === undefined
-    ? []
-    : [{ name: 'Firefox', start: (profile: string) => Firefox.start(profile) }]),
+export const tabBrowsers: readonly InstalledBrowser[] = [
+  { name: 'Chromium', start: startChromium },
+  { name: 'Firefox', start: (profile) => Firefox.start(profile) },
 ];
-
-/** `npm test` uses one browser, which the commit selects. The campaign `storages` uses all of them. */
-export const tabBrowsers: readonly InstalledBrowser[] =
-  process.env['TEST_STORAGES'] === 'all'
-    ? installed
-    : installed.filter((_, at) => at === Number(process.env['COMMIT_SEED']) % installed.length);
 
 /**
  * For tests with frozen tabs. `npm test` uses Chromium, because Firefox may freeze a tab in the middle of a write, and
  * then keeps the data locked (docs/browser.md).
  */
 export const freezingBrowsers: readonly InstalledBrowser[] =
-  process.env['TEST_STORAGES'] === 'all' ? installed : installed.slice(0, 1);
+  process.env['TEST_BROWSERS'] === 'all' ? tabBrowsers : tabBrowsers.slice(0, 1);

@@ -2,38 +2,27 @@
  * Lets a test open a web page in WebKit, the engine of Safari, on a virtual display.
  */
 import { spawn } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { killOnExit } from './broker-process.ts';
-import { findProgram } from './find-program.ts';
+import { findWebKit } from './installed.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 /** Gives pages `navigator.storage`, which Safari always has. OPFS does not work in WebKitGTK. */
 const FEATURES = '+StorageAPI,+StorageAPIEstimate';
-
-/** This folder contains one folder of libraries for each processor architecture. */
-const LIBRARIES = '/usr/lib';
-
-/** Undefined if there is no WebKit. scripts/setup.mjs installs it with apt. */
-export const findWebKit = (): string | undefined =>
-  findProgram('Xvfb') &&
-  readdirSync(LIBRARIES)
-    .map((folder) => join(LIBRARIES, folder, 'webkit2gtk-4.1/MiniBrowser'))
-    .find((path) => existsSync(path));
 
 /**
  * Opens a page in a new browser with an empty profile. The caller cannot control the page once it is open: that would
  * require WebKitWebDriver, and with that driver the browser stores nothing on disk.
  */
 export async function openWebKit(url: string): Promise<AsyncDisposable> {
+  const program = findWebKit();
   const screen = spawn('Xvfb', ['-displayfd', '3', '-nolisten', 'tcp'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   });
   killOnExit(screen);
   const display = await firstLine(screen.stdio[3] as Readable);
   const profile = await temporaryFolder();
-  const browser = spawn(findWebKit()!, [`--features=${FEATURES}`, url], {
+  const browser = spawn(program, [`--features=${FEATURES}`, url], {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: {
       ...process.env,

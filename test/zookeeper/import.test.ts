@@ -1,6 +1,6 @@
 /**
  * Tests `odradek tree import`, which copies znodes from a ZooKeeper server to an Odradek broker. Odradek also serves
- * ZooKeeper's protocol, so these tests use a second Odradek broker as the source. apache.test.ts tests the same import
+ * ZooKeeper's protocol, so these tests use a second Odradek broker as the source. apache.campaign.ts tests the same import
  * with Apache ZooKeeper as the source.
  */
 import { expect, it } from 'vitest';

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { chosenByCommit } from '../../../scripts/commit-seed.mjs';
 import { loadWithKnownBugs } from '../../../scripts/known-bugs.mjs';
 import type * as Simulator from './index.ts';
 import { KNOWN_BUGS } from './known-bugs/index.ts';
@@ -18,7 +17,7 @@ describe('a simulation', () => {
     // This one shows without faults.
     ['coordinator.partitionNotReleased', 'each', ['clientKill']],
   ] as const;
-  it.each(chosenByCommit(bugs, 2))(
+  it.each(bugs)(
     'finds the known bug %s',
     async (bug, shape, faults) => {
       const [{ formatFailure, simulate }] = await loadWithKnownBugs<[typeof Simulator]>(

@@ -1,5 +1,5 @@
 // A program that uses Qpid JMS. Arguments: the URL of the server, the name of a scenario, and optionally a user and a
-// password. It prints what it sees, and other-clients.test.ts checks the output.
+// password. It prints what it sees, and other-clients.campaign.ts checks the output.
 import jakarta.jms.*;
 import java.util.Collections;
 import java.util.TreeMap;

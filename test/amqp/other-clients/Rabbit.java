@@ -1,5 +1,5 @@
 // A program that uses RabbitMQ's client for AMQP 1.0. Its argument is the URL of the server. It prints what it sees,
-// and other-clients.test.ts checks the output.
+// and other-clients.campaign.ts checks the output.
 import com.rabbitmq.client.amqp.*;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
 import java.util.concurrent.*;

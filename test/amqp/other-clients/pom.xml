@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- This is not a project. It lists the jars that test/amqp/other-clients.test.ts copies with Maven into .cache/. -->
+<!-- This is not a project. It lists the jars that test/amqp/other-clients.campaign.ts copies with Maven into .cache/. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>odradek.test</groupId>

@@ -1,4 +1,4 @@
-"""Uses pika. The argument is the URL of the server. other-clients.test.ts checks the output."""
+"""Uses pika. The argument is the URL of the server. other-clients.campaign.ts checks the output."""
 import sys
 
 import pika

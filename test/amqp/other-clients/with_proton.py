@@ -1,4 +1,4 @@
-"""Uses Qpid Proton. The argument is the URL of the server. other-clients.test.ts checks the output."""
+"""Uses Qpid Proton. The argument is the URL of the server. other-clients.campaign.ts checks the output."""
 import sys
 
 from proton import Message

@@ -3,9 +3,9 @@
  * passed to kcat on standard input.
  */
 import { expect } from 'vitest';
-import { run } from '../../support/run.ts';
 import type { Sample } from '../record-cases.ts';
 import type { RecordClient } from './client.ts';
+import { runKcat } from '../../support/kcat.ts';
 
 const KEY_END = '<|key|>';
 const RECORD_END = '<|record|>';
@@ -28,12 +28,12 @@ export const kcat = (bootstrap: string): RecordClient => ({
       it.value ?? Buffer.alloc(0),
       Buffer.from(RECORD_END),
     ]);
-    const { code, stderr } = await run('kcat', args, { input: Buffer.concat(input) });
+    const { code, stderr } = await runKcat(args, { input: Buffer.concat(input) });
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   },
   async read(topic) {
     const args = ['-b', bootstrap, '-C', '-t', topic, '-e', '-q', '-f', FORMAT];
-    const { code, stdout, stderr } = await run('kcat', args);
+    const { code, stdout, stderr } = await runKcat(args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     return parse(stdout);
   },

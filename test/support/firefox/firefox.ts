@@ -6,13 +6,10 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { killOnExit } from '../broker-process.ts';
-import { findProgram } from '../find-program.ts';
+import { findFirefox } from '../installed.ts';
 import { BidiSession } from './bidi-session.ts';
 import { environment, preferences } from './preferences.ts';
 import { FirefoxTab } from './tab.ts';
-
-/** Undefined if there is no Firefox. scripts/setup.mjs installs it with apt. */
-export const findFirefox = (): string | undefined => findProgram('firefox-esr', 'firefox');
 
 export class Firefox implements AsyncDisposable {
   readonly #child: ChildProcess;
@@ -22,7 +19,7 @@ export class Firefox implements AsyncDisposable {
     await mkdir(profile, { recursive: true });
     await writeFile(join(profile, 'user.js'), preferences());
     const child = spawn(
-      findFirefox()!,
+      findFirefox(),
       [
         '--headless',
         '--no-remote',

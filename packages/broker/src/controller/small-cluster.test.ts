@@ -4,7 +4,6 @@
  * to fail.
  */
 import { describe, expect, it } from 'vitest';
-import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';
 import { loadWithKnownBugs } from '../../../../scripts/known-bugs.mjs';
 import type * as SmallClusterModule from '../testing/small-cluster/small-cluster.ts';
 import { SmallCluster, type SmallClusterOptions } from '../testing/small-cluster/small-cluster.ts';
@@ -68,7 +67,7 @@ describe('three brokers', () => {
     ['uncleanRestartElected', [5, 7]],
   ];
 
-  for (const [bug, seeds, over] of chosenByCommit(KNOWN_BUGS, 3))
+  for (const [bug, seeds, over] of KNOWN_BUGS)
     it(
       `violate an invariant with the known bug ${bug}`,
       async () => {

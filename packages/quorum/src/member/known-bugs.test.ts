@@ -3,7 +3,6 @@
  * added, and runs simulations until a simulation violates an invariant. The source files on disk do not change.
  */
 import { describe, expect, it } from 'vitest';
-import { chosenByCommit } from '../../../../scripts/commit-seed.mjs';
 import { KNOWN_BUGS, loadWithKnownBugs } from '../../../../scripts/known-bugs.mjs';
 import type * as Checker from '../testing/invariant-checker.ts';
 import type * as Simulation from '../testing/simulation-run.ts';
@@ -48,7 +47,7 @@ async function search(bug: string): Promise<string | undefined> {
 
 describe('the simulation of a quorum finds the known bug', () => {
   const bugs = KNOWN_BUGS.map(({ name }) => name).filter((name) => name.startsWith('quorum.'));
-  it.each(chosenByCommit(bugs, 3))(
+  it.each(bugs)(
     '%s',
     async (bug) => {
       const found = await search(bug);

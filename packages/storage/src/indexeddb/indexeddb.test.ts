@@ -169,9 +169,8 @@ describe('a volume in IndexedDB', () => {
   });
 
   // Only Chromium has a command that clears the storage.
-  it.runIf(server.browser === 'chromium')(
-    'is closed with the reason when the storage is cleared',
-    async () => {
+  if (server.browser === 'chromium')
+    it('is closed with the reason when the storage is cleared', async () => {
       const name = newDatabaseName();
       const volume = await open(name);
       const file = await volume.open('log');
@@ -189,8 +188,7 @@ describe('a volume in IndexedDB', () => {
       });
       await volume.close();
       expect(await (await open(name)).list('')).toEqual([]);
-    },
-  );
+    });
 
   it('does not open a database that a newer version of the program has written', async () => {
     const name = newDatabaseName();

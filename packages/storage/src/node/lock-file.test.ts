@@ -125,15 +125,13 @@ describe('the lock of a folder', () => {
     await expect(open()).rejects.toMatchObject({ kind: 'locked' });
   });
 
-  it.runIf(process.platform === 'linux')(
-    'is taken over if another process has the id of the previous owner',
-    async () => {
-      writeFileSync(lockPath(), `${await sleeper()}\n`);
-      utimesSync(lockPath(), hours(1), hours(1));
-      await open();
-      expect(readFileSync(lockPath(), 'utf8')).toBe(`${process.pid}\n`);
-    },
-  );
+  it('is taken over if another process has the id of the previous owner', async (context) => {
+    context.skip(process.platform !== 'linux', 'needs Linux: /proc');
+    writeFileSync(lockPath(), `${await sleeper()}\n`);
+    utimesSync(lockPath(), hours(1), hours(1));
+    await open();
+    expect(readFileSync(lockPath(), 'utf8')).toBe(`${process.pid}\n`);
+  });
 
   it.each(['', 'what is this', '0', '-1', '99999999999999', '\0\0\0\0'])(
     'has no owner if it contains %j',

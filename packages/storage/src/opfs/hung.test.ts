@@ -31,9 +31,8 @@ class Writer {
 
 const isChromium = server.browser === 'chromium';
 
-it.runIf(isChromium)(
-  'an OPFS volume can be taken from a worker that hangs, whose writes are rejected when it continues',
-  async () => {
+if (isChromium)
+  it('an OPFS volume can be taken from a worker that hangs, whose writes are rejected when it continues', async () => {
     const name = newFolderName();
     const hanging = new Writer({ name, takeOver: false });
     await expect.poll(() => hanging.durable.length).toBeGreaterThan(20);
@@ -58,16 +57,16 @@ it.runIf(isChromium)(
     const durable = successor.durable.at(-1)! + 1;
     expect(next.found!.slice(0, durable)).toEqual(first(durable));
     next.worker.terminate();
-  },
-);
+  });
 
-it.skipIf(isChromium)('an OPFS volume cannot be taken from a worker that hangs', async () => {
-  const name = newFolderName();
-  const hanging = new Writer({ name, takeOver: false });
-  await expect.poll(() => hanging.durable.length).toBeGreaterThan(0);
-  hanging.worker.postMessage({ hangForMs: HANG_MS });
-  const successor = new Writer({ name, takeOver: true });
-  await expect.poll(() => successor.failed).toBe('locked');
-  hanging.worker.terminate();
-  successor.worker.terminate();
-});
+if (!isChromium)
+  it('an OPFS volume cannot be taken from a worker that hangs', async () => {
+    const name = newFolderName();
+    const hanging = new Writer({ name, takeOver: false });
+    await expect.poll(() => hanging.durable.length).toBeGreaterThan(0);
+    hanging.worker.postMessage({ hangForMs: HANG_MS });
+    const successor = new Writer({ name, takeOver: true });
+    await expect.poll(() => successor.failed).toBe('locked');
+    hanging.worker.terminate();
+    successor.worker.terminate();
+  });

@@ -126,9 +126,8 @@ describe.each(storages)('a cluster in a page, over %s', (storage) => {
 
   // Only in Chromium can data in OPFS be taken from a worker that hangs.
   const canTakeOver = storage === 'indexeddb' || server.browser === 'chromium';
-  it.runIf(canTakeOver)(
-    'has all data again after it took over from brokers that hang',
-    async () => {
+  if (canTakeOver)
+    it('has all data again after it took over from brokers that hang', async () => {
       const name = crypto.randomUUID();
       const workers: Worker[] = [];
       const hung = await start({
@@ -149,8 +148,7 @@ describe.each(storages)('a cluster in a page, over %s', (storage) => {
       await using bus = await connected(next);
       await bus.send('kept', { value: 2 });
       expect(await read(bus, 'kept', 2)).toEqual([1, 2]);
-    },
-  );
+    });
 
   /** Deletes all data of a broker, as a browser does when it needs space. */
   async function deleteStorage(broker: ClusterBroker, name: string): Promise<void> {

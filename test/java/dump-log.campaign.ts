@@ -1,6 +1,6 @@
 /**
  * Tests that Apache Kafka's kafka-dump-log can read Odradek's log files. These tests need Java and Maven
- * (test/support/java.ts), so `npm test` skips them. Run them with `npm run campaign -- --only apache-kafka`.
+ * (test/support/java.ts), so only a campaign runs them. Run them with `npm run campaign -- --only apache-kafka`.
  *
  * The tests in test/golden also check the file formats, by comparing Odradek's files with files that Apache Kafka
  * wrote. They need no Java and are part of `npm test`.
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { Kafka as KafkaJS, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
-import { kafkaToCompare, type Kafka } from '../support/java.ts';
+import { findKafka, type Kafka } from '../support/java.ts';
 import { until } from '../support/until.ts';
 
 // Each run of a program starts a JVM, which can be slow on a busy machine.
@@ -20,9 +20,8 @@ vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 const TOOLS = 'org.apache.kafka.tools';
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
-const kafka = await kafkaToCompare();
-if (kafka !== undefined)
-  describe(`kafka-dump-log of Apache Kafka ${kafka.version}`, () => dumpTests(kafka));
+const kafka = await findKafka();
+describe(`kafka-dump-log of Apache Kafka ${kafka.version}`, () => dumpTests(kafka));
 
 function dumpTests(kafka: Kafka): void {
   let broker: InProcessBroker;

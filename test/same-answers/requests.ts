@@ -2,7 +2,8 @@
 import { createNodeCrc32c } from '@odradek/node';
 import { buildBatch, utf8Encode, type BatchInput, type Uuid } from '@odradek/protocol';
 
-export const START_MS = Date.now() - 60_000;
+/** A fixed time, because Kafka's stored answers contain it. */
+export const START_MS = Date.UTC(2026, 0, 1);
 export const UNKNOWN_ID = '00112233445566778899aabbccddeeff' as Uuid;
 export const crc32c = createNodeCrc32c();
 

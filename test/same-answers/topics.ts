@@ -3,14 +3,14 @@
  * requests are invalid in some way.
  */
 import { ZERO_UUID } from '@odradek/protocol';
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import { ask } from './apis.ts';
 import type { BothBrokers } from './both-brokers.ts';
 import { comparable } from './comparable.ts';
 import { topic, topics, UNKNOWN_ID } from './requests.ts';
 
 /**
- * Each test name ends a sentence that begins in ../same-answers.test.ts: "the responses of Odradek and of Apache Kafka
+ * Each test name ends a sentence that begins in same-answers.test.ts: "the responses of Odradek and of Apache Kafka
  * … are the same for …".
  */
 export function createTopicTests({ same }: BothBrokers): void {
@@ -139,14 +139,14 @@ export function metadataTests(both: BothBrokers): void {
     await same('metadata', 12, { topics: [{ topicId: UNKNOWN_ID, name: null }] });
     // Java's admin client asks by topic id, with an empty name. Two such topics must not count as one.
     for (const version of [12, 13]) {
-      const [our, their] = await both.each(async (it) => {
+      const answers = await both.each(async (it) => {
         const known = await ask(it, 'metadata', 12, {
           topics: [{ name: 'plain' }, { name: 'compacted' }],
         });
         const topics = known.topics.map(({ topicId }) => ({ topicId, name: '' }));
         return comparable(await ask(it, 'metadata', version, { topics }));
       });
-      expect.soft(our, `metadata v${version} by ids`).toEqual(their);
+      both.expectSame(`metadata v${version} by ids`, answers);
     }
     await same('describeTopicPartitions', 0, {
       topics: [{ name: 'absent' }, { name: 'plain' }],

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startInProcess } from '../support/in-process-broker.ts';
-import { kafkaToCompare, type Kafka } from '../support/java.ts';
+import { findKafka, type Kafka } from '../support/java.ts';
 import { KafkaProcess } from '../support/kafka-process.ts';
 import { until } from '../support/until.ts';
 
@@ -30,13 +30,11 @@ interface Server {
   dispose(): Promise<void>;
 }
 
-const kafka = await kafkaToCompare();
-if (kafka !== undefined) {
-  describe('the programs of Apache Kafka with Odradek', () =>
-    groupTests(kafka, () => startInProcess({ config: CONFIG })));
-  describe('the programs of Apache Kafka with Apache Kafka', () =>
-    groupTests(kafka, () => KafkaProcess.start(kafka, CONFIG)));
-}
+const kafka = await findKafka();
+describe('the programs of Apache Kafka with Odradek', () =>
+  groupTests(kafka, () => startInProcess({ config: CONFIG })));
+describe('the programs of Apache Kafka with Apache Kafka', () =>
+  groupTests(kafka, () => KafkaProcess.start(kafka, CONFIG)));
 
 function groupTests(kafka: Kafka, start: () => Promise<Server>): void {
   let server: Server;

@@ -1,25 +1,24 @@
 /**
  * Tests that Apache Kafka's kafka-dump-log can read the records of consumer groups in __consumer_offsets. This test
- * needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
+ * needs Java, so only a campaign runs it. Run it with `npm run campaign -- --only apache-kafka`.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { utf8Encode } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
-import { kafkaToCompare, type Kafka } from '../support/java.ts';
+import { findKafka, type Kafka } from '../support/java.ts';
 import { until } from '../support/until.ts';
 import { WireClient } from '../support/wire-client.ts';
-import { ask } from './same-answers/apis.ts';
-import { join as joining, topic, topics } from './same-answers/requests.ts';
+import { ask } from '../same-answers/apis.ts';
+import { join as joining, topic, topics } from '../same-answers/requests.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 const GROUP = 'team';
 
-const kafka = await kafkaToCompare();
-if (kafka !== undefined)
-  describe(`kafka-dump-log of Apache Kafka ${kafka.version}`, () => recordTests(kafka));
+const kafka = await findKafka();
+describe(`kafka-dump-log of Apache Kafka ${kafka.version}`, () => recordTests(kafka));
 
 function recordTests(kafka: Kafka): void {
   let broker: InProcessBroker;

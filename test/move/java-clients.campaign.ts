@@ -1,6 +1,6 @@
 /**
  * Tests that Kafka's Java clients keep producing and consuming while their topic moves from Odradek to Apache Kafka and
- * back. The test needs Java, so `npm test` skips it. Run it with `npm run campaign -- --only apache-kafka`.
+ * back. The test needs Java, so only a campaign runs it. Run it with `npm run campaign -- --only apache-kafka`.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { Admin } from '@odradek/client';
@@ -8,7 +8,7 @@ import { utf8Decode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { killOnExit } from '../support/broker-process.ts';
 import { freePort } from '../support/free-port.ts';
-import { kafkaToCompare } from '../support/java.ts';
+import { findKafka } from '../support/java.ts';
 import { until } from '../support/until.ts';
 import { atEnd, connectTo, readPartition, targets, useProducerIds } from './clusters.ts';
 import { folderForTest, moveBack, startBroker, startGateway } from './move-back.ts';
@@ -18,7 +18,7 @@ const TOPIC = 'lines';
 const LINES_AT_ONCE = 10;
 const PAUSE_MS = 10;
 
-const kafka = await kafkaToCompare();
+const kafka = await findKafka();
 
 class JavaProgram {
   readonly child: ChildProcess;
@@ -26,7 +26,7 @@ class JavaProgram {
   #stderr = '';
 
   constructor(mainClass: string, ...args: readonly string[]) {
-    this.child = spawn('java', kafka!.command(mainClass, ...args));
+    this.child = spawn('java', kafka.command(mainClass, ...args));
     killOnExit(this.child);
     atEnd(() => this.child.kill('SIGKILL'));
     this.child.stdout!.on('data', (chunk) => (this.#stdout += String(chunk)));
@@ -42,7 +42,7 @@ class JavaProgram {
   }
 }
 
-it.skipIf(kafka === undefined)("Java's clients lose and repeat no record", async () => {
+it("Java's clients lose and repeat no record", async () => {
   const port = await freePort();
   const address = `127.0.0.1:${port}`;
   const source = await startBroker(port, await folderForTest());

@@ -1,8 +1,8 @@
 /** Lists the APIs for which the tests compare the responses of Odradek and Apache Kafka. */
 import * as wire from '@odradek/protocol';
 import type { Input, Message } from '@odradek/protocol';
-import { api as common } from '../../support/wire-api.ts';
-import type { WireClient } from '../../support/wire-client.ts';
+import { api as common } from '../support/wire-api.ts';
+import type { WireClient } from '../support/wire-client.ts';
 
 export const api = {
   ...common,

@@ -10,7 +10,7 @@ import { comparable } from './comparable.ts';
 import { join, commit } from './requests.ts';
 
 /**
- * Each test name ends a sentence that begins in ../same-answers.test.ts: "the responses of Odradek and of Apache Kafka
+ * Each test name ends a sentence that begins in same-answers.test.ts: "the responses of Odradek and of Apache Kafka
  * … are the same for …".
  */
 export function groupErrorTests(both: BothBrokers): void {
@@ -124,7 +124,7 @@ export function activeGroupTests(both: BothBrokers): void {
   it('are the same for an active group', async () => {
     const identities = await both.each((it) => ask(it, 'joinGroup', 5, join()));
     // MEMBER_ID_REQUIRED: the response contains the member id for the next request.
-    expect(identities.map((it) => it.errorCode)).toEqual([79, 79]);
+    for (const { errorCode } of identities) expect(errorCode).toBe(79);
     const memberIds = identities.map((it) => it.memberId);
     /** Like `same`, with the member id that each broker has assigned. */
     const each = async <N extends ApiName>(
@@ -132,10 +132,10 @@ export function activeGroupTests(both: BothBrokers): void {
       version: number,
       body: (memberId: string) => RequestOf<N>,
     ) => {
-      const [our, their] = await both.each(async (it, n) =>
+      const answers = await both.each(async (it, n) =>
         comparable(await ask(it, name, version, body(memberIds[n]!)), memberIds[n]),
       );
-      expect.soft(our, `${name} v${version}`).toEqual(their);
+      both.expectSame(`${name} v${version}`, answers);
     };
     await each('joinGroup', 9, (memberId) => join({ memberId }));
     await each('joinGroup', 9, (memberId) => join({ memberId, protocolType: 'connect' }));
@@ -172,14 +172,14 @@ export function activeGroupTests(both: BothBrokers): void {
     );
     await each('offsetCommit', 8, () => commit('g'));
     await each('describeGroups', 5, () => ({ groups: ['g'] }));
-    const [ourRights, theirRights] = await both.each(async (it) => {
+    const rights = await both.each(async (it) => {
       const { groups } = await ask(it, 'describeGroups', 5, {
         groups: ['g'],
         includeAuthorizedOperations: true,
       });
       return groups[0]!.authorizedOperations;
     });
-    expect.soft(ourRights).toBe(theirRights);
+    both.expectSame('authorized operations', rights);
     for (const version of [0, 3, 4, 5])
       await each('listGroups', version, () => ({ statesFilter: ['Stable'], typesFilter: [] }));
     await each('deleteGroups', 2, () => ({ groupsNames: ['g'] }));

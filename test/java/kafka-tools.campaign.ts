@@ -1,6 +1,6 @@
 /**
  * Tests that Apache Kafka's own programs, such as kafka-topics and the console consumer, work with Odradek. These tests
- * need Java and Maven (test/support/java.ts), so `npm test` skips them. Run them with
+ * need Java and Maven (test/support/java.ts), so only a campaign runs them. Run them with
  * `npm run campaign -- --only apache-kafka`.
  */
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Kafka as KafkaJS, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
-import { kafkaToCompare, kafkaVersion, type Kafka } from '../support/java.ts';
+import { findKafka, kafkaVersion, type Kafka } from '../support/java.ts';
 import { until } from '../support/until.ts';
 
 // Each program starts a JVM, which can be slow on a busy machine.
@@ -30,9 +30,8 @@ it('uses the same version for all jars of Apache Kafka', () => {
   ).toHaveLength(2);
 });
 
-const kafka = await kafkaToCompare();
-if (kafka !== undefined)
-  describe(`the programs of Apache Kafka ${kafka.version}`, () => programTests(kafka));
+const kafka = await findKafka();
+describe(`the programs of Apache Kafka ${kafka.version}`, () => programTests(kafka));
 
 interface Programs {
   readonly kafka: Kafka;

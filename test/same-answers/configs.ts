@@ -2,15 +2,15 @@
  * Tests that Odradek and Apache Kafka give the same responses to requests about configuration and log directories,
  * including many invalid requests. Also covers ApiVersions requests with an invalid client name.
  */
-import { expect, it } from 'vitest';
-import { until } from '../../support/until.ts';
+import { it } from 'vitest';
+import { until } from '../support/until.ts';
 import { ask } from './apis.ts';
-import type { WireClient } from '../../support/wire-client.ts';
+import type { WireClient } from '../support/wire-client.ts';
 import type { BothBrokers } from './both-brokers.ts';
 import { comparable } from './comparable.ts';
 
 /**
- * Each test name ends a sentence that begins in ../same-answers.test.ts: "the responses of Odradek and of Apache Kafka
+ * Each test name ends a sentence that begins in same-answers.test.ts: "the responses of Odradek and of Apache Kafka
  * … are the same for …".
  */
 export function configTests(both: BothBrokers): void {
@@ -100,7 +100,7 @@ export function configTests(both: BothBrokers): void {
     // Kafka's broker applies a change a moment after its controller.
     await until(async () => {
       const request = describeOf(2, 'plain', ['segment.ms']);
-      const { results } = await ask(both.clients[1]!, 'describeConfigs', 4, request);
+      const { results } = await ask(both.clients.at(-1)!, 'describeConfigs', 4, request);
       return results[0]!.configs[0]!.value === '60000';
     });
     await same(
@@ -124,10 +124,9 @@ export function brokerTests(both: BothBrokers): void {
       const { value, readOnly, configSource } = results[0]!.configs[0]!;
       return { hasValue: value !== null, readOnly, configSource };
     };
-    const [our, their] = await both.each(described);
-    expect.soft(our).toEqual(their);
+    both.expectSame('advertised.listeners', await both.each(described));
     for (const version of [1, 4, 5]) {
-      const [ours, theirs] = await both.each(async (it) => {
+      const answers = await both.each(async (it) => {
         const topics = [{ topic: 'compacted', partitions: [0] }];
         const answer = await ask(it, 'describeLogDirs', version, { topics });
         return comparable({
@@ -140,7 +139,7 @@ export function brokerTests(both: BothBrokers): void {
           })),
         });
       });
-      expect.soft(ours, `describeLogDirs v${version}`).toEqual(theirs);
+      both.expectSame(`describeLogDirs v${version}`, answers);
     }
     for (const key of ['retention.ms', 'nobody.knows.this'])
       await same('alterConfigs', 2, {

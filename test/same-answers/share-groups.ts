@@ -4,8 +4,8 @@
  */
 import { AcknowledgeType, type Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { lagOf } from '../../share-groups/queue-setup.ts';
-import { until } from '../../support/until.ts';
+import { lagOf } from '../share-groups/queue-setup.ts';
+import { until } from '../support/until.ts';
 import { ask, type RequestOf } from './apis.ts';
 import type { BothBrokers } from './both-brokers.ts';
 import { UNKNOWN_ID, batch, join, produceTo, topic, topics } from './requests.ts';
@@ -201,7 +201,7 @@ export function shareGroupTests(both: BothBrokers): void {
     await fetch(13, [acknowledged(1, 1), acknowledged(5, 5)]);
     // Kafka stores the new start offset later than Odradek. But both report at once that no record is left.
     const lags = await both.each((client) => lagOf(client, GROUP, TOPIC));
-    expect(lags).toEqual([0, 0]);
+    for (const lag of lags) expect(lag).toBe(0);
     await fetch(14, [], { maxRecords: 0 });
     await fetch(-1);
     await fetch(1);

@@ -5,8 +5,8 @@
  */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { until } from '../../support/until.ts';
-import type { WireClient } from '../../support/wire-client.ts';
+import { until } from '../support/until.ts';
+import type { WireClient } from '../support/wire-client.ts';
 import { ask, type RequestOf } from './apis.ts';
 import type { BothBrokers } from './both-brokers.ts';
 import { UNKNOWN_ID, commit, join } from './requests.ts';

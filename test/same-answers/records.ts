@@ -3,8 +3,8 @@
  * of the requests are invalid in some way.
  */
 import { buildBatch, utf8Encode } from '@odradek/protocol';
-import { expect, it } from 'vitest';
-import { until } from '../../support/until.ts';
+import { it } from 'vitest';
+import { until } from '../support/until.ts';
 import { ask } from './apis.ts';
 import type { BothBrokers } from './both-brokers.ts';
 import { comparable } from './comparable.ts';
@@ -19,7 +19,7 @@ import {
 } from './requests.ts';
 
 /**
- * Each test name ends a sentence that begins in ../same-answers.test.ts: "the responses of Odradek and of Apache Kafka
+ * Each test name ends a sentence that begins in same-answers.test.ts: "the responses of Odradek and of Apache Kafka
  * … are the same for …".
  */
 export function recordTests(both: BothBrokers): void {
@@ -87,7 +87,7 @@ export function transactionTests(both: BothBrokers): void {
       [12, 3],
     ] as const) {
       const transactionalId = `t-${version}-${baseSequence}`;
-      const [our, their] = await both.each(async (it) => {
+      const answers = await both.each(async (it) => {
         // The broker has a coordinator for a transactional id only after the first FindCoordinator.
         await until(async () => {
           const coordinatorKeys = [transactionalId];
@@ -119,7 +119,7 @@ export function transactionTests(both: BothBrokers): void {
           await ask(it, 'produce', version, produceTo('plain', 0, records, { transactionalId })),
         );
       });
-      expect.soft(our, `${transactionalId}`).toEqual(their);
+      both.expectSame(transactionalId, answers);
     }
   });
 }

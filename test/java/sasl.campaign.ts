@@ -10,13 +10,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
-import { kafkaToCompare } from '../support/java.ts';
+import { findKafka } from '../support/java.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
 
-const kafka = await kafkaToCompare();
+const kafka = await findKafka();
 const LOGIN_MODULES = 'org.apache.kafka.common.security';
 
-describe.skipIf(kafka === undefined)('Apache Kafka', () => {
+describe('Apache Kafka', () => {
   let broker: InProcessBroker;
   let folder: TemporaryFolder;
   /** The address of a listener without SASL. */
@@ -41,7 +41,7 @@ describe.skipIf(kafka === undefined)('Apache Kafka', () => {
 
   const users = async (...args: string[]) => {
     const all = ['--bootstrap-server', open, '--entity-type', 'users', ...args];
-    const { code, stdout, stderr } = await kafka!.run('kafka.admin.ConfigCommand', all);
+    const { code, stdout, stderr } = await kafka.run('kafka.admin.ConfigCommand', all);
     return { code, text: `${stdout}${stderr}` };
   };
 
@@ -86,22 +86,10 @@ describe.skipIf(kafka === undefined)('Apache Kafka', () => {
     ['PLAIN', 'alice', 'a secret'],
     ['SCRAM-SHA-256', 'carol', 'c'],
   ])('produces with %s, also when the session ends meanwhile', async (...login) => {
-    const { code, stdout, stderr } = await kafka!.run(
-      'org.apache.kafka.tools.ProducerPerformance',
-      [
-        ...[
-          '--topic',
-          'java',
-          '--num-records',
-          '400',
-          '--record-size',
-          '10',
-          '--throughput',
-          '100',
-        ],
-        ...['--producer.config', await settingsOf(...login)],
-      ],
-    );
+    const { code, stdout, stderr } = await kafka.run('org.apache.kafka.tools.ProducerPerformance', [
+      ...['--topic', 'java', '--num-records', '400', '--record-size', '10', '--throughput', '100'],
+      ...['--producer.config', await settingsOf(...login)],
+    ]);
     expect([code, stderr, String(stdout)]).toEqual([
       0,
       '',
@@ -110,7 +98,7 @@ describe.skipIf(kafka === undefined)('Apache Kafka', () => {
   });
 
   it('reports a wrong password', async () => {
-    const { stdout, stderr } = await kafka!.run('org.apache.kafka.tools.TopicCommand', [
+    const { stdout, stderr } = await kafka.run('org.apache.kafka.tools.TopicCommand', [
       ...['--bootstrap-server', broker.bootstrap, '--list'],
       ...['--command-config', await settingsOf('SCRAM-SHA-256', 'carol', 'x')],
     ]);
