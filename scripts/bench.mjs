@@ -1,11 +1,31 @@
-// Builds and runs the benchmark, which consists of several programs that each run in their own process. The programs
-// are bundled first, because a TypeScript loader would slow them down.
-import { spawnSync } from 'node:child_process';
+// Measures the package `odradek` as a user installs it, beside other products and the limits of the machine.
+//
+// npm run bench -- [--rounds 3] [--seconds 10] [--only SCENARIO,...] [--peer kafka,nats,rabbitmq,zookeeper]
+//   [--out FILE [--keep]]
+//
+// test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
+// results that this run does not repeat.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';
+import { parseArguments } from './arguments.mjs';
 import { publish } from './build-output.mjs';
 import { root } from './tree.mjs';
 
+const { values } = parseArguments({
+  options: {
+    rounds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '10' },
+    only: { type: 'string' },
+    peer: { type: 'string' },
+    out: { type: 'string' },
+    keep: { type: 'boolean', default: false },
+  },
+});
+
+// The programs of the benchmark are bundled, because a TypeScript loader would slow them down.
 const outdir = join(root, '.cache', 'bench');
 const startedAt = new Date();
 const { outputFiles } = await build({
@@ -44,13 +64,26 @@ const { outputFiles } = await build({
 });
 const programs = outputFiles.map(({ path, contents }) => ({ name: basename(path), contents }));
 publish(outdir, programs, startedAt);
-spawnSync(process.execPath, [join(root, 'scripts', 'build.mjs')], { stdio: 'inherit' });
+const commit = output('git', 'describe', '--always', '--dirty', '--exclude=*', '--abbrev=8');
 const { status } = spawnSync(
   process.execPath,
-  [join(outdir, 'main.mjs'), ...process.argv.slice(2)],
-  {
-    stdio: 'inherit',
-    env: { ...process.env, BENCH_ROOT: root },
-  },
+  [join(outdir, 'main.mjs'), JSON.stringify({ ...values, root, commit })],
+  { stdio: 'inherit', env: { ...process.env, TEST_COMMAND: installPackage() } },
 );
 process.exit(status ?? 1);
+
+/** Returns the path of the installed command. It starts more slowly than the checkout's, which has a code cache. */
+function installPackage() {
+  const folder = mkdtempSync(join(tmpdir(), 'odradek-bench-package-'));
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+  output('npm', 'pack', '--loglevel=error', '--pack-destination', folder);
+  const packed = join(folder, readdirSync(folder)[0]);
+  writeFileSync(join(folder, 'package.json'), '{ "private": true }\n');
+  output('npm', 'install', '--prefix', folder, '--no-audit', '--no-fund', packed);
+  return join(folder, 'node_modules/odradek/dist/bin/odradek.cjs');
+}
+
+function output(program, ...args) {
+  const stdio = ['ignore', 'pipe', 'inherit'];
+  return execFileSync(program, args, { cwd: root, encoding: 'utf8', stdio }).trim();
+}

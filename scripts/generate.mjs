@@ -45,12 +45,12 @@ async function makePages() {
     ['docs/zookeeper-tests.md', zookeeperTests(recordOf('kazoo'), recordOf('curator'))],
     ...(await apiReference()),
   ]);
-  const figures = join(root, 'docs/benchmarks.jsonl');
-  if (existsSync(figures)) {
-    const jsonl = readFileSync(figures, 'utf8');
-    made.set('docs/benchmarks.md', benchmarks(jsonl));
-    made.set('README.md', withFigures(readFileSync(join(root, 'README.md'), 'utf8'), jsonl));
-  }
+  const measurements = figuresIn('benchmarks.jsonl')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  made.set('docs/benchmarks.md', benchmarks(measurements));
+  made.set('README.md', withFigures(readFileSync(join(root, 'README.md'), 'utf8'), measurements));
   for (const [index, module] of machineModules.entries()) {
     const source = machineFiles[index];
     const machines = Object.values(module).flatMap(machinesIn);
@@ -62,8 +62,12 @@ async function makePages() {
   return made;
 }
 
+function figuresIn(name) {
+  return readFileSync(join(root, 'scripts/generate/figures', name), 'utf8');
+}
+
 function recordOf(suite) {
-  return JSON.parse(readFileSync(join(root, `docs/zookeeper-${suite}.json`), 'utf8'));
+  return JSON.parse(figuresIn(`zookeeper-${suite}.json`));
 }
 
 /**

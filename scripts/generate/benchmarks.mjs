@@ -1,9 +1,10 @@
-// Creates docs/benchmarks.md from docs/benchmarks.jsonl, which `npm run bench -- --out docs/benchmarks.jsonl` writes.
+// Creates docs/benchmarks.md from figures/benchmarks.jsonl, which `npm run bench` writes.
+import { notesOn } from './benchmark-limits.mjs';
 import { table } from './markdown.mjs';
 
 const figure = (value) => value.toLocaleString('en', { maximumFractionDigits: 2 });
 
-const machineOf = ({ machine }) =>
+export const machineOf = ({ machine }) =>
   `${machine.cores} cores (${machine.model}), ${machine.memoryGiB} GiB, Node ${machine.node}`;
 
 const PROFILE = 'profile of the ';
@@ -28,8 +29,9 @@ const profiles = (measurements) => {
 ## Profiles
 
 \`npm run bench -- --only profiles --peer kafka\` runs each workload once with a CPU profiler. The profiler runs in an
-extra thread of the broker's process, so the CPU time shown for the broker includes the profiler's work. The machine
-has ${machineOf(first)}.
+extra thread of the broker's process, so the CPU time shown for the broker includes the profiler's work.
+
+Commit ${first.commit}, on ${machineOf(first)}.
 
 The first table shows how the time of the cores is divided among the processes. The column \`broker\` is the broker that
 is profiled. If the workload uses a cluster, \`followers\` are the other brokers. A core that waits for the disk counts
@@ -61,22 +63,17 @@ What the profiles show:
 `;
 };
 
-export const benchmarks = (jsonl) => {
-  const measurements = jsonl
-    .trim()
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line));
+const methodOf = (it) =>
+  `Commit ${it.commit}, on ${machineOf(it)}. Rounds: ${it.rounds}.${hasWindow(it) ? ` Window: ${it.windowMs / 1000} s.` : ''}`;
+
+const hasWindow = ({ name, unit }) =>
+  unit.endsWith('/s') || (/latency|p99$|follow/.test(name) && !name.startsWith('kill'));
+
+export const benchmarks = (measurements) => {
   const byName = groupBy(measurements.filter((it) => !it.name.startsWith(PROFILE)));
-  const usual = machineOf(measurements[0]);
-  const { rounds, windowMs } = measurements[0];
-  const noteOf = (it) =>
-    machineOf(it) === usual && it.rounds === rounds
-      ? ''
-      : `${it.rounds} ${it.rounds === 1 ? 'round' : 'rounds'} on ${machineOf(it)}.\n\n`;
   const sections = [...byName].map(
     ([name, sides]) =>
-      `## ${name}\n\n${noteOf(sides[0])}${table(
+      `## ${name}\n\n${methodOf(sides[0])}\n\n${table(
         ['', `median, ${sides[0].unit}`, 'lowest', 'highest', 'ratio'],
         sides.map((it) => [
           it.side,
@@ -85,16 +82,24 @@ export const benchmarks = (jsonl) => {
           figure(it.high),
           it.ratio === undefined ? '' : `${figure(it.ratio)} of ${it.ratioTo}`,
         ]),
-      )}`,
+      )}${notesOn(sides)
+        .map((note) => `\n\n${note}`)
+        .join('')}`,
   );
   return `# Benchmarks
 
-\`npm run generate\` creates this page from docs/benchmarks.jsonl. To measure again:
-\`npm run bench -- --peer kafka,nats,rabbitmq,zookeeper --out docs/benchmarks.jsonl\`.
+\`npm run generate\` creates this page from the results of the benchmark. This command measures all of them again. It
+needs about 60 GB of free disk space. With \`--only tools,start,memory --keep\`, it measures what the README shows:
+
+\`\`\`sh
+npm run bench -- --peer kafka,nats,rabbitmq,zookeeper --out scripts/generate/figures/benchmarks.jsonl
+\`\`\`
 
 - **Method.** Each row of a table is one candidate: a product, a configuration or a baseline. In one round, the
-  candidates of a table are measured one after another. In most tables, there are ${rounds} rounds, a measurement takes
-  ${windowMs / 1000} s, and the server runs on one core and the client on the other.
+  candidates of a table are measured one after another, each after a warm-up. In most tables, the server runs on one
+  core and the client on the other. Compare only the rows of one table: each table names its own commit and machine.
+- **Window.** A rate or a latency is measured for at least this time, by default for 10 s. A table with a shorter window
+  is a rough guide only. Such tables measured the command of a checkout, and all others the installed package.
 - **Columns.** A table shows the median, the lowest and the highest result of the rounds. The ratio compares a
   candidate with the table's first row. In each round, the candidate's result is divided by that of the first row, and
   the table shows the median of these ratios. So you may get a different number if you divide the two medians yourself.
@@ -120,7 +125,10 @@ export const benchmarks = (jsonl) => {
   each record three times.
 - **Failover.** The tables \`kill -9 of a leader\` show the time from the kill until a record that was sent after the
   kill is acknowledged by all in-sync replicas.
-- **Kafka's tools** are \`kafka-producer-perf-test\` and \`kafka-consumer-perf-test\`. They share both cores with the
+- **Start and memory.** The start lasts from the creation of the process until the first record is acknowledged, with an
+  empty data folder. Kafka's folder is formatted beforehand. The memory is the resident size after 10 s without a client.
+- **Kafka's tools** are \`kafka-producer-perf-test\` and \`kafka-consumer-perf-test\`. A first run of each tool warms the
+  broker up, and the first fifth of every later run is not counted. The tools share both cores with the
   broker, and the producer tool alone uses most of the CPU time. This producer has at most five batches of 16 KiB in
   flight. So with flush on, it has to wait for the broker's flush after every 80 KiB. The row \`raw append+flush\` shows
   how fast this machine can be with only five batches in flight. For that row, a minimal server replaces the broker,
@@ -141,8 +149,6 @@ export const benchmarks = (jsonl) => {
   seconds or more. In the row \`kafka over TCP\`, the clients connect directly to Apache Kafka. In all other rows they
   connect over WebSocket. In the row \`gateway to kafka\`, they reach Apache Kafka through Odradek's
   [gateway](gateway.md).
-
-Unless a table says otherwise, the machine has ${usual}.
 
 ${sections.join('\n\n')}
 ${profiles(measurements)}`;

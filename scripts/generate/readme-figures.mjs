@@ -1,56 +1,68 @@
 // Creates the table in README.md that compares Odradek with Apache Kafka on the same machine. The table shows the most
-// important figures from docs/benchmarks.jsonl. The rest of README.md is written by hand and stays as it is.
+// important figures from figures/benchmarks.jsonl. The rest of README.md is written by hand and stays as it is.
+import { machineOf } from './benchmarks.mjs';
 import { table } from './markdown.mjs';
 
 const BEGIN = '<!-- figures: written by `npm run generate` -->';
 const END = '<!-- figures end -->';
 
-/**
- * By default, Apache Kafka acknowledges records before they are on disk. In rows that compare both brokers, Odradek is
- * measured with the same setting.
- */
-const ROWS = [
-  {
-    name: 'cold start to first record',
-    what: 'start: from the command to the first accepted record',
-  },
-  { name: 'idle memory', what: 'memory of an idle broker' },
-  {
-    name: 'produce 1 KiB records, 16 KiB batches, flush off',
-    what: 'writing records of 1 KiB over one connection, acknowledged from memory',
-  },
-  {
-    name: 'produce 1 KiB records, 16 KiB batches, flush on',
-    what: "the same, acknowledged after the flush to disk (Odradek's default)",
-    hasPeer: false,
-  },
-  {
-    name: 'produce latency 1000/s p99',
-    what: 'p99 latency of an acknowledgement at 1,000 records a second, from memory',
-    side: 'odradek flush off',
-  },
-];
+const WINDOW_MS_MIN = 10_000;
 const PEER = 'apache kafka';
 
-/** Returns `readme` with the figures of `jsonl`, which is the text of docs/benchmarks.jsonl. */
-export const withFigures = (readme, jsonl) => {
-  const results = jsonl
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line));
+const byTools = (size) => [
+  {
+    name: `kafka-producer-perf-test, ${size} records`,
+    side: 'odradek, flush on',
+    what: `writing records of ${size}, **default settings**: only Odradek waits for the disk`,
+  },
+  {
+    name: `kafka-producer-perf-test, ${size} records`,
+    side: 'odradek, flush off',
+    what: "the same with Odradek's flush off: neither waits for the disk",
+  },
+  {
+    name: `kafka-consumer-perf-test, ${size} records`,
+    side: 'odradek',
+    what: `reading records of ${size}`,
+  },
+];
+
+/** The rows of the table. `side` is Odradek's row in the measurement. */
+export const FIGURES = [
+  ...byTools('1 KiB'),
+  ...byTools('100 B'),
+  {
+    name: 'cold start to first record',
+    side: 'odradek',
+    what: 'start: from the command to the first accepted record',
+  },
+  { name: 'idle memory', side: 'odradek', what: 'memory of an idle broker' },
+];
+
+export const figuresTable = (measurements) => {
   const resultOf = (name, side) => {
-    const found = results.find((result) => result.name === name && result.side === side);
-    if (found === undefined) throw new Error(`docs/benchmarks.jsonl has no "${name}" of ${side}`);
+    const found = measurements.find((result) => result.name === name && result.side === side);
+    if (found === undefined) throw new Error(`the benchmark has no result "${name}" of ${side}`);
     return found;
   };
-  const rows = ROWS.map(({ name, what, side = 'odradek', hasPeer = true }) => [
-    what,
-    formatted(resultOf(name, side)),
-    hasPeer ? formatted(resultOf(name, PEER)) : 'not measured',
+  const pairs = FIGURES.map(({ name, side }) => [resultOf(name, side), resultOf(name, PEER)]);
+  const [[first]] = pairs;
+  if (pairs.flat().some(({ run, windowMs }) => run !== first.run || windowMs < WINDOW_MS_MIN))
+    throw new Error("the README's figures must come from one run with windows of at least 10 s");
+  const rows = pairs.map(([ours, theirs], at) => [
+    FIGURES[at].what,
+    formatted(ours),
+    formatted(theirs),
+    (ours.median / theirs.median).toPrecision(2),
   ]);
+  const method = `Medians of one run at commit ${first.commit}, on ${machineOf(first)}.`;
+  return `${table(['', 'Odradek', 'Apache Kafka', 'ratio'], rows)}\n\n${method}`;
+};
+
+export const withFigures = (readme, measurements) => {
   const [before, rest] = splitAt(readme, BEGIN);
   const [, after] = splitAt(rest, END);
-  return `${before}${BEGIN}\n\n${table(['', 'Odradek', 'Apache Kafka'], rows)}\n\n${END}${after}`;
+  return `${before}${BEGIN}\n\n${figuresTable(measurements)}\n\n${END}${after}`;
 };
 
 const splitAt = (text, mark) => {

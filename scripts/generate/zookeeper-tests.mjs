@@ -34,8 +34,8 @@ export const zookeeperTests = (kazoo, curator) => {
 Odradek speaks ZooKeeper's protocol, so it can [replace a ZooKeeper ensemble](zookeeper.md). To check this, the test
 suites of two ZooKeeper client libraries run against it: kazoo (Python) and Curator (Java).
 
-\`npm run generate\` creates this page from docs/zookeeper-kazoo.json and docs/zookeeper-curator.json. These commands
-write the two files. They need Java, Maven and Python, and each takes about half an hour on two cores:
+\`npm run generate\` creates this page from two files in scripts/generate/figures. These commands write the
+files. They need Java, Maven and Python, and each takes about half an hour on two cores:
 
 \`\`\`sh
 node test/zookeeper/kazoo/main.mjs

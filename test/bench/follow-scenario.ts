@@ -7,7 +7,6 @@
  *   measures how many times Kafka sends each record.
  */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { FollowResult, FollowTask } from './followers.ts';
 import type { LinkTarget } from './light-link.ts';
 import type { Context, Measurement } from './measurement.ts';
@@ -16,6 +15,7 @@ import { freePort, start, type Child } from './processes.ts';
 import { kafkaToCompare, odradek, runProgram } from './programs.ts';
 import { median, round } from './statistics.ts';
 import { createTopic, type Target } from './wire.ts';
+import { COMMAND } from '../support/broker-process.ts';
 
 const TOPIC = 'followed';
 const RATE_PER_SECOND = 100;
@@ -146,18 +146,11 @@ async function measure(
 const writtenBytes = (pid: number): number =>
   Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
 
-const startGateway = ({ root, serverCore }: Context, kafka: Target): Promise<Child<Target>> =>
+const startGateway = ({ serverCore }: Context, kafka: Target): Promise<Child<Target>> =>
   start<Target>(
     serverCore,
     process.execPath,
-    [
-      join(root, 'packages/cli/bin/odradek.js'),
-      'gateway',
-      '--brokers',
-      `${kafka.host}:${kafka.port}`,
-      '--http-port',
-      '0',
-    ],
+    [COMMAND, 'gateway', '--brokers', `${kafka.host}:${kafka.port}`, '--http-port', '0'],
     { readyFrom: webSocketIn },
   );
 

@@ -1,9 +1,6 @@
 /**
- * Runs the benchmarks, which compare several servers or clients:
- *
- * npm run bench -- [--rounds 5] [--seconds 2] [--peer kafka,nats,rabbitmq,zookeeper] [--out FILE [--keep]]
- *   [--only produce,consume,tools,encryption,latency,start,memory,partitions,client,queue,follow,restarts,replication,
- *   failover,scale,amqp,zookeeper,profiles]
+ * Runs the benchmarks, which compare several servers or clients. scripts/bench.mjs starts this program, and
+ * explains its options.
  *
  * Each name after --only is a scenario. A scenario runs for several rounds, and in each round measures the competing
  * servers or clients one after the other. Most scenarios also measure a baseline program that does only the minimum of
@@ -13,7 +10,6 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { amqp } from './amqp-scenario.ts';
 import { clients } from './client-scenario.ts';
 import { failover, replication, scale } from './cluster-scenario.ts';
@@ -21,7 +17,7 @@ import { consume } from './consume-scenario.ts';
 import { encryption } from './encryption-scenario.ts';
 import { follow } from './follow-scenario.ts';
 import { latency } from './latency-scenario.ts';
-import { PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
+import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { partitions } from './partitions-scenario.ts';
 import { produce } from './produce-scenario.ts';
 import { profiles } from './profile-scenario.ts';
@@ -32,20 +28,23 @@ import { round } from './statistics.ts';
 import { tools } from './tools-scenario.ts';
 import { zookeeper } from './zookeeper-scenario.ts';
 
-const { values } = parseArgs({
-  options: {
-    rounds: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '2' },
-    only: { type: 'string' },
-    peer: { type: 'string' },
-    out: { type: 'string' },
-    keep: { type: 'boolean', default: false },
-  },
-});
+interface Options {
+  readonly root: string;
+  readonly commit: string;
+  readonly rounds: string;
+  readonly seconds: string;
+  readonly only?: string;
+  readonly peer?: string;
+  readonly out?: string;
+  readonly keep: boolean;
+}
+
+const values = JSON.parse(process.argv[2]!) as Options;
+const startedAt = new Date().toISOString();
 
 const folder = mkdtempSync(join(tmpdir(), 'odradek-bench-'));
 const context: Context = {
-  root: process.env.BENCH_ROOT!,
+  root: values.root,
   tools: dirname(process.argv[1]!),
   folder,
   serverCore: 0,
@@ -79,10 +78,15 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
 const selected = values.only?.split(',');
 const measurements: Measurement[] = [];
 try {
+  const unknown = selected?.find((name) => !(name in SCENARIOS));
+  if (unknown !== undefined)
+    throw new Error(
+      `--only ${unknown} is unknown. Use one or more of: ${Object.keys(SCENARIOS).join(',')}`,
+    );
   for (const [name, run] of Object.entries(SCENARIOS)) {
     if (selected !== undefined && !selected.includes(name)) continue;
     context.progress(`== ${name}`);
-    for (const measurement of await run(context)) {
+    for (const measurement of await inOwnFolder(context, run)) {
       measurements.push(measurement);
       context.progress(row(measurement));
     }
@@ -97,16 +101,13 @@ const machine = {
   memoryGiB: round(totalmem() / 2 ** 30, 1),
   node: process.version,
 };
-// --out writes the results to a file, as lines of JSON. With --keep, the file keeps the lines of all measurements that
-// this run does not repeat. Without --keep, the file is overwritten.
+const { rounds, windowMs } = context;
+const method = { machine, rounds, windowMs, commit: values.commit, run: startedAt };
 if (values.out !== undefined) {
   mkdirSync(dirname(values.out), { recursive: true });
   const lines = new Map<string, string[]>(values.keep ? linesByName(values.out) : []);
   for (const { name } of measurements) lines.set(name, []);
-  for (const it of measurements)
-    lines
-      .get(it.name)!
-      .push(JSON.stringify({ ...it, machine, rounds: context.rounds, windowMs: context.windowMs }));
+  for (const it of measurements) lines.get(it.name)!.push(JSON.stringify({ ...it, ...method }));
   writeFileSync(values.out, `${[...lines.values()].flat().join('\n')}\n`);
 }
 process.stdout.write(`\n${measurements.map(row).join('\n')}\n`);

@@ -3,6 +3,8 @@
  * measured in turn for several rounds. The result for each side is the median of its measurements. The first side is
  * the baseline: for every other side, the result also gives the median ratio to that baseline.
  */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Core } from './processes.ts';
 import { median, round } from './statistics.ts';
 
@@ -45,9 +47,22 @@ export interface Side {
 }
 
 /** Each load generator runs this long before the measured window starts. */
-export const WARMUP_MS = 500;
+export const WARMUP_MS = 2_000;
 /** Topic configuration: the broker acknowledges without a flush, which is Apache Kafka's default. */
 export const FLUSH_OFF = { 'flush.messages': '9223372036854775807' };
+
+/** Gives `work` a folder that is removed afterwards, because a window of ten seconds writes gigabytes. */
+export const inOwnFolder = async <Result>(
+  context: Context,
+  work: (context: Context) => Promise<Result>,
+): Promise<Result> => {
+  const folder = mkdtempSync(join(context.folder, 'part-'));
+  try {
+    return await work({ ...context, folder });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+};
 
 /** Measures all sides once in each round. A ratio compares a side with the first side in the same round. */
 export const measureInTurns = async (

@@ -13,6 +13,7 @@ import { odradek } from './programs.ts';
 import { rawPartitions } from './raw-partitions.ts';
 import { median, quantile, round } from './statistics.ts';
 import { createTopic, produceToEach, type Target } from './wire.ts';
+import { COMMAND } from '../support/broker-process.ts';
 
 /** A single topic cannot have 10,000 partitions. */
 const TOPICS = ['many-a', 'many-b'];
@@ -51,7 +52,7 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
   for (let n = 0; n < context.rounds; n++) {
     const first = await odradek(context, directory);
     await timed(samples.create, () => createPartitions(first.target));
-    await timed(samples.describe, () => describe(context, first.target));
+    await timed(samples.describe, () => describe(first.target));
     await timed(samples['first write to each'], () => writeToEachPartition(first.target));
     first.process.kill('SIGKILL');
     await new Promise((resolve) => first.process.once('exit', resolve));
@@ -80,12 +81,11 @@ export const partitions = async (shared: Context): Promise<Measurement[]> => {
 };
 
 /** Runs `odradek topic describe`, which prints a table of all partitions. */
-const describe = async ({ root }: Context, { host, port }: Target): Promise<void> => {
-  const command = join(root, 'packages/cli/bin/odradek.js');
+const describe = async ({ host, port }: Target): Promise<void> => {
   for (const topic of TOPICS) {
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      [command, 'topic', 'describe', topic, '--brokers', `${host}:${port}`],
+      [COMMAND, 'topic', 'describe', topic, '--brokers', `${host}:${port}`],
       { maxBuffer: 64 * 1024 * 1024 },
     );
     if (stdout.split('\n').length < PARTITIONS_PER_TOPIC)

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Throughput } from './load.ts';
 import {
   FLUSH_OFF,
+  inOwnFolder,
   measureInTurns,
   WARMUP_MS,
   type Context,
@@ -28,7 +29,6 @@ const REQUESTS_IN_FLIGHT = 128;
 export const produce = async (context: Context): Promise<Measurement[]> => {
   const results: Measurement[] = [];
   const kafka = await kafkaToCompare(context);
-  const raw = await rawServer(context, 'append');
   if (kafka !== undefined) await warmUp(context, kafka.target);
   try {
     for (const [at, shape] of SHAPES.entries()) {
@@ -38,10 +38,9 @@ export const produce = async (context: Context): Promise<Measurement[]> => {
         kafka === undefined
           ? []
           : [sideOf(context, 'apache kafka', kafka.target, kafkaTopic, shape)];
-      results.push(...(await produceShape(context, shape, raw.target, kafkaSide)));
+      results.push(...(await inOwnFolder(context, (it) => produceShape(it, shape, kafkaSide))));
     }
   } finally {
-    await raw.stop();
     await kafka?.stop();
   }
   return results;
@@ -51,9 +50,9 @@ export const produce = async (context: Context): Promise<Measurement[]> => {
 const produceShape = async (
   context: Context,
   shape: Shape,
-  raw: Target,
   kafkaSide: readonly Side[],
 ): Promise<Measurement[]> => {
+  const raw = await rawServer(context, 'append');
   const broker = await odradek(context);
   await createTopic(broker.target, 'flushed', 1);
   await createTopic(broker.target, 'cached', 1, FLUSH_OFF);
@@ -64,12 +63,13 @@ const produceShape = async (
       sideOf(context, 'odradek', broker.target, 'flushed', shape),
     ])),
     ...(await measureInTurns(context, `produce ${shape.name}, flush off`, 'MiB/s', [
-      sideOf(context, 'raw loopback+append', raw, 'raw', shape),
+      sideOf(context, 'raw loopback+append', raw.target, 'raw', shape),
       sideOf(context, 'odradek', broker.target, 'cached', shape),
       ...kafkaSide,
     ])),
   ];
   await broker.stop();
+  await raw.stop();
   return results;
 };
 

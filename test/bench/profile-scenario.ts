@@ -19,7 +19,7 @@ import { FLUSH_OFF, type Context, type Measurement } from './measurement.ts';
 import { createPartitions, writeToEachPartition } from './partitions-scenario.ts';
 import { odradek } from './programs.ts';
 import { round } from './statistics.ts';
-import { consume, produce, SHAPES, WARMUP_PART } from './tools-scenario.ts';
+import { consume, produce, SHAPES, WARMUP_PART } from './kafka-tools.ts';
 import { createTopic } from './wire.ts';
 
 const FLUSHES = [
@@ -70,7 +70,7 @@ async function withTools(context: Context): Promise<Measurement[]> {
   const results: Measurement[] = [];
   for (const shape of SHAPES) {
     const warmUpBytes = shape.records * shape.recordBytes * WARMUP_PART;
-    const run = async (workload: string, work: () => Promise<number>): Promise<void> =>
+    const run = async (workload: string, work: () => Promise<unknown>): Promise<void> =>
       void results.push(...(await profiled(context, workload, pids, warmUpBytes, work)));
     for (const [flush, configs] of FLUSHES) {
       const topic = `${flush}-${shape.recordBytes}`;

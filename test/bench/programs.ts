@@ -6,6 +6,7 @@ import type { LoadTask, Throughput } from './load.ts';
 import { WARMUP_MS, type Context } from './measurement.ts';
 import { pinned, start, type Child, type Core } from './processes.ts';
 import { createTopic, type Target } from './wire.ts';
+import { COMMAND } from '../support/broker-process.ts';
 
 export interface RunningServer extends Child<unknown> {
   readonly target: Target;
@@ -71,7 +72,7 @@ export const odradek = async (
   const directory = dataDirectory ?? join(context.folder, `data-${brokers++}`);
   const args = [
     ...nodeFlags,
-    join(context.root, 'packages/cli/bin/odradek.js'),
+    COMMAND,
     'up',
     '--port',
     '0',

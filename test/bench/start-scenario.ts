@@ -9,7 +9,7 @@ import { median, round } from './statistics.ts';
 import { ask, produceToEach, type Target } from './wire.ts';
 
 const KAFKA_STARTS_MAX = 3;
-const IDLE_MS = 3_000;
+const IDLE_MS = 10_000;
 const IDLE_ROUNDS_MAX = 3;
 
 /**

@@ -97,7 +97,7 @@ export function copySource(folder: string): void {
 /** Copies the package that `npm run build` has written. Its scripts are removed, because they would build it again. */
 export function copyBuild(folder: string): void {
   cpSync(join(ROOT, '.cache/reader/node_modules/odradek'), folder, { recursive: true });
-  cpSync(join(ROOT, 'README.md'), join(folder, 'README.md'));
+  for (const name of ['README.md', 'LICENSE']) cpSync(join(ROOT, name), join(folder, name));
   const path = join(folder, 'package.json');
   const manifest = JSON.parse(readFileSync(path, 'utf8')) as object;
   writeFileSync(path, JSON.stringify({ ...manifest, scripts: {} }));

@@ -82,6 +82,12 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     expect(sources.filter((path) => path.includes(ROOT))).toEqual([]);
   });
 
+  it('contains the licence', () => {
+    expect(readFileSync(installation.tool('odradek/LICENSE'), 'utf8')).toMatch(
+      /^MIT License\n\nCopyright \(c\) \d+ the Odradek authors/,
+    );
+  });
+
   it('exports the same classes to `import` and `require`', () => {
     const program = `
       import { createRequire } from 'node:module';
@@ -170,44 +176,41 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     await broker.dispose();
   });
 
-  it.skipIf(findChromium() === undefined && process.env['CI'] !== 'true')(
-    'works in a page without a bundler, as docs/browser.md shows',
-    async () => {
-      const docs = readFileSync(join(ROOT, 'docs/browser.md'), 'utf8');
-      const [, html] = /```html\n(.*?)```/s.exec(docs)!;
-      const folder = join(installation.folder, 'site');
-      cpSync(installation.tool('odradek/dist/lib/page'), join(folder, 'odradek'), {
-        recursive: true,
-      });
-      writeFileSync(join(folder, 'index.html'), html!);
-      await using site = await serveFolder(folder);
-      const broker = await startInProcess({ memory: true });
-      const { host, port } = broker.addresses.http!;
-      const browser = await chromium.launch({
-        executablePath: findChromium()!,
-        args: [...chromiumFlags],
-      });
-      try {
-        const page = await patientPage(browser);
-        const errors: string[] = [];
-        page.on('pageerror', (error) => errors.push(String(error)));
-        await page.goto(site.origin);
-        await until(async () => errors.length > 0 || (await page.innerText('body')) === 'hello');
-        // The code is a string, because the test runner would change an import in a function.
-        const sent = page.evaluate(`(async () => {
+  it('works in a page without a bundler, as docs/browser.md shows', async () => {
+    const docs = readFileSync(join(ROOT, 'docs/browser.md'), 'utf8');
+    const [, html] = /```html\n(.*?)```/s.exec(docs)!;
+    const folder = join(installation.folder, 'site');
+    cpSync(installation.tool('odradek/dist/lib/page'), join(folder, 'odradek'), {
+      recursive: true,
+    });
+    writeFileSync(join(folder, 'index.html'), html!);
+    await using site = await serveFolder(folder);
+    const broker = await startInProcess({ memory: true });
+    const { host, port } = broker.addresses.http!;
+    const browser = await chromium.launch({
+      executablePath: findChromium(),
+      args: [...chromiumFlags],
+    });
+    try {
+      const page = await patientPage(browser);
+      const errors: string[] = [];
+      page.on('pageerror', (error) => errors.push(String(error)));
+      await page.goto(site.origin);
+      await until(async () => errors.length > 0 || (await page.innerText('body')) === 'hello');
+      // The code is a string, because the test runner would change an import in a function.
+      const sent = page.evaluate(`(async () => {
           const { openBus } = await import('./odradek/bus.js');
           const bus = await openBus({ name: 'with a server', upstream: 'ws://${host}:${port}' });
           const published = await bus.publish('words', { value: 'hello' });
           return (await published.settled()).state;
         })()`);
-        expect(await sent).toBe('sent');
-        expect(errors).toEqual([]);
-      } finally {
-        await browser.close();
-        await broker.dispose();
-      }
-    },
-  );
+      expect(await sent).toBe('sent');
+      expect(errors).toEqual([]);
+    } finally {
+      await browser.close();
+      await broker.dispose();
+    }
+  });
 
   it('is bundled by Vite without a warning', () => {
     writeFileSync(join(installation.folder, 'index.html'), BUNDLED_PAGE);

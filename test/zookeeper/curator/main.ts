@@ -12,7 +12,7 @@ import { compare, describeSide, type Comparison } from './report.ts';
 import { ATTEMPTS_MAX, classOf, keptResults, print, runSide, shortName } from './side.ts';
 
 const PERCENT_MIN = 95;
-const RECORD = 'docs/zookeeper-curator.json';
+const RECORD = 'scripts/generate/figures/zookeeper-curator.json';
 const USAGE = `Usage: node test/zookeeper/curator/run.mjs [options]
 
 Runs Apache Curator's tests of its recipes against ZooKeeper and against Odradek. Needs a JDK 17 or newer and Maven.

@@ -12,7 +12,7 @@ import { compareRuns, shareText, summaryOf, summaryText, type Run } from './resu
 import { SIDES, type Side } from './sides.ts';
 import { logOf, runSuite } from './suite.ts';
 
-const RECORD = 'docs/zookeeper-kazoo.json';
+const RECORD = 'scripts/generate/figures/zookeeper-kazoo.json';
 /** Odradek must pass this share of the tests that pass with ZooKeeper. */
 const SHARE_MIN = 0.95;
 

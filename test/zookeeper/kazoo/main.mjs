@@ -4,7 +4,7 @@
 // node test/zookeeper/kazoo/main.mjs [--side zookeeper|odradek] [--only EXPRESSION]
 //
 // --only selects tests as pytest's option -k does, for example --only 'test_lock or TestReconfig'. Without options, a
-// summary of the results is written to docs/zookeeper-kazoo.json.
+// summary of the results is written to scripts/generate/figures/zookeeper-kazoo.json.
 //
 // The exit code is 1 if a server exits unexpectedly, or if both systems are tested and Odradek passes less than 95 % of
 // the tests that pass with ZooKeeper.

@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest';
+import { benchmarks } from './generate/benchmarks.mjs';
+import { FIGURES, figuresTable } from './generate/readme-figures.mjs';
+
+const row = (name, side, median, more = {}) => ({
+  ...{ name, side, median, low: median, high: median, unit: 'MiB/s' },
+  ...{ commit: 'abc1234', run: 'first', rounds: 3, windowMs: 10_000 },
+  machine: { cores: 2, model: 'a processor', memoryGiB: 8, node: 'v20' },
+  ...more,
+});
+
+describe('the page of benchmarks', () => {
+  it('names the machine and the commit of each table', () => {
+    const page = benchmarks([
+      row('a', 'odradek', 1),
+      row('b', 'odradek', 1, { commit: 'def5678' }),
+    ]);
+    expect(page).toMatch(/## a\n\nCommit abc1234.*a processor/);
+    expect(page).toMatch(/## b\n\nCommit def5678.*a processor/);
+  });
+
+  it.each([
+    ['MiB/s', 101, 99],
+    ['ms', 99, 101],
+  ])('refuses a result in %s that beats the limit without a reason', (unit, better, worse) => {
+    const pageWith = (median) => () =>
+      benchmarks([row('a', 'raw append', 100, { unit }), row('a', 'odradek', median, { unit })]);
+    expect(pageWith(better)).toThrow('odradek beats the limit of the machine');
+    expect(pageWith(worse)).not.toThrow();
+  });
+});
+
+describe("the README's table", () => {
+  const whole = (changeOfFirst) =>
+    FIGURES.flatMap(({ name, side }, at) => [
+      row(name, side, 2, at === 0 ? changeOfFirst : {}),
+      row(name, 'apache kafka', 1),
+    ]);
+
+  it('comes from one run with windows of ten seconds', () => {
+    expect(figuresTable(whole({}))).toContain('abc1234');
+    expect(() => figuresTable(whole({ run: 'second' }))).toThrow('one run');
+    expect(() => figuresTable(whole({ windowMs: 1_000 }))).toThrow('10 s');
+  });
+});

@@ -1,0 +1,42 @@
+// Explains the results in docs/benchmarks.md that are better than a limit of the machine. A row whose name begins with
+// `raw` is such a limit. If a result beats it and no note says why, the page is not generated.
+
+/** `table` matches the titles of the tables. `side` matches the rows that the note explains. */
+const NOTES = [
+  {
+    table: /^kafka-producer-perf-test/,
+    side: /^(apache kafka|odradek, flush off)$/,
+    text: '`raw append+flush` is a limit only for `odradek, flush on`. The other two brokers do not wait for the disk.',
+  },
+  {
+    table: /^produce latency \d+\/s p99/,
+    side: /./,
+    text: 'In a window of one second, a single pause of the machine decides this percentile, and it hits the raw row as often as the others. Compare the lowest and the highest results: where the ranges overlap, the order of the rows means nothing.',
+  },
+  {
+    table: /^(acks=all|TLS, odradek)/,
+    isAlwaysShown: true,
+    text: 'This table comes from another run than the tables `produce`, so their raw rows are no limit for it: the speed of this virtual machine varies between runs. In the tables `acks=all`, the broker may also use both cores, while `produce` holds it to one. Only the ratio within a table holds.',
+  },
+];
+
+const isBetter = (one, other) =>
+  one.unit.endsWith('/s') ? one.median > other.median : one.median < other.median;
+
+/** Returns the notes for the table with these rows. */
+export function notesOn(rows) {
+  const isLimit = ({ side }) => side.startsWith('raw ');
+  const notes = NOTES.filter(({ table }) => table.test(rows[0].name));
+  const beyond = rows.filter(
+    (row) => !isLimit(row) && rows.some((limit) => isLimit(limit) && isBetter(row, limit)),
+  );
+  const explains = (note, row) => note.side?.test(row.side) ?? false;
+  const unexplained = beyond.find((row) => !notes.some((note) => explains(note, row)));
+  if (unexplained !== undefined)
+    throw new Error(
+      `in the table "${unexplained.name}", ${unexplained.side} beats the limit of the machine. Measure again, or add the reason to scripts/generate/benchmark-limits.mjs`,
+    );
+  return notes
+    .filter((note) => note.isAlwaysShown || beyond.some((row) => explains(note, row)))
+    .map(({ text }) => text);
+}
