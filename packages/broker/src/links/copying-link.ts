@@ -142,6 +142,7 @@ class CopyingLink implements RunningLink {
         topics: this.#topics,
         isWanted: this.#isWanted,
         copiesProducerSettings: true,
+        keepsUnusedTopics: true,
       }),
       groups,
       copyingGroups: periodically(

@@ -13,7 +13,7 @@ export interface Alignment {
   /** Mirrors of an earlier source cluster, whose topics the current source does not have. */
   readonly drop: readonly TopicImage[];
   /** Topics of this cluster that have the name of a source topic and are not mirrors. */
-  readonly conflicts: readonly string[];
+  readonly conflicts: readonly { readonly old: TopicImage; readonly source: SourceTopic }[];
   /** Mirrors that are kept but not updated, because the source does not have the topic. */
   readonly missing: readonly string[];
 }
@@ -26,14 +26,14 @@ export const decideAlignment = (
   const create: SourceTopic[] = [];
   const recreate: { old: TopicImage; source: SourceTopic }[] = [];
   const grow: SourceTopic[] = [];
-  const conflicts: string[] = [];
+  const conflicts: { old: TopicImage; source: SourceTopic }[] = [];
   const there = new Set<string>();
   for (const topic of source.topics) {
     if (topic.isInternal || topic.partitions.length === 0 || !isWanted(topic.name)) continue;
     there.add(topic.name);
     const known = image.topics.get(topic.name);
     if (known === undefined) create.push(topic);
-    else if (known.mirrorOf === undefined) conflicts.push(topic.name);
+    else if (known.mirrorOf === undefined) conflicts.push({ old: known, source: topic });
     else if (known.mirrorOf.topicId !== topic.topicId) recreate.push({ old: known, source: topic });
     else if (known.partitions.length < topic.partitions.length) grow.push(topic);
   }

@@ -16,6 +16,7 @@ import {
 import type { NewEpoch } from '../controller/controller.ts';
 import type { MirrorFeed, ReplicaManager } from '../replica-manager.ts';
 import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.ts';
+import { windowOf, type TopicSelection } from './selection.ts';
 import { linkToSource } from './source-link.ts';
 import { SourceMetadata, logIdOf } from './source-metadata.ts';
 
@@ -41,8 +42,7 @@ export interface FeedingOptions {
   readonly replicas: Pick<ReplicaManager, 'diverged'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A new mirror starts with records that are at most this old; undefined for the start of the source log. */
-  readonly windowMs: number | undefined;
+  readonly selection: () => TopicSelection;
   readonly beginEpochs: (epochs: readonly NewEpoch[]) => Promise<void>;
   /** Called when the metadata of the source may be outdated. */
   readonly onOutdated: (error?: unknown) => void;
@@ -92,6 +92,7 @@ export class Feeding implements MirrorFeed {
   }
 
   startFetching(key: ReplicaKey, replica: PartitionReplica, assignment: PartitionAssignment): void {
+    if (this.#partitions.has(idOf(key))) return;
     const partition = { key, replica, assignment, fetching: undefined };
     // A client may request the latest offset before the first fetch response.
     const highWatermark = this.#metadata.highWatermarkOf(key);
@@ -99,6 +100,23 @@ export class Feeding implements MirrorFeed {
     this.#partitions.set(idOf(key), partition);
     // The state machine of the replica calls this method during a transition and cannot process events yet.
     void Promise.resolve().then(() => this.#fetch(partition));
+  }
+
+  /**
+   * Whether the replicas of a topic report to this feed. A topic that is no longer selected still does while one of its
+   * truncations is pending, because its reads are held until then.
+   */
+  feeds(topic: string): boolean {
+    return (
+      this.#options.selection().isWanted(topic) ||
+      [...this.#truncations.values()].some(({ key }) => key.topic === topic)
+    );
+  }
+
+  /** Stops fetching the topics that are no longer selected. */
+  release(): void {
+    for (const { key } of [...this.#partitions.values()])
+      if (!this.feeds(key.topic)) this.stopFetching(key);
   }
 
   stopFetching(key: ReplicaKey): void {
@@ -189,16 +207,20 @@ export class Feeding implements MirrorFeed {
       if (assignment.leaderEpoch <= pending.foundInEpoch) return;
       this.#truncations.delete(logIdOf(key));
       this.#options.replicas.diverged(key, assignment.leaderEpoch, pending.truncation);
+      this.release();
       return;
     }
     this.#stopFetching(partition);
+    const selection = this.#options.selection();
+    if (!selection.isWanted(key.topic)) return;
     const source = this.#metadata.partition(key.topic, key.partition);
     if (!this.#isOn || source === undefined || source.leader < 0) return;
     // The controller is about to start a new leader epoch.
     if (assignment.leaderEpoch < source.leaderEpoch) return;
-    if (this.#options.windowMs !== undefined && replica.log?.logEndOffset === 0) {
+    const windowMs = windowOf(selection, key.topic);
+    if (windowMs !== undefined && replica.log?.logEndOffset === 0) {
       const start = this.#windowStarts.get(logIdOf(key));
-      if (start === undefined) void this.#findWindowStart(key, this.#options.windowMs);
+      if (start === undefined) void this.#findWindowStart(key, windowMs);
       if (start !== 'known') return;
     }
     const fetching = {

@@ -4,4 +4,5 @@
  */
 export { Mirror, type MirrorOptions } from './mirror.ts';
 export type * from './mirror-source.ts';
+export type { TopicSelection } from './selection.ts';
 export type * from './snapshot.ts';

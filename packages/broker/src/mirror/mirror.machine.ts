@@ -18,6 +18,8 @@ export type MirrorEvent =
   | { type: 'metadata.outdated' }
   /** The host knows that the source has a topic which is not mirrored yet. */
   | { type: 'topic.announced' }
+  /** The host has selected other topics. */
+  | { type: 'selection.changed' }
   /** The host reports that the network is back. */
   | { type: 'source.reachable' }
   /** The host reports that storage is nearly full, or that there is space again. */
@@ -101,7 +103,11 @@ export const mirrorMachine = setup({
     following: {
       entry: 'startFetching',
       after: { refreshInterval: 'checkingSource' },
-      on: { 'metadata.outdated': 'checkPending', 'topic.announced': 'checkingSource' },
+      on: {
+        'metadata.outdated': 'checkPending',
+        'topic.announced': 'checkingSource',
+        'selection.changed': 'checkingSource',
+      },
     },
     /**
      * A fetch has failed, or has shown that the source's metadata has changed. The actor waits 50 ms before it checks
@@ -109,7 +115,7 @@ export const mirrorMachine = setup({
      */
     checkPending: {
       after: { checkDelay: 'checkingSource' },
-      on: { 'topic.announced': 'checkingSource' },
+      on: { 'topic.announced': 'checkingSource', 'selection.changed': 'checkingSource' },
     },
     /**
      * The source is unreachable, or the mirrors could not be updated to match its topics. The actor stops the fetchers
@@ -119,13 +125,20 @@ export const mirrorMachine = setup({
     away: {
       entry: 'stopFetching',
       after: { awayBackoff: 'checkingSource' },
-      on: { 'source.reachable': 'checkingSource', 'topic.announced': 'checkingSource' },
+      on: {
+        'source.reachable': 'checkingSource',
+        'topic.announced': 'checkingSource',
+        'selection.changed': 'checkingSource',
+      },
     },
     /**
      * The source's cluster id differs from that of the cluster from which the mirrors were copied. Nothing is copied
      * until the host allows the new cluster's topics to replace the mirrors (`cluster.accepted`).
      */
-    refused: { entry: 'stopFetching', on: { 'cluster.accepted': 'aligningTopics' } },
+    refused: {
+      entry: 'stopFetching',
+      on: { 'cluster.accepted': 'aligningTopics', 'selection.changed': 'checkingSource' },
+    },
     /**
      * Local storage is nearly full, so copying pauses until the host reports free space. The pause leaves the remaining
      * space for data that exists only in the local cluster. That data has priority, because the source's records can

@@ -388,6 +388,41 @@ describe('a mirror of another cluster’s topic', () => {
     expect(local.broker.image.topics.has('secrets')).toBe(false);
   });
 
+  it('follows a new selection, and keeps the records of a released topic', async () => {
+    const source = await startSource();
+    const local = await startLocal();
+    for (const topic of ['orders', 'news']) await createTopic(source.client, topic);
+    await produce(source.client, 'orders', ['a']);
+    await produce(source.client, 'news', ['old'], { timestampMs: Date.now() - 86_400_000 });
+    await produce(source.client, 'news', ['new'], { timestampMs: Date.now() });
+    const only = (topic: string) => ({ topics: [topic], isWanted: (it: string) => it === topic });
+    const mirror = mirrorFrom(local, source, only('orders'));
+    await untilEqual(local, source, 'orders');
+
+    mirror.select({ ...only('news'), windowMs: (it) => (it === 'news' ? 3_600_000 : undefined) });
+    expect(mirror.getSnapshot().topics).toEqual([]);
+    await produce(source.client, 'orders', ['b']);
+    await untilEqual(local, source, 'news', 1);
+    expect(await offsetAt(local, 'news', EARLIEST)).toBe(1);
+    expect((await everything(local, 'orders')).values).toEqual(['a']);
+
+    mirror.select(only('orders'));
+    expect((await untilEqual(local, source, 'orders')).values).toEqual(['a', 'b']);
+  });
+
+  it('replaces an ordinary topic that never had a record', async () => {
+    const source = await startSource();
+    const local = await startLocal();
+    await createTopic(source.client, 'orders');
+    await produce(source.client, 'orders', ['a']);
+    await createTopic(local.connect(), 'orders');
+    const mirror = mirrorFrom(local, source);
+    await untilEqual(local, source, 'orders');
+    await expect
+      .poll(() => mirror.getSnapshot())
+      .toMatchObject({ topics: [{ topic: 'orders', state: 'mirrored', lag: 0 }], notices: [] });
+  });
+
   it('pauses while there is no storage space and continues afterwards', async () => {
     const source = await startSource();
     const local = await startLocal();
@@ -493,7 +528,9 @@ describe('a mirror of another cluster’s topic', () => {
       isWanted: (topic) => topic === 'orders',
       onCreated: (topic) => created.push(topic),
     });
-    await expect.poll(() => mirror.getSnapshot().state).toBe('following');
+    await expect
+      .poll(() => mirror.getSnapshot())
+      .toMatchObject({ state: 'following', topics: [{ state: 'missing' }] });
     await createTopic(source.client, 'orders');
     await produce(source.client, 'orders', ['a']);
     expect(mirror.getSnapshot().topics).toEqual([{ topic: 'orders', state: 'missing' }]);

@@ -15,21 +15,15 @@ import { otherCluster } from './alignment.ts';
 import { Feeding, type TruncatedMirror } from './feeding.ts';
 import { mirrorMachine, type MirrorEvent } from './mirror.machine.ts';
 import type { MirrorSource, SourceCluster } from './mirror-source.ts';
+import type { TopicSelection } from './selection.ts';
 import type { MirrorNotice, MirrorSnapshot, MirroredTopic } from './snapshot.ts';
 import { TopicAligner, reasonOf, type AlignedTopics } from './topic-aligner.ts';
 
-export interface MirrorOptions {
+export interface MirrorOptions extends TopicSelection {
   readonly services: BrokerServices;
   readonly source: MirrorSource;
-  /** Names of the topics. With `null` the mirror requests all topics and selects them with `isWanted`. */
-  readonly topics: readonly string[] | null;
-  /** Selects the topics that are mirrored, also among `topics`. The mirror does not change any other topic. */
-  readonly isWanted: (topic: string) => boolean;
-  /**
-   * A mirror starts with records that are at most this old, and its `retention.ms` is at most this value. If
-   * undefined, it starts with all records of the source.
-   */
-  readonly windowMs?: number | undefined;
+  /** By default a mirror replaces an ordinary topic of its name that never had a record. */
+  readonly keepsUnusedTopics?: boolean;
   /** Whether mirrors also get the settings for producers, because clients will write to them later. */
   readonly copiesProducerSettings?: boolean;
   /** Called when clients can read a new mirror. */
@@ -63,11 +57,16 @@ export class Mirror implements BrokerPlugin {
   readonly #feeding: Feeding;
   readonly #aligner: TopicAligner;
   readonly #actor: ActorRefFrom<typeof mirrorMachine>;
-  readonly #removeFeed: () => void;
   readonly #listeners = new Set<() => void>();
   readonly #notices: MirrorNotice[] = [];
   /** Topics that the source should have, and how many more times to check soon. */
   readonly #announced = new Map<string, number>();
+  #removeFeed: () => void;
+  #selection: TopicSelection;
+  /** The selection for which `#source` was requested, and the one to which `#aligned` applies. */
+  #checkedSelection: TopicSelection | undefined;
+  #alignedSelection: TopicSelection | undefined;
+  #isStopped = false;
   #aligned: AlignedTopics = { problems: new Map(), missing: [] };
   #source: SourceCluster | undefined;
   #failures = 0;
@@ -78,14 +77,16 @@ export class Mirror implements BrokerPlugin {
 
   constructor(options: MirrorOptions) {
     this.#options = options;
-    const { services, source, windowMs, isWanted } = options;
+    this.#selection = options;
+    const { services, source } = options;
+    const selection = (): TopicSelection => this.#selection;
     const { clock, logger, replicas } = services;
     this.#feeding = new Feeding({
       source,
       replicas,
       clock,
       logger: logger.child({ part: 'mirror' }),
-      windowMs,
+      selection,
       beginEpochs: (epochs) => this.#aligner.beginEpochs(epochs),
       onOutdated: (error) => {
         if (error !== undefined) this.#failure = reasonOf(error);
@@ -98,15 +99,30 @@ export class Mirror implements BrokerPlugin {
       services,
       source,
       feeding: this.#feeding,
-      isWanted,
-      windowMs,
+      selection: () => this.#checkedSelection!,
+      keepsUnusedTopics: options.keepsUnusedTopics,
       copiesProducerSettings: options.copiesProducerSettings,
       onRecreated: (topic) => this.#note({ kind: 'topicRecreated', topic }),
       onCreated: (topic) => options.onCreated?.(topic),
     });
     this.#actor = createActor(this.#machine(), { clock });
-    this.#removeFeed = replicas.feedMirrors(this.#feeding, isWanted);
+    this.#removeFeed = this.#feed();
     this.#actor.start();
+  }
+
+  /** Replaces the selection. Topics that are no longer selected are no longer fetched, and keep their records. */
+  select({ topics, isWanted, windowMs }: TopicSelection): void {
+    if (this.#isStopped) return;
+    this.#selection = { topics, isWanted, windowMs };
+    this.#feeding.release();
+    this.#removeFeed = this.#feed();
+    this.#send({ type: 'selection.changed' });
+    this.#changed();
+  }
+
+  #feed(): () => void {
+    const { replicas } = this.#options.services;
+    return replicas.feedMirrors(this.#feeding, (topic) => this.#feeding.feeds(topic));
   }
 
   getSnapshot(): MirrorSnapshot {
@@ -140,7 +156,7 @@ export class Mirror implements BrokerPlugin {
 
   /** Call this when the source has a new topic. If the topic is wanted, it is mirrored at once. */
   announce(topic: string): void {
-    if (!this.#options.isWanted(topic)) return;
+    if (!this.#selection.isWanted(topic)) return;
     this.#announced.set(topic, ANNOUNCED_CHECKS_MAX);
     this.#send({ type: 'topic.announced' });
   }
@@ -161,6 +177,7 @@ export class Mirror implements BrokerPlugin {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#send({ type: 'stop.requested' });
     this.#removeFeed();
     this.#options.source.close();
@@ -193,21 +210,26 @@ export class Mirror implements BrokerPlugin {
   }
 
   #refreshMs(): number {
+    if (this.#alignedSelection !== this.#selection) return 0;
     if (this.#announced.size > 0) return ANNOUNCED_REFRESH_MS;
     return this.#isTopicMissing() ? AWAITED_REFRESH_MS : REFRESH_MS;
   }
 
   /** Whether the source does not have one of the requested topics yet. */
   #isTopicMissing(): boolean {
-    const { topics, services } = this.#options;
+    const { topics } = this.#selection;
+    const { services } = this.#options;
     const exists = (it: string): boolean =>
       services.image.topics.has(it) && !this.#aligned.missing.includes(it);
     return topics?.every(exists) === false;
   }
 
   async #checkSource(): Promise<void> {
-    const { services, source, topics, isWanted } = this.#options;
+    const { services, source } = this.#options;
+    const selection = this.#selection;
+    const { topics, isWanted } = selection;
     const cluster = await source.describe(topics);
+    this.#checkedSelection = selection;
     this.#source = cluster;
     this.#otherClusterId = otherCluster(cluster, services.image, isWanted);
     if (this.#otherClusterId !== undefined) {
@@ -220,7 +242,10 @@ export class Mirror implements BrokerPlugin {
   }
 
   async #align(): Promise<void> {
-    await this.#aligner.align(this.#source!, (topics) => (this.#aligned = topics));
+    await this.#aligner.align(this.#source!, (topics) => {
+      this.#aligned = topics;
+      this.#alignedSelection = this.#checkedSelection;
+    });
     this.#otherClusterId = undefined;
     for (const [topic, checks] of this.#announced)
       if (checks === 1 || this.#options.services.image.topics.has(topic))
@@ -236,7 +261,8 @@ export class Mirror implements BrokerPlugin {
   }
 
   #topics(): readonly MirroredTopic[] {
-    const { services, isWanted } = this.#options;
+    const { services } = this.#options;
+    const { isWanted } = this.#selection;
     const { problems, missing } = this.#aligned;
     const topics = new Map<string, MirroredTopic>();
     for (const { name, mirrorOf } of services.image.topics.values()) {
@@ -245,9 +271,13 @@ export class Mirror implements BrokerPlugin {
       const state = missing.includes(name) ? 'missing' : 'mirrored';
       topics.set(name, { topic: name, state, ...(lag !== undefined && { lag }) });
     }
-    for (const [topic, reason] of problems) topics.set(topic, { topic, state: 'refused', reason });
-    for (const topic of this.#options.topics ?? [])
-      if (!topics.has(topic)) topics.set(topic, { topic, state: 'missing' });
+    for (const [topic, reason] of problems)
+      if (isWanted(topic)) topics.set(topic, { topic, state: 'refused', reason });
+    // While the source is being asked for a topic, it is not known whether the topic is missing.
+    const isAnswered = (topic: string): boolean =>
+      this.#state() !== 'following' || this.#alignedSelection?.isWanted(topic) === true;
+    for (const topic of this.#selection.topics ?? [])
+      if (!topics.has(topic) && isAnswered(topic)) topics.set(topic, { topic, state: 'missing' });
     return [...topics.values()].sort((a, b) => (a.topic < b.topic ? -1 : 1));
   }
 

@@ -10,16 +10,19 @@ import type { BrokerServices } from '../services.ts';
 import { decideAlignment } from './alignment.ts';
 import type { Feeding } from './feeding.ts';
 import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.ts';
+import { windowOf, type TopicSelection } from './selection.ts';
 import { mirrorConfig } from './topic-config.ts';
+import { isUnused, removeIfUnused } from './unused-topic.ts';
 
 const SETTLE_TIMEOUT_MS = 5_000;
+const CONFLICT = 'a topic with this name exists here and is not a mirror';
 
 export interface TopicAlignerOptions {
   readonly services: BrokerServices;
   readonly source: MirrorSource;
   readonly feeding: Feeding;
-  readonly isWanted: (topic: string) => boolean;
-  readonly windowMs: number | undefined;
+  readonly selection: () => TopicSelection;
+  readonly keepsUnusedTopics: boolean | undefined;
   readonly copiesProducerSettings: boolean | undefined;
   readonly onRecreated: (topic: string) => void;
   readonly onCreated: (topic: string) => void;
@@ -41,15 +44,17 @@ export class TopicAligner {
 
   /** Calls `onAligned` as soon as all topics are changed, before new leader epochs start. */
   async align(source: SourceCluster, onAligned: (topics: AlignedTopics) => void): Promise<void> {
-    const { services, feeding, isWanted, onRecreated } = this.#options;
+    const { services, feeding, selection, keepsUnusedTopics, onRecreated } = this.#options;
     const { create, recreate, grow, drop, conflicts, missing } = decideAlignment(
       source,
       services.image,
-      isWanted,
+      selection().isWanted,
     );
-    const problems = new Map(
-      conflicts.map((it) => [it, 'a topic with this name exists here and is not a mirror']),
-    );
+    const problems = new Map<string, string>();
+    const unused = new Map<string, TopicImage>();
+    for (const { old } of conflicts)
+      if (keepsUnusedTopics !== true && isUnused(services, old)) unused.set(old.name, old);
+      else problems.set(old.name, CONFLICT);
     const epochs = feeding.update(source);
     // If a different cluster has replaced the source, delete the mirrors of topics that the new source does not have.
     for (const topic of drop) await this.#delete(topic);
@@ -57,10 +62,11 @@ export class TopicAligner {
       await this.#delete(old);
       onRecreated(old.name);
     }
-    const created = [...create, ...recreate.map((it) => it.source)];
+    const replaced = [...recreate, ...conflicts.filter(({ old }) => unused.has(old.name))];
+    const created = [...create, ...replaced.map((it) => it.source)];
     await Promise.all(
       created.map(async (topic) => {
-        const problem = await this.#create(topic, source.clusterId);
+        const problem = await this.#create(topic, source.clusterId, unused.get(topic.name));
         if (problem !== undefined) problems.set(topic.name, problem);
       }),
     );
@@ -89,8 +95,12 @@ export class TopicAligner {
   }
 
   /** Returns the reason when the mirror cannot be created. */
-  async #create(topic: SourceTopic, clusterId: string): Promise<string | undefined> {
-    const { services, source, feeding, windowMs, copiesProducerSettings } = this.#options;
+  async #create(
+    topic: SourceTopic,
+    clusterId: string,
+    unused: TopicImage | undefined,
+  ): Promise<string | undefined> {
+    const { services, source, feeding, selection, copiesProducerSettings } = this.#options;
     let config: ReadonlyMap<string, string>;
     try {
       [config] = await Promise.all([
@@ -101,13 +111,15 @@ export class TopicAligner {
       // The topic may have no leader yet. The next check tries again, and other topics are not affected.
       return reasonOf(error);
     }
+    if (unused && !(await removeIfUnused(services, unused, () => this.#delete(unused))))
+      return CONFLICT;
     const created = await services.controller.createTopic(
       {
         name: topic.name,
         numPartitions: topic.partitions.length,
         replicationFactor: 1,
         assignments: [],
-        configs: mirrorConfig(config, windowMs, copiesProducerSettings),
+        configs: mirrorConfig(config, windowOf(selection(), topic.name), copiesProducerSettings),
         mirrorOf: { clusterId, topicId: topic.topicId },
       },
       false,
