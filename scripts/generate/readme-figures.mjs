@@ -23,7 +23,7 @@ const byTools = (size) => [
   {
     name: `kafka-consumer-perf-test, ${size} records`,
     side: 'odradek',
-    what: `reading records of ${size}`,
+    what: `reading several GB of records of ${size}`,
   },
 ];
 
@@ -53,10 +53,9 @@ export const figuresTable = (measurements) => {
     FIGURES[at].what,
     formatted(ours),
     formatted(theirs),
-    (ours.median / theirs.median).toPrecision(2),
   ]);
-  const method = `Medians of one run at commit ${first.commit}, on ${machineOf(first)}.`;
-  return `${table(['', 'Odradek', 'Apache Kafka', 'ratio'], rows)}\n\n${method}`;
+  const method = `Medians, with the lowest and highest round. One run at commit ${first.commit}, on ${machineOf(first)}.`;
+  return `${table(['', 'Odradek', 'Apache Kafka'], rows)}\n\n${method}`;
 };
 
 export const withFigures = (readme, measurements) => {
@@ -71,5 +70,11 @@ const splitAt = (text, mark) => {
   return [text.slice(0, at), text.slice(at + mark.length)];
 };
 
-const formatted = ({ median, unit }) =>
-  `${median.toLocaleString('en', { maximumSignificantDigits: median < 1000 ? 2 : 3 })} ${unit}`;
+const rounded = (value) =>
+  value.toLocaleString('en', {
+    maximumSignificantDigits: value < 1000 ? 2 : 3,
+    notation: value < 10_000 ? 'standard' : 'compact',
+  });
+
+const formatted = ({ median, low, high, unit }) =>
+  `**${rounded(median)}** ${unit} (${rounded(low)} to ${rounded(high)})`;
