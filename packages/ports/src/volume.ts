@@ -94,6 +94,11 @@ export interface VolumeTraits {
   readonly openFilesMax: number;
   /** Where the files are, for messages: "/var/lib/odradek", "memory". */
   readonly location: string;
+  /**
+   * Set if the volume cannot hold two folders whose names differ only in the case of letters. It then refuses to write
+   * to the second one ('invalid').
+   */
+  readonly ignoresCase?: true;
 }
 
 export interface FileEntry {

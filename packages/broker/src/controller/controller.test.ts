@@ -107,6 +107,22 @@ describe('the creation of a topic', () => {
     await stop();
   });
 
+  it('refuses a name that differs only in case if the disk ignores case, and accepts it otherwise', async () => {
+    const { connect, volume, stop } = await startTestBroker();
+    expect(codes(await create(connect(), [{ name: 'tea' }, { name: 'Tea' }]))).toEqual([0, 0]);
+    Object.assign(volume.traits, { ignoresCase: true });
+    const names = ['orders', 'Orders', '__Cluster_Metadata'];
+    const results = await Promise.all(names.map((name) => create(connect(), [{ name }])));
+    expect(codes(results.flat()).toSorted()).toEqual([
+      ErrorCode.NONE,
+      ErrorCode.INVALID_TOPIC_EXCEPTION,
+      ErrorCode.INVALID_TOPIC_EXCEPTION,
+    ]);
+    await remove(connect(), 'orders');
+    expect(codes(await create(connect(), [{ name: 'Orders' }]))).toEqual([ErrorCode.NONE]);
+    await stop();
+  });
+
   it('refuses a name that differs from another one only in "." and "_", also if both are requested at once', async () => {
     const { connect, stop } = await startTestBroker();
     const results = await Promise.all(['a.b', 'a_b'].map((name) => create(connect(), [{ name }])));

@@ -369,7 +369,7 @@ export class Controller {
 
   /** Names that collide share a key. */
   #inTurn<T>(topic: string, task: () => Promise<T>): Promise<T> {
-    return this.#mutex.run(collisionKey(topic), task);
+    return this.#mutex.run(collisionKey(topic).toLowerCase(), task);
   }
 
   #newUuid(): Uuid {

@@ -36,6 +36,8 @@ export interface TopicDefaults {
   readonly partitionsPerBrokerMax: number;
   /** How to raise that limit, for the error message. */
   readonly partitionsLimit: string;
+  /** Whether the disk has one folder for names that differ only in the case of letters. */
+  readonly ignoresCase?: boolean | undefined;
   /** Why the configuration as a whole is invalid, or null. */
   readonly configProblem: (
     entries: readonly { readonly key: string; readonly value: string }[],
@@ -68,6 +70,13 @@ export const decideCreateTopic = (
     return refuse(
       ErrorCode.INVALID_REQUEST,
       `"${METADATA_TOPIC}" is the log of the metadata quorum`,
+    );
+  }
+  const twin = defaults.ignoresCase === true ? sameButForCase(request.name, image) : undefined;
+  if (twin !== undefined) {
+    return refuse(
+      ErrorCode.INVALID_TOPIC_EXCEPTION,
+      `topic "${request.name}" would share its folders with "${twin}", because the broker's disk ignores the case of letters`,
     );
   }
   const other = image.topicLike(request.name);
@@ -255,3 +264,6 @@ const decideConfigs = (
   );
   return problem === null ? decided(configs) : refuse(ErrorCode.INVALID_CONFIG, problem);
 };
+
+const sameButForCase = (name: string, image: MetadataImage): string | undefined =>
+  name.toLowerCase() === METADATA_TOPIC ? METADATA_TOPIC : image.topicIgnoringCase(name);

@@ -97,6 +97,7 @@ export class MetadataImage {
   readonly links = new Map<string, LinkNode>();
   /** Topic names by the name that metrics systems derive from them. */
   readonly #byCollisionKey = new Map<string, string>();
+  readonly #byLowerCase = new Map<string, string>();
   #partitionCount = 0;
 
   get partitionCount(): number {
@@ -111,6 +112,11 @@ export class MetadataImage {
   topicLike(name: string): string | undefined {
     const other = this.#byCollisionKey.get(collisionKey(name));
     return other === name ? undefined : other;
+  }
+
+  /** An existing topic that has this name if the case of letters is ignored. */
+  topicIgnoringCase(name: string): string | undefined {
+    return this.#byLowerCase.get(name.toLowerCase());
   }
 
   /** Brokers to which clients may be sent, by id. A broker without listeners is not among them. */
@@ -243,6 +249,7 @@ export class MetadataImage {
       this.topics.delete(name);
       this.topicsById.delete(known.topicId);
       this.#byCollisionKey.delete(collisionKey(name));
+      if (this.topicIgnoringCase(name) === name) this.#byLowerCase.delete(name.toLowerCase());
       this.#partitionCount -= known.partitions.length;
       delta.topics.delete(name);
       delta.deletedTopics.push({ name, topicId: known.topicId });
@@ -287,5 +294,6 @@ export class MetadataImage {
     this.topics.set(topic.name, topic);
     this.topicsById.set(topic.topicId, topic);
     this.#byCollisionKey.set(collisionKey(topic.name), topic.name);
+    this.#byLowerCase.set(topic.name.toLowerCase(), topic.name);
   }
 }

@@ -25,6 +25,7 @@ export const createController = (
       numPartitions: settings.broker['num.partitions'],
       replicationFactor: settings.broker['default.replication.factor'],
       ...partitionsLimit(settings.broker['odradek.max.partitions'], options.heapBytes),
+      ignoresCase: options.volume.traits.ignoresCase,
       configProblem: (entries) => settings.topicProblem(entries),
     }),
   });

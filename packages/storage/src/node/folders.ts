@@ -60,19 +60,20 @@ export class Folders {
     this.#withRemovals.add(folder);
   }
 
-  /** Removes the empty folders above `name`. */
-  async removeEmptyAbove(name: string): Promise<void> {
+  /** Removes the empty folders above `name`. Returns whether all of them are gone. */
+  async removeEmptyAbove(name: string): Promise<boolean> {
     for (let folder = parentOf(name); folder !== ''; folder = parentOf(folder)) {
       try {
         await this.#io.rmdir(join(this.#root, folder));
       } catch {
         // The folder is not empty or cannot be removed. An empty folder does no harm.
-        return;
+        return false;
       }
       this.#folders.delete(folder);
       this.#withRemovals.delete(folder);
       this.entryRemoved(folder);
     }
+    return true;
   }
 
   /** Whether `sync(name)` has nothing to do. */

@@ -70,8 +70,12 @@ const TRANSIENT_RETRIES_MAX = 1_000;
 /** A write that writes no bytes and reports no error is repeated at most this many times. */
 const EMPTY_WRITES_MAX = 10;
 
-export function createIo(fs: NodeFs & Partial<QuickFs>): Io {
+/** The pauses between the attempts to rename or remove a file on Windows. Together they last ten seconds. */
+const BUSY_PAUSES_MS = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 3_000, 3_120];
+
+export function createIo(fs: NodeFs & Partial<QuickFs>, platform = process.platform): Io {
   let turn: Promise<void> | undefined;
+  const patient = platform === 'win32' ? repeatedWhileBusy : promisified<void>;
   return {
     fs,
     attempt: fs.attempt ?? (() => undefined),
@@ -92,8 +96,8 @@ export function createIo(fs: NodeFs & Partial<QuickFs>): Io {
     readdir: (path) => promisified((done) => fs.readdir(path, { withFileTypes: true }, done)),
     mkdir: (path, mode) => promisified((done) => fs.mkdir(path, mode, done)),
     rmdir: (path) => promisified((done) => fs.rmdir(path, done)),
-    unlink: (path) => promisified((done) => fs.unlink(path, done)),
-    rename: (from, to) => promisified((done) => fs.rename(from, to, done)),
+    unlink: (path) => patient((done) => fs.unlink(path, done)),
+    rename: (from, to) => patient((done) => fs.rename(from, to, done)),
     link: (from, to) => promisified((done) => fs.link(from, to, done)),
     touch: (fd) => promisified((done) => fs.futimes(fd, new Date(), new Date(), done)),
     read: (fd, bytes, position) => promisified((done) => readFully(fs, fd, bytes, position, done)),
@@ -185,6 +189,18 @@ function isTransient(error: SystemError): boolean {
 }
 
 type Done<T> = (error: Error | null, value?: T) => void;
+
+/** Windows refuses to replace or remove a file while a virus scanner, an indexer or a backup program has it open. */
+async function repeatedWhileBusy(call: (done: Done<void>) => void): Promise<void> {
+  for (const pauseMs of BUSY_PAUSES_MS)
+    try {
+      return await promisified(call);
+    } catch (error) {
+      if (!isErrorOf(error, 'EPERM', 'EBUSY', 'EACCES')) throw error;
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  return promisified(call);
+}
 
 function promisified<T>(call: (done: Done<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -36,6 +36,7 @@ import { openOrCreate } from './open-file.ts';
 import { Semaphore } from './semaphore.ts';
 import { endOfTinyFile } from './shortcuts.ts';
 import { SmallFiles, removeDrafts } from './small-files.ts';
+import { Spellings } from './spellings.ts';
 
 /**
  * How many small files and folders are open at once. Each is opened synchronously, so thousands at once would block the
@@ -62,19 +63,22 @@ export async function openFolder({
   assertFileName(lockFile);
   const location = resolvePath(directory);
   let lock: FolderLock | undefined;
+  let spellings: Spellings;
   try {
     await createFolderDurably(io, location);
     lock = await acquireLock(io, location, lockFile);
     await removeDrafts(io, location);
+    spellings = await Spellings.of(io, location, lockFile);
   } catch (error) {
     await lock?.release();
     throw volumeError(error, `open of ${location}`);
   }
   return new NodeVolume(
     io,
-    { durability: 'disk', openFilesMax, location },
+    { durability: 'disk', openFilesMax, location, ...(spellings.ignoresCase && { ignoresCase: true }) },
     lockFile,
     lock,
+    spellings,
     buffers,
   );
 }
@@ -84,6 +88,7 @@ class NodeVolume implements Volume {
   readonly #io: Io;
   readonly #lockFile: string;
   readonly #lock: FolderLock;
+  readonly #spellings: Spellings;
   readonly #folders: Folders;
   readonly #smallFiles: SmallFiles;
   readonly #tasks = new TaskQueues();
@@ -99,6 +104,7 @@ class NodeVolume implements Volume {
     traits: VolumeTraits,
     lockFile: string,
     lock: FolderLock,
+    spellings: Spellings,
     buffers: BufferPool | undefined,
   ) {
     const { location, openFilesMax } = traits;
@@ -106,6 +112,7 @@ class NodeVolume implements Volume {
     this.traits = traits;
     this.#lockFile = lockFile;
     this.#lock = lock;
+    this.#spellings = spellings;
     const briefFiles = new Semaphore(Math.min(BRIEF_FILES_MAX, Math.floor(openFilesMax / 4)));
     this.#folders = new Folders(io, location, briefFiles);
     this.#smallFiles = new SmallFiles(io, location, this.#folders, briefFiles);
@@ -129,6 +136,7 @@ class NodeVolume implements Volume {
     return this.#tasks.run(name, async () => {
       try {
         await this.#lock.confirm();
+        await this.#spellings.claim(name);
         const failure = this.#syncFailures.get(name);
         if (failure !== undefined) throw syncFailedError(name, failure);
         const { location } = this.traits;
@@ -146,6 +154,7 @@ class NodeVolume implements Volume {
   async list(prefix: string): Promise<readonly FileEntry[]> {
     this.#assertOpen();
     const { location } = this.traits;
+    if (this.#spellings.hasOthers(prefix) && (await this.#isForeign(prefix))) return [];
     const isIncluded = (name: string): boolean => name !== this.#lockFile;
     return this.#tasks.track(
       listFiles(this.#io, location, prefix, isIncluded).catch((error: unknown) => {
@@ -168,6 +177,7 @@ class NodeVolume implements Volume {
     this.#assertNotInUse(name);
     return this.#tasks.run(name, async () => {
       await this.#lock.confirm();
+      if (this.#spellings.hasOthers(name) && (await this.#isForeign(name))) return;
       try {
         await this.#io.unlink(this.#path(name));
       } catch (error) {
@@ -176,7 +186,7 @@ class NodeVolume implements Volume {
       }
       this.#syncFailures.delete(name);
       this.#folders.entryRemoved(name);
-      await this.#folders.removeEmptyAbove(name);
+      if (await this.#folders.removeEmptyAbove(name)) this.#spellings.release(name);
     });
   }
 
@@ -187,6 +197,7 @@ class NodeVolume implements Volume {
     return this.#tasks.run(name, async () => {
       await this.#lock.confirm();
       try {
+        await this.#spellings.claim(name);
         await this.#smallFiles.replace(name, content);
       } catch (error) {
         throw volumeError(error, `replace of ${this.#path(name)}`, name);
@@ -202,7 +213,7 @@ class NodeVolume implements Volume {
   async readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
     this.#assertOpen();
     this.#assertValidName(name);
-    const tiny = this.#tasks.isBusy(name)
+    const tiny = this.#tasks.isBusy(name) || this.#spellings.hasOthers(name)
       ? undefined
       : this.#io.attempt((fs) => endOfTinyFile(fs, `${this.traits.location}/${name}`, length));
     if (tiny === undefined) return this.#tasks.run(name, () => this.#readEnd(name, length));
@@ -216,11 +227,21 @@ class NodeVolume implements Volume {
   }
 
   async #readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
+    if (this.#spellings.hasOthers(name) && (await this.#isForeign(name))) return undefined;
     try {
       return await this.#smallFiles.read(name, length);
     } catch (error) {
       if (isErrorOf(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return undefined;
       throw volumeError(error, `read of ${this.#path(name)}`, name);
+    }
+  }
+
+  /** Whether the folder of this name holds the files of a name that is spelled differently. */
+  async #isForeign(name: string): Promise<boolean> {
+    try {
+      return (await this.#spellings.ownerOf(name)) !== undefined;
+    } catch (error) {
+      throw volumeError(error, `check of ${this.#path(name)}`, name);
     }
   }
 
