@@ -7,6 +7,7 @@ import { isSchema, validated } from './schema.ts';
 import type { StandardSchema } from './schema.ts';
 import { serdes } from './serde.ts';
 import type { Serde, SerdeName } from './serde.ts';
+import { storedForm } from './stored-form.ts';
 import { checkSettings } from './topic-settings.ts';
 import type { Keep, TopicSettings } from './topic-settings.ts';
 
@@ -16,7 +17,7 @@ import type { Keep, TopicSettings } from './topic-settings.ts';
  * - 'bytes', 'string' or 'json',
  * - a serde of your own,
  * - a schema of zod, valibot, arktype or another library with Standard Schema: JSON that is checked when it is sent and
- *   received,
+ *   received. You send the schema's input, and readers get its output,
  * - `{ serde, schema }`: for data that is not JSON. `serde` encodes and decodes it, and `schema` checks it.
  */
 export type Format =
@@ -95,6 +96,8 @@ export interface TypedTopicOptions extends TopicSettings {
 export interface Codec<In, Out> {
   encode(value: In): Promise<Uint8Array> | Uint8Array;
   decode(bytes: Uint8Array): Promise<Out> | Out;
+  /** The built-in serde that makes the bytes, and whether a schema checks them. Undefined for a codec of your own. */
+  readonly format?: { readonly serde: SerdeName | undefined; readonly hasSchema: boolean };
 }
 
 /** A topic with the types and formats of its keys and values. `topic` creates one. */
@@ -199,26 +202,29 @@ function codecOf(format: Format, subject: string): Codec<unknown, unknown> {
     : typeof format === 'object' && 'schema' in format
       ? format.schema
       : undefined;
-  const serde = serdeOf(format);
+  const chosen = serdeOf(format);
+  const serde = (typeof chosen === 'string' ? serdes[chosen] : chosen) as Serde<unknown>;
+  const serialize = (value: unknown): Uint8Array =>
+    withMismatch(subject, 'sent', () => serde.serialize(value));
+  const validate = schema && ((value: unknown) => validated(schema, value, subject));
+  const decode = (bytes: Uint8Array): unknown => {
+    const value = withMismatch(subject, 'read', () => serde.deserialize(bytes));
+    return validate === undefined ? value : validate(value);
+  };
   return {
-    encode(value) {
-      if (schema === undefined) return withMismatch(subject, 'sent', () => serde.serialize(value));
-      return validated(schema, value, subject).then((checked) =>
-        withMismatch(subject, 'sent', () => serde.serialize(checked)),
-      );
-    },
-    decode(bytes) {
-      const value = withMismatch(subject, 'read', () => serde.deserialize(bytes));
-      return schema === undefined ? value : validated(schema, value, subject);
+    encode: validate ? (value) => storedForm(value, { validate, serialize, decode }) : serialize,
+    decode,
+    format: {
+      serde: typeof chosen === 'string' ? chosen : undefined,
+      hasSchema: schema !== undefined,
     },
   };
 }
 
-function serdeOf(format: Format): Serde<unknown> {
-  if (typeof format === 'string') return serdes[format] as Serde<unknown>;
-  if (isSchema(format)) return serdes.json;
-  if ('schema' in format) return serdeOf(format.serde as SerdeName);
-  return format as Serde<unknown>;
+function serdeOf(format: Format): SerdeName | Serde<never, unknown> {
+  if (typeof format === 'string') return format;
+  if (isSchema(format)) return 'json';
+  return 'schema' in format ? format.serde : format;
 }
 
 function withMismatch<T>(subject: string, done: string, work: () => T): T {
