@@ -3,16 +3,19 @@
  * rows in a topic, and a view computes state from a topic's records. The page must show its own changes at once, even
  * while it is offline, and undo any change that the server refuses.
  */
-import { topic } from '@odradek/client';
+import { topic, type Topic } from '@odradek/client';
 import { view } from '@odradek/state';
 import { topicCollection } from '@odradek/state/tanstack-db';
 import type { RefusedChange } from '@odradek/state/tanstack-db';
 import { openBus } from '@odradek/web/bus';
 import type { OpenBusOptions, TabBus } from '@odradek/web/bus';
 import { createCollection } from '@tanstack/db';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openDB } from 'idb';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { SnapshotInfo } from '../../packages/state/src/snapshots.ts';
 import { workersOf } from '../../packages/web/src/worker/testing.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
+import { schemaOf } from '../support/schema-of.ts';
 import { pageEnvironment } from './page-environment.ts';
 
 interface Note {
@@ -134,4 +137,83 @@ it('a view contains events that were published offline, and starts from its last
   expect(total.getSnapshot()).toBe(1_600);
   await pageEnvironment.brokers.restart(server);
   await bus.close();
+});
+
+describe('after a reload without the server', () => {
+  type Row = { id: string; price: number; seen?: boolean };
+  const ROWS = 300;
+
+  /** Lets a browser copy a new topic. Returns a function that opens this browser's bus again. */
+  async function copied(
+    name: string,
+    visit: (bus: TabBus) => Promise<void>,
+  ): Promise<() => Promise<TabBus>> {
+    const options = optionsOf(`state-${crypto.randomUUID()}`);
+    await using bus = await openBus(options);
+    const texts = topic(name, { value: 'string', keep: 'latest' });
+    const text = (key: string): string => `{"id":"${key}","price":1200,"n":9007199254740993}`;
+    const keys = Array.from({ length: ROWS }, (_, at) => `r${at}`);
+    await Promise.all(keys.map((key) => bus.publish(texts, { key, value: text(key) })));
+    await bus.flush();
+    await visit(bus);
+    // Nothing listens on this port.
+    return () => openBus({ ...options, upstream: 'ws://127.0.0.1:2' });
+  }
+
+  async function loaded(bus: TabBus, of: Topic<string, Row> | string) {
+    const rows = createCollection(topicCollection<Row>({ bus, topic: of, getKey: ({ id }) => id }));
+    onTestFinished(() => rows.cleanup());
+    await rows.preload();
+    return rows;
+  }
+
+  async function untilSnapshot(bus: TabBus, of: Topic<string, Row> | string): Promise<void> {
+    const rows = await loaded(bus, of);
+    await expect.poll(() => rows.size).toBe(ROWS);
+    const db = await openDB(`odradek.state/${bus.name}`);
+    const position = async () => ((await db.getAll('info')) as SnapshotInfo[])[0]?.position;
+    await expect.poll(position).toMatchObject({ partitions: [{ offset: ROWS }] });
+    db.close();
+    await rows.cleanup();
+  }
+
+  it('a view is ready only when it has read the stored records', async () => {
+    const countOf = (bus: TabBus, of: Topic<string, unknown> | string) =>
+      view({ bus, topic: of, initial: 0, reduce: (count) => count + 1 });
+    const reopen = await copied('counted', async (bus) => {
+      const online = countOf(bus, 'counted');
+      await expect.poll(online.getSnapshot).toBe(ROWS);
+      await online.close();
+    });
+    await using bus = await reopen();
+    await expect.poll(() => bus.getSnapshot().mirror?.state).toBe('away');
+    const [offline, absent] = [countOf(bus, 'counted'), countOf(bus, 'never-copied')];
+    await Promise.all([offline.ready, absent.ready]);
+    expect([offline.getSnapshot(), absent.getSnapshot()]).toEqual([ROWS, 0]);
+    await Promise.all([offline.close(), absent.close()]);
+  });
+
+  it('the rows of a snapshot follow a new schema', async () => {
+    const withSchema = (divisor: number) =>
+      topic('reschemed', {
+        value: schemaOf<Row>(({ id, price }) => ({ id, price: price / divisor })),
+      });
+    const reopen = await copied('reschemed', (bus) => untilSnapshot(bus, withSchema(1)));
+    await using bus = await reopen();
+    const prices = (await loaded(bus, withSchema(100))).toArray.map(({ price }) => price);
+    expect(prices).toEqual(Array.from({ length: ROWS }, () => 12));
+  });
+
+  it('an edit of a row from a snapshot keeps what the row does not show', async () => {
+    const reopen = await copied('exact', (bus) => untilSnapshot(bus, 'exact'));
+    await using bus = await reopen();
+    const rows = await loaded(bus, 'exact');
+    const publish = vi.spyOn(bus, 'publish');
+    await rows.update('r7', (draft) => void (draft.seen = true)).isPersisted.promise;
+    const [to, { value }] = publish.mock.calls[0]!;
+    const bytes = await (to as Topic).value.encode(value);
+    expect(new TextDecoder().decode(bytes)).toBe(
+      '{"id":"r7","price":1200,"n":9007199254740993,"seen":true}',
+    );
+  });
 });

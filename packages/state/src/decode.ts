@@ -10,6 +10,12 @@ export interface EncodedRecord {
   readonly headers: Message['headers'];
 }
 
+/** A message, and the bytes of its value. These are a view of a larger buffer, so copy what you keep. */
+export interface Decoded<K, V> {
+  readonly message: Message<K, V | null>;
+  readonly bytes: Uint8Array | null;
+}
+
 export type Place = Pick<Message, 'partition' | 'offset' | 'timestampMs'>;
 
 /** Throws or rejects with `SchemaMismatch` if the record does not fit the topic. A tombstone has the value null. */

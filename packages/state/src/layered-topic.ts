@@ -15,7 +15,10 @@ import type {
 } from '@odradek/client';
 import type { BacklogListener, Fate, OutboxEntry } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
-import { decode } from './decode.ts';
+import { asError } from '@odradek/client/errors';
+import { watchCopy } from './copy-watch.ts';
+import { decode, type Decoded } from './decode.ts';
+import { report } from './guarded.ts';
 import { Refusals } from './refused-change.ts';
 import type { RefusedChange } from './refused-change.ts';
 import { hasServer } from './state-bus.ts';
@@ -27,20 +30,31 @@ import type { Numbered } from './unsent.ts';
 
 export interface LayeredTopicEvents<K, V> {
   /** Messages of the topic, in the order of their partition. */
-  received(messages: readonly Message<K, V | null>[]): void;
+  received(records: readonly (Decoded<K, V> | Undecodable)[]): void;
   /** All messages that were received are void. */
   restarted(): void;
-  unsentAdded(change: Numbered<K, V>): void;
+  unsentAdded(local: number, change: Decoded<K, V>): void;
   /** The topic contains these changes now, or the server has refused them, or they are lost. */
   unsentRemoved(changes: readonly Numbered<K, V>[]): void;
   refused(change: RefusedChange<K, V>): void;
-  /** A record does not fit the topic. It is left out. */
+  /** An unsent record does not fit the topic. It is left out. */
   invalid(error: unknown): void;
   /** One or several of the calls above are complete: the state is consistent. */
   changed(): void;
   /** The topic was read to its end. */
   ready(): void;
+  /** The topic cannot be read. `ready` follows if that changes. */
+  failed(error: Error): void;
 }
+
+/** A record that does not fit the topic. */
+export interface Undecodable {
+  readonly record: ConsumerRecord;
+  readonly error: unknown;
+}
+
+/** Makes the bytes of a change's value, in place of the topic's codec. */
+type EncodeValue = () => Promise<Uint8Array>;
 
 type DatedMessage<K, V> = OutgoingMessage<K, V | null> & { readonly timestampMs: number };
 
@@ -61,6 +75,10 @@ export class LayeredTopic<K, V> {
   /** Numbers the changes on a bus without an outbox. */
   #lastNumber = 0;
   readonly #refusals: Refusals<K, V>;
+  /** Resolves when the last change was encoded. A schema takes longer for some changes, but they keep their order. */
+  #encoding: Promise<unknown> = Promise.resolve();
+  /** Resolves when the events of the outbox were applied. Undefined while none of them waits for a schema. */
+  #applying: Promise<void> | undefined;
 
   constructor(
     bus: StateBus,
@@ -73,18 +91,18 @@ export class LayeredTopic<K, V> {
     this.#events = events;
     this.#passedOn = [...(from?.partitions ?? [])];
     this.#refusals = new Refusals<K, V>(bus.outbox, (change) => events.refused(change));
-    const watched = hasServer(bus, topic.name) ? this.#watch().catch(() => {}) : undefined;
-    // A new copy in the browser is empty at first.
-    const copied =
-      watched && from === undefined
-        ? bus.mirrored?.(topic.name, this.#abort.signal).catch(() => false)
-        : undefined;
-    const ready = async (): Promise<void> => {
-      await Promise.all([watched, copied]);
-      if (!this.#abort.signal.aborted) events.ready();
+    const isCopy = hasServer(bus, topic.name);
+    const { signal } = this.#abort;
+    const failed = (error: unknown): void => {
+      if (!signal.aborted && !bus.cluster.isClosed) events.failed(asError(error));
     };
-    // Nothing can be read if the server does not have the topic, or cannot be reached.
-    void copied?.then((isCopied) => (isCopied ? undefined : ready()));
+    const watched = isCopy ? this.#watch() : Promise.resolve();
+    const ready = (): void =>
+      void watched.then(() => signal.aborted || isRefused || events.ready(), failed);
+    // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.
+    let isEndMeaningful = !isCopy || from !== undefined;
+    let isRefused = false;
+    watched.catch(failed);
     this.#follower = new TopicFollower(
       bus,
       topic.name,
@@ -98,12 +116,29 @@ export class LayeredTopic<K, V> {
         restarted: () => {
           this.#passedOn = [];
           events.restarted();
+          events.unsentRemoved(this.unsent.removeStored(() => Infinity));
           events.changed();
         },
-        caughtUp: () => void ready(),
+        caughtUp() {
+          if (isEndMeaningful) ready();
+        },
+        failed,
       },
       from,
     );
+    const copyEvents = {
+      settled: (exists: boolean): void => {
+        [isEndMeaningful, isRefused] = [true, false];
+        if (exists) this.#follower.catchUpWithCopy();
+        else ready();
+      },
+      refused(error: Error): void {
+        isRefused = true;
+        failed(error);
+      },
+    };
+    if (isCopy) watchCopy(bus, topic.name, copyEvents, signal);
+    this.#dropWhenClosed();
   }
 
   /** How far the messages were passed on. Undefined until the topic is known. */
@@ -116,35 +151,56 @@ export class LayeredTopic<K, V> {
    * Writes a change. Resolves when the browser has stored it (or, without an outbox, the broker), and `unsent` contains
    * it. If that is not possible, it is reported as refused, and the promise rejects.
    */
-  async write(change: OutgoingMessage<K, V | null>): Promise<void> {
+  async write(change: OutgoingMessage<K, V | null>, encodeValue?: EncodeValue): Promise<void> {
     const outgoing = { timestampMs: this.#bus.cluster.host.clock.wallTimeMs(), ...change };
+    const encoding = this.#encoding.then(() => this.#encode(outgoing, encodeValue));
+    this.#encoding = encoding.catch(() => {});
     try {
-      await this.#store(outgoing);
+      await this.#store(outgoing, await encoding);
     } catch (error) {
-      const message = await this.#asReceived(outgoing);
+      const { key = null, value, timestampMs } = outgoing;
+      const message = (await encoding.catch(() => undefined))?.message ?? {
+        key,
+        value,
+        timestampMs,
+        headers: [],
+      };
       if (!this.#abort.signal.aborted)
-        this.#refusals.unstored(message, error, () => this.write(outgoing));
+        this.#refusals.unstored(message, error, () => this.write(outgoing, encodeValue));
       throw error;
     }
   }
 
-  async #store(outgoing: DatedMessage<K, V>): Promise<void> {
+  /** The application gets its own changes as others receive them. */
+  async #encode(
+    outgoing: DatedMessage<K, V>,
+    encode: EncodeValue | undefined,
+  ): Promise<Decoded<K, V>> {
+    const topic = this.#topic;
+    const record = await toRecord(
+      encode ? { ...topic, value: { ...topic.value, encode } } : topic,
+      outgoing,
+    );
+    return this.#decode({ ...record, timestampMs: outgoing.timestampMs });
+  }
+
+  async #store(outgoing: DatedMessage<K, V>, change: Decoded<K, V>): Promise<void> {
     const { outbox } = this.#bus;
-    if (outbox !== undefined && hasServer(this.#bus, this.#topic.name)) {
-      const { localOffset } = await this.#bus.publish!(this.#topic, outgoing);
-      const message = await this.#asReceived(outgoing);
+    const topic = { ...this.#topic, value: { ...this.#topic.value, encode: () => change.bytes! } };
+    if (outbox !== undefined && hasServer(this.#bus, topic.name)) {
+      const { localOffset } = await this.#bus.publish!(topic, outgoing);
+      await this.#applying;
       // The server may have answered already.
       const fate = outbox.fateOf({ localOffset });
-      this.#add(localOffset, message);
+      this.#add(localOffset, change);
       if (fate !== undefined) this.#settled(localOffset, fate);
       return;
     }
     await this.#ensureTopic();
-    const { partition, offset } = await this.#bus.send(this.#topic, outgoing);
-    const message = await this.#asReceived(outgoing);
+    const { partition, offset } = await this.#bus.send(topic, outgoing);
     if (offset < this.#nextOffset(partition)) return;
     this.#lastNumber += 1;
-    this.#add(this.#lastNumber, message);
+    this.#add(this.#lastNumber, change);
     this.unsent.stored(this.#lastNumber, partition, offset);
   }
 
@@ -162,55 +218,85 @@ export class LayeredTopic<K, V> {
     this.#unwatch?.();
   }
 
+  /** After a sign-out, or when another user has signed in, the page must not go on showing this user's data. */
+  #dropWhenClosed(): void {
+    const unsubscribe = this.#bus.subscribe?.(() => {
+      const closed = this.#bus.getSnapshot?.().closed;
+      if (closed === undefined) return;
+      this.close();
+      this.#events.restarted();
+      this.#events.unsentRemoved(this.unsent.clear());
+      this.#events.changed();
+      this.#events.failed(new Error(`the bus is closed: ${closed}`));
+    });
+    this.#abort.signal.addEventListener('abort', () => unsubscribe?.());
+  }
+
   /** Follows the changes of all tabs that wait in the outbox, and reports those that the server has refused. */
   async #watch(): Promise<void> {
     const outbox = this.#bus.outbox!;
     const listener: BacklogListener = {
-      appended: (entry) => void this.#appended(entry),
-      settled: (local, fate) => this.#settled(local, fate),
-      cleared: () => this.#removed(this.unsent.clear()),
+      appended: (entry) => this.#inOrder(() => this.#appended(entry)),
+      settled: (local, fate) => this.#inOrder(() => this.#settled(local, fate)),
+      cleared: () => this.#inOrder(() => this.#removed(this.unsent.clear())),
     };
     const unwatch = await outbox.watch(this.#topic.name, listener);
     if (this.#abort.signal.aborted) unwatch();
     else this.#unwatch = unwatch;
-    void this.#reportRefused().catch(() => {});
+    void this.#reportRefused().catch(
+      (error: unknown) =>
+        this.#bus.cluster.isClosed || report('refused changes cannot be read', error),
+    );
+    await this.#applying;
+  }
+
+  #inOrder(apply: () => Promise<void> | void): void {
+    const applying = this.#applying?.then(apply) ?? apply();
+    if (applying === undefined) return;
+    const done: Promise<void> = applying.finally(() => {
+      if (this.#applying === done) this.#applying = undefined;
+    });
+    this.#applying = done;
   }
 
   /** The changes that were refused earlier, perhaps while no page was open. */
   async #reportRefused(): Promise<void> {
     for (const letter of (await this.#bus.outbox!.refused?.()) ?? [])
       if (letter.topic === this.#topic.name && !this.#abort.signal.aborted)
-        this.#refusals.refused(letter.local, await this.#decode(letter.record), letter);
+        try {
+          this.#refusals.refused(letter.local, (await this.#decode(letter.record)).message, letter);
+        } catch (error) {
+          this.#events.invalid(error);
+        }
   }
 
-  async #appended({ localOffset, record }: OutboxEntry): Promise<void> {
+  #appended({ localOffset, record }: OutboxEntry): Promise<void> | void {
+    const add = (change: Decoded<K, V>): void => this.#add(localOffset, change);
+    const invalid = (error: unknown): void => this.#events.invalid(error);
     try {
       const decoded = this.#decode(record);
-      this.#add(localOffset, decoded instanceof Promise ? await decoded : decoded);
+      return decoded instanceof Promise ? decoded.then(add, invalid) : add(decoded);
     } catch (error) {
-      this.#events.invalid(error);
+      invalid(error);
     }
   }
 
   /** A message that the topic does not contain yet. */
-  #decode(record: OutboxEntry['record']): Message<K, V | null> | Promise<Message<K, V | null>> {
-    const { timestampMs, key = null, value = null, headers = [] } = record;
-    return decode(
+  #decode(record: OutboxEntry['record']): Decoded<K, V> | Promise<Decoded<K, V>> {
+    const { timestampMs, key = null, value: bytes = null, headers = [] } = record;
+    const message = decode(
       this.#topic,
-      { key, value, headers: headers as Message['headers'] },
+      { key, value: bytes, headers: headers as Message['headers'] },
       { ...UNSENT, timestampMs },
     );
+    return message instanceof Promise
+      ? message.then((it) => ({ message: it, bytes }))
+      : { message, bytes };
   }
 
-  /** The application gets its own changes as others receive them. */
-  async #asReceived(outgoing: DatedMessage<K, V>): Promise<Message<K, V | null>> {
-    const { timestampMs } = outgoing;
-    return this.#decode({ ...(await toRecord(this.#topic, outgoing)), timestampMs });
-  }
-
-  #add(local: number, message: Message<K, V | null>): void {
-    if (!this.unsent.add(local, message)) return;
-    this.#events.unsentAdded([local, message]);
+  #add(local: number, change: Decoded<K, V>): void {
+    if (this.#abort.signal.aborted || !this.unsent.add(local, change.message)) return;
+    this.#events.unsentAdded(local, change);
     this.#events.changed();
   }
 
@@ -227,13 +313,14 @@ export class LayeredTopic<K, V> {
   }
 
   async #received(records: readonly ConsumerRecord[]): Promise<void> {
-    const messages: Message<K, V | null>[] = [];
+    const messages: (Decoded<K, V> | Undecodable)[] = [];
     for (const record of records)
       try {
         const decoded = decode(this.#topic, record, record);
-        messages.push(decoded instanceof Promise ? await decoded : decoded);
+        const message = decoded instanceof Promise ? await decoded : decoded;
+        messages.push({ message, bytes: record.value });
       } catch (error) {
-        this.#events.invalid(error);
+        messages.push({ record, error });
       }
     const last = records.at(-1);
     if (this.#abort.signal.aborted || last === undefined) return;

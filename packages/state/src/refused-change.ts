@@ -31,6 +31,7 @@ export interface RefusedChange<K = string, V = unknown> extends Pick<
   readonly resend: () => Promise<void>;
 }
 
+type Content<K, V> = Pick<RefusedChange<K, V>, 'headers' | 'key' | 'timestampMs' | 'value'>;
 type Reason = Pick<RefusedChange, 'errorName' | 'reason'>;
 type Actions = Pick<RefusedChange, 'discard' | 'resend'>;
 
@@ -63,7 +64,7 @@ export class Refusals<K, V> {
   }
 
   /** Neither the outbox nor a broker has stored the change. */
-  unstored(message: Message<K, V | null>, cause: unknown, resend: () => Promise<void>): void {
+  unstored(message: Content<K, V>, cause: unknown, resend: () => Promise<void>): void {
     const error = asError(cause);
     const errorName = error instanceof BrokerError ? error.errorName : error.name;
     this.#lastUnstored -= 1;
@@ -78,7 +79,7 @@ export class Refusals<K, V> {
 
   #tell(
     id: number,
-    { key, value, headers, timestampMs }: Message<K, V | null>,
+    { key, value, headers, timestampMs }: Content<K, V>,
     { errorName, reason }: Reason,
     { discard, resend }: Actions,
   ): void {

@@ -4,7 +4,9 @@
  * topic again on each visit.
  */
 import { openDB } from 'idb';
+import type { Topic } from '@odradek/client';
 import type { DBSchema, IDBPDatabase } from 'idb';
+import type { StateBus } from './state-bus.ts';
 import type { TopicPosition } from './topic-follower.ts';
 
 /** Increases when the format changes. Snapshots in another format are ignored. */
@@ -36,14 +38,18 @@ interface Schema extends DBSchema {
 export class Snapshots {
   readonly #db: Promise<IDBPDatabase<Schema>>;
 
-  /** `name` is the name of the bus. */
+  /** Undefined for a bus that stores nothing in the browser. */
+  static of({ name, storageName = name }: StateBus): Snapshots | undefined {
+    return storageName === undefined ? undefined : new Snapshots(storageName);
+  }
+
   constructor(name: string) {
     this.#db = openDB<Schema>(`odradek.state/${name}`, 1, {
       upgrade(db) {
         db.createObjectStore('info');
         db.createObjectStore('parts');
       },
-      // Another version of the page needs another format.
+      // The user signs out, or another version of the page needs another format.
       blocking: (_, __, event) => (event.target as IDBDatabase).close(),
     });
     this.#db.catch(() => {});
@@ -70,13 +76,14 @@ export class Snapshots {
   /**
    * Stores the changed parts, unless a newer snapshot is there. `parts` must have all parts that have changed since
    * `since`, the last snapshot that the caller has loaded or stored. Returns false if this is not enough, because the
-   * stored snapshot is older. Then pass all parts.
+   * stored snapshot is older. Then pass all parts. Set `isReplacement` if the state was computed again.
    */
   async save(
     id: string,
     info: SnapshotInfo,
     parts: ReadonlyMap<number, unknown>,
     since: TopicPosition | undefined,
+    isReplacement = false,
   ): Promise<boolean> {
     const transaction = (await this.#db).transaction(['info', 'parts'], 'readwrite');
     const stores = {
@@ -86,7 +93,8 @@ export class Snapshots {
     const stored = await stores.info.get(id);
     const isOwnKind =
       stored?.format === FORMAT && stored.position.topicId === info.position.topicId;
-    if (isOwnKind && !isBehind(stored.position, info.position)) return true;
+    // After a truncation of the log, a snapshot with higher offsets is the older one.
+    if (isOwnKind && !isReplacement && !isBehind(stored.position, info.position)) return true;
     if (since !== undefined && (!isOwnKind || isBehind(stored.position, since))) return false;
     if (since === undefined) void stores.parts.delete(partsOf(id));
     for (const [part, value] of parts) void stores.parts.put(value, [id, part]);
@@ -104,6 +112,19 @@ export class Snapshots {
   async close(): Promise<void> {
     (await this.#db.catch(() => undefined))?.close();
   }
+}
+
+/**
+ * Names the formats of a topic, as a part of a snapshot's id. Undefined if a schema or a serde of the application
+ * decodes the records, because nobody can tell whether its code has changed since the snapshot was stored.
+ */
+export function formatsOf(
+  ...codecs: readonly Topic<never, never, unknown, unknown>['key'][]
+): string | undefined {
+  const names = codecs.map(({ format }) =>
+    format?.hasSchema === false ? format.serde : undefined,
+  );
+  return names.includes(undefined) ? undefined : names.join();
 }
 
 const partsOf = (id: string): IDBKeyRange => IDBKeyRange.bound([id], [id, []]);

@@ -13,6 +13,8 @@ export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> 
   readonly admin: Pick<Admin, 'describeConfig' | 'ensureTopic'>;
   /** The name of the bus. Without it, the computed state is not saved in the browser for the next start. */
   readonly name?: string;
+  /** The name under which the present user's data is stored, if that is not `name`. */
+  readonly storageName?: string;
   /** The records that wait for the server. Undefined for a bus without a server. */
   readonly outbox?: StateOutbox | undefined;
   /** Sends a message to the server, now or later. */
@@ -28,6 +30,23 @@ export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> 
   isMirrored?(topic: string): boolean;
   /** Resolves with true when the copy of a topic has all records of the server, and with false if it cannot get them. */
   mirrored?(topic: string, signal: AbortSignal): Promise<boolean>;
+  /** The state of the copies, and whether the bus was closed to its user. */
+  readonly getSnapshot?: () => StateBusSnapshot;
+  /** Reports changes of the snapshot. */
+  readonly subscribe?: (listener: () => void) => () => void;
+}
+
+/** The part of a bus's status that views and collections use. */
+export interface StateBusSnapshot {
+  readonly closed?: string | undefined;
+  readonly mirror?: { readonly topics: readonly CopyStatus[] } | undefined;
+}
+
+/** The status of the copy of one topic. */
+export interface CopyStatus {
+  readonly topic: string;
+  readonly state: string;
+  readonly reason?: string;
 }
 
 export type StateOutbox = Pick<Outbox, 'fateOf' | 'watch'> &

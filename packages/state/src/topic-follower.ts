@@ -24,6 +24,8 @@ export interface FollowerEvents {
   restarted(): void;
   /** Everything was received that the log contained when it was opened. */
   caughtUp(): void;
+  /** The broker refuses to serve the topic. `caughtUp` follows if that changes. */
+  failed(error: Error): void;
 }
 
 export class TopicFollower implements Follower {
@@ -32,6 +34,7 @@ export class TopicFollower implements Follower {
   #topicId: string | undefined;
   #positions: OffsetAndEpoch[];
   #isCaughtUp = false;
+  wantsStoredOnly = false;
 
   constructor(bus: StateBus, topic: string, events: FollowerEvents, from?: TopicPosition) {
     this.#events = events;
@@ -48,6 +51,18 @@ export class TopicFollower implements Follower {
 
   close(): void {
     this.#reader.remove(this);
+  }
+
+  /** Calls `caughtUp` once more, when everything was received that the broker's copy of the topic has now. */
+  catchUpWithCopy(): void {
+    this.#isCaughtUp = false;
+    this.wantsStoredOnly = true;
+    this.#reader.beginAgain();
+  }
+
+  failed(error: Error): void {
+    this.#isCaughtUp = false;
+    this.#events.failed(error);
   }
 
   opening(): Promise<unknown> {

@@ -4,11 +4,14 @@
  * of the topic's tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
-import { LogTruncated, NoOffset } from '@odradek/client/errors';
+import { ClientError, LogTruncated, NoOffset } from '@odradek/client/errors';
 import { listOffsets } from '@odradek/client/list-offsets';
 import type { StateBus } from './state-bus.ts';
+import { Absence } from './tombstones.ts';
 
 export interface Follower {
+  /** Whether the follower has caught up at the end of a copy, even if the copy lacks records of its source. */
+  readonly wantsStoredOnly: boolean;
   /** Called before the topic is opened. It may create the topic. */
   opening(): Promise<unknown>;
   /** The topic was found. If it is not the topic that the follower has read, everything starts again. */
@@ -21,9 +24,13 @@ export interface Follower {
   caughtUp(): void;
   /** All earlier records are void. All records of the topic follow. */
   restart(): void;
+  /** The broker refuses to serve the topic. The reader tries again later. */
+  failed(error: Error): void;
 }
 
+/** The pause after a failure. It doubles while the broker refuses the topic. */
 const RETRY_MS = 500;
+const RETRY_MS_MAX = 30_000;
 /** How often to look for new partitions. */
 const CHECK_MS = 30_000;
 /** The end of a log may consist of markers of transactions, for which no records arrive. */
@@ -47,17 +54,25 @@ export class TopicReader {
   #isRunning = false;
   /** Ends the present consumer, because the followers need another one or none. */
   #round: AbortController | undefined;
+  #retryMs = RETRY_MS;
+  readonly #absence: Absence;
 
   constructor(bus: StateBus, topic: string) {
     this.#bus = bus;
     this.#topic = topic;
+    this.#absence = new Absence(bus, topic);
   }
 
   add(follower: Follower): void {
     this.#followers.add(follower);
     // The new follower may need earlier records.
-    this.#round?.abort();
+    this.beginAgain();
     if (!this.#isRunning) void this.#run();
+  }
+
+  /** Looks again where the log ends, and from where the followers need it. */
+  beginAgain(): void {
+    this.#round?.abort();
   }
 
   remove(follower: Follower): void {
@@ -72,33 +87,41 @@ export class TopicReader {
         await this.#follow();
       } catch (error) {
         if (error instanceof LogTruncated || error instanceof NoOffset) this.#restart();
-        else if (this.#round?.signal.aborted !== true) await this.#pause();
+        else if (this.#round?.signal.aborted !== true) await this.#pause(error);
       } finally {
         this.#round = undefined;
       }
     this.#isRunning = false;
+    this.#absence.forget();
   }
 
   /** Ends when the followers change, when the topic has new partitions, or when it was created again. */
   async #follow(): Promise<void> {
     const { cluster } = this.#bus;
+    this.#round = new AbortController();
+    const { signal } = this.#round;
     const [first] = this.#followers;
     await first?.opening();
     const { topicId, partitions } = await cluster.topic(this.#topic, { mayCreate: true });
     const numbers = partitions.map(({ partitionIndex }) => partitionIndex);
     const ends = await listOffsets(cluster, this.#topic, numbers, LATEST);
+    if (signal.aborted) return;
     const consumer = this.#bus.newConsumer({ from: 'none' });
-    this.#round = new AbortController();
-    const { signal } = this.#round;
     try {
       for (const follower of this.#followers) follower.opened(topicId);
       const from = numbers.map((partition) => this.#earliest(partition));
       await this.#assign(consumer, numbers, from, signal);
       while (!signal.aborted) {
         const isBehind = this.#countBehind(consumer, ends) > 0;
+        if (!isBehind) this.#absence.caughtUp(numbers);
         const waitMs = isBehind ? SHORT_WAIT_MS : CHECK_MS;
         const batch = await consumer.poll(signal, { waitMs });
-        if (this.#isOther(topicId, batch?.records[0], from)) {
+        this.#retryMs = RETRY_MS;
+        const next = batch?.records[0];
+        if (
+          this.#isOther(topicId, next, from) ||
+          (await this.#absence.hidesDeletion(batch, from))
+        ) {
           this.#restart();
           return;
         }
@@ -135,7 +158,9 @@ export class TopicReader {
     let count = 0;
     for (const follower of this.#followers) {
       const isBehind = [...ends].some(([partition, end]) => {
-        const read = consumer.position({ topic: this.#topic, partition }) ?? 0;
+        const which = { topic: this.#topic, partition };
+        if (follower.wantsStoredOnly && consumer.lag(which) === 0) return false;
+        const read = consumer.position(which) ?? 0;
         return Math.max(read, follower.position(partition)?.offset ?? 0) < end;
       });
       if (isBehind) count += 1;
@@ -176,12 +201,24 @@ export class TopicReader {
    * topic was created again.
    */
   #restart(): void {
+    this.#absence.forget();
     for (const follower of this.#followers) follower.restart();
   }
 
   /** Waits before the next attempt. The client has already retried the failed request for a minute. */
-  #pause(): Promise<void> {
-    const { clock } = this.#bus.cluster.host;
-    return new Promise((resolve) => void clock.setTimeout(resolve, RETRY_MS));
+  #pause(error: unknown): Promise<void> {
+    const { host, isClosed } = this.#bus.cluster;
+    const pauseMs = this.#retryMs;
+    if (!isClosed && error instanceof ClientError && !error.retriable) {
+      this.#retryMs = Math.min(RETRY_MS_MAX, 2 * pauseMs);
+      for (const follower of this.#followers) follower.failed(error);
+    }
+    return new Promise((resolve) => {
+      const timer = host.clock.setTimeout(resolve, pauseMs);
+      this.#round?.signal.addEventListener('abort', () => {
+        host.clock.clearTimeout(timer);
+        resolve();
+      });
+    });
   }
 }

@@ -3,9 +3,10 @@ import type { Message, Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';
 import { topic as describeTopic } from '@odradek/client/topic';
 import { asyncDispose } from '@odradek/ports';
+import { callGuarded, guardedOption, report } from './guarded.ts';
 import { LayeredTopic } from './layered-topic.ts';
 import type { RefusedChange } from './refused-change.ts';
-import { Snapshots } from './snapshots.ts';
+import { formatsOf, Snapshots } from './snapshots.ts';
 import { assertReadable } from './state-bus.ts';
 import type { StateBus } from './state-bus.ts';
 import type { TopicPosition } from './topic-follower.ts';
@@ -29,20 +30,22 @@ export interface ViewOptions<K, V, State> {
    * A label for the state that is stored in the browser. If the stored state has a different version, the state is
    * computed from all events again. The default is the source text of `reduce`, so an edit of `reduce` itself changes
    * the version, but an edit of a function that it calls does not. If such an edit changes the results of `reduce`, set
-   * a new version yourself.
+   * a new version yourself. If the topic has a schema or a serde of your own, the state is stored only if you set a
+   * version. Change it whenever you change the schema or the serde.
    */
   readonly version?: string;
   /** Is called when the server has refused an event. The state is then computed without it. */
   readonly onRefused?: (event: RefusedChange<K, V>) => void;
   /**
    * Is called for a record that cannot be decoded as the topic's definition requires, or for which `reduce` throws. The
-   * record is ignored.
+   * record is ignored. Without this function, the first errors are written to the console.
    */
   readonly onInvalid?: (error: Error) => void;
 }
 
 /** Reading this many records at the start takes little time. */
 const EVENTS_PER_SNAPSHOT = 1_000;
+const DEFAULT_FORMATS = 'string,json';
 
 /**
  * Computes state from the events of a topic, and keeps it up to date. When this browser publishes an event, the event
@@ -76,18 +79,28 @@ export interface View<State> {
   /** Calls `listener` after each change. Returns a function that removes the listener. */
   readonly subscribe: (listener: () => void) => () => void;
   /**
-   * Resolves when the topic was read to its end. If you passed a promise as the `bus` option and that promise rejects,
-   * `ready` rejects, too.
+   * Resolves when the topic was read to its end. Offline, that is the end of this browser's copy. Rejects if the topic
+   * cannot be read, for example for lack of rights, or if a promise in the option `bus` rejects.
    */
   readonly ready: Promise<void>;
   close(): Promise<void>;
+}
+
+/** Settles `ready`. */
+interface Ending {
+  readonly resolve: () => void;
+  readonly reject: (error: Error) => void;
 }
 
 class TopicView<K, V, State> implements View<State>, AsyncDisposable {
   readonly ready: Promise<void>;
   readonly #options: ViewOptions<K, V, State>;
   readonly #topic: Topic<K, V | null>;
-  readonly #id: string;
+  /** The id of the snapshot. Undefined if no snapshot could be trusted. */
+  readonly #id: string | undefined;
+  readonly #invalid: (error: Error) => void;
+  /** Whether the state was computed again since the last snapshot. */
+  #hasRestarted = false;
   #snapshots: Snapshots | undefined;
   readonly #listeners = new Set<() => void>();
   readonly #layers: Promise<LayeredTopic<K, V>>;
@@ -99,19 +112,27 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
   #isClosed = false;
 
   constructor(options: ViewOptions<K, V, State>) {
-    const { bus, initial, reduce, version = String(reduce) } = options;
+    const { bus, initial, reduce, version } = options;
     this.#options = options;
     this.#topic = (
       typeof options.topic === 'string' ? describeTopic(options.topic) : options.topic
     ) as Topic<K, V | null>;
     if (!(bus instanceof Promise)) assertReadable(bus, this.#topic.name);
-    this.#id = `view/${this.#topic.name}/${version}`;
+    const formats = formatsOf(this.#topic.key, this.#topic.value);
+    const label = formats === undefined || formats === DEFAULT_FORMATS ? '' : `${formats}/`;
+    if (formats !== undefined || version !== undefined)
+      this.#id = `view/${this.#topic.name}/${label}${version ?? String(reduce)}`;
+    this.#invalid = guardedOption(
+      'onInvalid',
+      options.onInvalid,
+      `an event of ${this.#topic.name} is ignored`,
+    );
     this.#stored = initial;
     this.#present = initial;
-    let resolveReady!: () => void;
-    const read = new Promise<void>((resolve) => (resolveReady = resolve));
-    this.#layers = this.#open(resolveReady);
-    this.ready = this.#layers.then(() => read);
+    let ending!: Ending;
+    const read = new Promise<void>((resolve, reject) => (ending = { resolve, reject }));
+    this.#layers = this.#open(ending);
+    this.ready = Promise.all([this.#layers, read]).then(() => {});
     this.ready.catch(() => {});
   }
 
@@ -132,30 +153,47 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     return this.close();
   }
 
-  async #open(ready: () => void): Promise<LayeredTopic<K, V>> {
-    const { initial, onRefused, onInvalid } = this.#options;
+  async #open({ resolve, reject }: Ending): Promise<LayeredTopic<K, V>> {
+    const { initial, onRefused } = this.#options;
     const bus = await this.#options.bus;
     assertReadable(bus, this.#topic.name);
-    this.#snapshots = bus.name === undefined ? undefined : new Snapshots(bus.name);
+    this.#snapshots = this.#id === undefined ? undefined : Snapshots.of(bus);
     const nowMs = (): number => bus.cluster.host.clock.wallTimeMs();
-    const snapshot = await this.#snapshots?.load(this.#id);
+    const snapshot = await this.#snapshots?.load(this.#id!);
     if (snapshot !== undefined) this.#stored = snapshot.parts[0] as State;
+    let isReady = false;
     const layers = new LayeredTopic<K, V>(
       bus,
       this.#topic,
       {
         received: (events) => {
-          for (const event of events) this.#stored = this.#after(this.#stored, event);
+          for (const event of events)
+            if ('error' in event) this.#invalid(asError(event.error));
+            else this.#stored = this.#after(this.#stored, event.message);
           this.#events += events.length;
           if (this.#events >= EVENTS_PER_SNAPSHOT) this.#store(layers.position, nowMs());
         },
-        restarted: () => (this.#stored = initial),
+        restarted: () => {
+          this.#stored = initial;
+          this.#hasRestarted = true;
+        },
         unsentAdded() {},
         unsentRemoved() {},
         changed: () => this.#changed(layers),
-        ready,
-        refused: (event) => onRefused?.(event),
-        invalid: (error) => onInvalid?.(asError(error)),
+        ready() {
+          isReady = true;
+          resolve();
+        },
+        failed: (error) => {
+          if (isReady) report(`the view of ${this.#topic.name} is not updated`, error);
+          reject(error);
+        },
+        refused: guardedOption(
+          'onRefused',
+          onRefused,
+          `an event of ${this.#topic.name} was refused`,
+        ),
+        invalid: (error) => this.#invalid(asError(error)),
       },
       snapshot?.position,
     );
@@ -167,7 +205,7 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     try {
       return this.#options.reduce(state, event as Message<K, V>);
     } catch (error) {
-      this.#options.onInvalid?.(asError(error));
+      this.#invalid(asError(error));
       return state;
     }
   }
@@ -177,7 +215,7 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     for (const event of layers.unsent.values()) present = this.#after(present, event);
     if (this.#isClosed || Object.is(present, this.#present)) return;
     this.#present = present;
-    for (const listener of [...this.#listeners]) listener();
+    for (const listener of [...this.#listeners]) callGuarded('a listener of a view', listener);
   }
 
   /** If the browser refuses to store the state, the next start reads more events. */
@@ -185,7 +223,14 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     if (position === undefined) return;
     this.#events = 0;
     void this.#snapshots
-      ?.save(this.#id, { position, atMs }, new Map([[0, this.#stored]]), undefined)
+      ?.save(
+        this.#id!,
+        { position, atMs },
+        new Map([[0, this.#stored]]),
+        undefined,
+        this.#hasRestarted,
+      )
       .catch(() => {});
+    this.#hasRestarted = false;
   }
 }

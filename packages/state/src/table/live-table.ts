@@ -2,34 +2,28 @@
  * Keeps an in-memory table up to date with a topic. The table has one row per key, taken from the latest record with
  * that key. When the application changes a row, this module writes the change to the topic.
  */
-import type { Message, OutgoingMessage, Topic } from '@odradek/client';
-import { LayeredTopic } from '../layered-topic.ts';
+import type { Topic } from '@odradek/client';
+import { serdes } from '@odradek/client/serdes';
+import type { Decoded } from '../decode.ts';
+import { LayeredTopic, type Undecodable } from '../layered-topic.ts';
 import type { RefusedChange } from '../refused-change.ts';
-import { Snapshots } from '../snapshots.ts';
+import { formatsOf, Snapshots } from '../snapshots.ts';
 import { assertReadable } from '../state-bus.ts';
 import type { StateBus } from '../state-bus.ts';
 import type { TopicPosition } from '../topic-follower.ts';
+import { RowCodec, type RowFormat } from './row-codec.ts';
 import { PARTS, TableSnapshots } from './table-snapshots.ts';
 import { Table } from './table.ts';
 import type { RowChange, TableChange } from './table.ts';
-
-/** How a topic stores the rows. Without a format, the value of a record is the row. */
-export interface RowFormat<Row, Value = unknown> {
-  /** Returns undefined for a record that is not a row. */
-  readonly toRow: (message: Message<string, Value>) => Row | undefined;
-  /**
-   * Returns the value and headers of the record for a row. The collection adds the row's key. If the row is being
-   * deleted, the collection replaces the value with null.
-   */
-  readonly toMessage: (row: Row) => Pick<OutgoingMessage<string, Value>, 'headers' | 'value'>;
-}
 
 export interface LiveTableOptions<Row> {
   readonly bus: StateBus | Promise<StateBus>;
   readonly topic: Topic<string, unknown>;
   readonly format: RowFormat<Row> | undefined;
-  /** Snapshots of other versions are not used. */
-  readonly version: string;
+  /** Removes the properties of a row that the application cannot write. An edit leaves them as they are. */
+  readonly withoutMarks: (row: Row) => Row;
+  /** The application's label for its way of decoding rows. Snapshots of other versions are not used. */
+  readonly version: string | undefined;
 }
 
 export interface LiveTableEvents<Row> {
@@ -40,7 +34,7 @@ export interface LiveTableEvents<Row> {
   ready(): void;
   refused(change: RefusedChange<string, Row>): void;
   invalid(error: unknown): void;
-  /** The table cannot be used, because there is no bus. */
+  /** There is no bus, or the topic cannot be read. */
   failed(error: unknown): void;
 }
 
@@ -49,21 +43,30 @@ export class LiveTable<Row> {
   readonly #options: LiveTableOptions<Row>;
   readonly #events: LiveTableEvents<Row>;
   readonly #layers: Promise<LayeredTopic<string, unknown>>;
+  readonly #codec: RowCodec<Row>;
   #snapshots: Snapshots | undefined;
   #isClosed = false;
 
   constructor(options: LiveTableOptions<Row>, events: LiveTableEvents<Row>) {
     this.#options = options;
     this.#events = events;
+    this.#codec = new RowCodec(options.topic, options.format);
     this.#layers = this.#open();
     this.#layers.catch((error: unknown) => events.failed(error));
   }
 
-  /** Changes or deletes a row. Resolves when the change is stored, and visible in the table. */
-  async write(key: string, row: Row, isDeletion: boolean): Promise<void> {
-    const { format } = this.#options;
-    const message = format?.toMessage(row) ?? { value: row };
-    await (await this.#layers).write({ ...message, key, ...(isDeletion && { value: null }) });
+  /** Resolves when the change is stored, and visible in the table. */
+  async write(key: string, row: Row, kind: 'insert' | 'update' | 'delete'): Promise<void> {
+    const message = this.#options.format?.toMessage(row) ?? { value: row };
+    const layers = await this.#layers;
+    if (kind === 'delete') return layers.write({ ...message, key, value: null });
+    const before = kind === 'update' ? this.rows.get(key) : undefined;
+    const text = this.rows.textOf(key);
+    const edited =
+      before === undefined
+        ? undefined
+        : { row: this.#options.withoutMarks(before), text: () => text ?? JSON.stringify(before) };
+    return layers.write({ ...message, key }, () => this.#codec.encode(message.value, edited));
   }
 
   close(): void {
@@ -76,20 +79,10 @@ export class LiveTable<Row> {
 
   async #open(): Promise<LayeredTopic<string, unknown>> {
     const { rows } = this;
-    const { topic, version } = this.#options;
+    const { topic } = this.#options;
     const bus = await this.#options.bus;
     assertReadable(bus, topic.name);
-    this.#snapshots = bus.name === undefined ? undefined : new Snapshots(bus.name);
-    const stored =
-      this.#snapshots &&
-      new TableSnapshots({
-        bus,
-        topic: topic.name,
-        version,
-        snapshots: this.#snapshots,
-        rows: rows.stored,
-        position: (): TopicPosition | undefined => (this.#isClosed ? undefined : layers.position),
-      });
+    const stored = this.#snapshotsOn(bus, () => (this.#isClosed ? undefined : layers.position));
     const from = await stored?.load();
     if (from !== undefined && !this.#isClosed) {
       this.#events.loaded();
@@ -102,7 +95,8 @@ export class LiveTable<Row> {
       {
         received: (messages) => {
           for (const message of messages) {
-            const change = this.#asChange(message);
+            const change =
+              'error' in message ? this.#undecodable(message) : this.#asChange(message);
             if (change === undefined) continue;
             rows.apply(change);
             stored?.changed(change.key);
@@ -112,8 +106,8 @@ export class LiveTable<Row> {
           rows.clearStored();
           stored?.restarted();
         },
-        unsentAdded: ([local, message]) => {
-          const change = this.#asChange(message);
+        unsentAdded: (local, decoded) => {
+          const change = this.#asChange(decoded);
           if (change !== undefined) rows.addUnsent(local, change);
         },
         unsentRemoved(changes) {
@@ -128,29 +122,93 @@ export class LiveTable<Row> {
           this.#events.ready();
         },
         refused: (refused) => {
-          const change = this.#asChange({ ...refused, topic: topic.name, ...NOWHERE });
-          if (change !== undefined) this.#events.refused({ ...refused, ...change });
+          const message = { ...refused, topic: topic.name, ...NOWHERE };
+          const value = this.#asChange({ message, bytes: null })?.value ?? null;
+          this.#events.refused({ ...refused, value });
         },
         invalid: (error) => this.#events.invalid(error),
+        failed: (error) => this.#events.failed(error),
       },
       from,
     );
     return layers;
   }
 
-  /** Returns undefined for a record that is not a row. */
-  #asChange({ key, ...message }: Message<string, unknown>): TableChange<Row> | undefined {
-    if (key === null) return undefined;
-    const { format } = this.#options;
-    if (message.value === null) return { key, value: null };
-    if (format === undefined) return { key, value: message.value as Row };
+  /** Undefined if the bus stores nothing, or if no snapshot could be trusted. */
+  #snapshotsOn(
+    bus: StateBus,
+    position: () => TopicPosition | undefined,
+  ): TableSnapshots<Row> | undefined {
+    const { topic, format, version } = this.#options;
+    const formats = formatsOf(topic.key, topic.value);
+    const isTrusted = formats !== undefined || version !== undefined;
+    // Texts do not depend on the schema.
+    const hasTexts =
+      format === undefined &&
+      topic.value.format?.serde === 'json' &&
+      formatsOf(topic.key) === 'string';
+    this.#snapshots = isTrusted || hasTexts ? Snapshots.of(bus) : undefined;
+    return (
+      this.#snapshots &&
+      new TableSnapshots({
+        bus,
+        topic: topic.name,
+        version: `${formats ?? ''}/${version ?? String(format?.toRow ?? '')}`,
+        snapshots: this.#snapshots,
+        table: this.rows,
+        applyText: isTrusted ? undefined : (key, text) => this.#applyText(key, text),
+        position,
+      })
+    );
+  }
+
+  async #applyText(key: string, text: string): Promise<void> {
     try {
-      const value = format.toRow({ ...message, key });
-      return value === undefined ? undefined : { key, value };
+      const value = (await this.#options.topic.value.decode(serdes.string.serialize(text))) as Row;
+      this.rows.apply({ key, value, text });
     } catch (error) {
       this.#events.invalid(error);
-      return undefined;
+      this.rows.apply({ key, value: null, text });
     }
+  }
+
+  /**
+   * Returns undefined for a record that is not a row. An invalid record removes the row, because compaction removes the
+   * earlier record, and a new reader would not see the row either.
+   */
+  #asChange({ message, bytes }: Decoded<string, unknown>): TableChange<Row> | undefined {
+    const { key } = message;
+    if (key === null) return undefined;
+    if (message.value === null) return { key, value: null };
+    const { format } = this.#options;
+    try {
+      const value = format === undefined ? (message.value as Row) : format.toRow(message);
+      if (value === undefined) return undefined;
+      return {
+        key,
+        value,
+        text: bytes === null ? undefined : this.#codec.textToKeep(bytes, value),
+      };
+    } catch (error) {
+      this.#events.invalid(error);
+      return { key, value: null };
+    }
+  }
+
+  /** The text is kept, because a later version of the schema may accept it. */
+  #undecodable({ record, error }: Undecodable): TableChange<Row> | undefined {
+    this.#events.invalid(error);
+    if (
+      record.key === null ||
+      record.value === null ||
+      formatsOf(this.#options.topic.key) !== 'string'
+    )
+      return undefined;
+    const text =
+      this.#options.topic.value.format?.hasSchema === true
+        ? serdes.string.deserialize(record.value)
+        : undefined;
+    return { key: serdes.string.deserialize(record.key), value: null, text };
   }
 }
 

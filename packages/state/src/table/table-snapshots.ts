@@ -6,9 +6,10 @@
 import { serdes } from '@odradek/client/serdes';
 import type { Snapshots } from '../snapshots.ts';
 import type { StateBus } from '../state-bus.ts';
+import { tombstonesMsOf } from '../tombstones.ts';
 import type { TopicPosition } from '../topic-follower.ts';
 import { toColumns, type Columns } from './columns.ts';
-import type { PartedMap } from './parted-map.ts';
+import type { Table } from './table.ts';
 
 export interface TableSnapshotsOptions<Row> {
   readonly bus: StateBus;
@@ -16,7 +17,12 @@ export interface TableSnapshotsOptions<Row> {
   /** Snapshots of other versions contain other rows. */
   readonly version: string;
   readonly snapshots: Snapshots;
-  readonly rows: PartedMap<Row>;
+  readonly table: Table<Row>;
+  /**
+   * If this function is given, a snapshot holds only the texts of the records. The function must decode a text again,
+   * and apply it to the table.
+   */
+  readonly applyText: ((key: string, text: string) => Promise<void>) | undefined;
   /** How far the rows were read. Undefined when the table is closed. */
   readonly position: () => TopicPosition | undefined;
 }
@@ -30,10 +36,13 @@ const ROWS_PER_CHANGE = 64;
 const DELAY_MS = 250;
 /** The page can respond after this many rows. */
 const ROWS_AT_ONCE = 1_000;
-const POLICY = 'cleanup.policy';
-const TOMBSTONES = 'delete.retention.ms';
 
 type Rows<Row> = readonly (readonly [string, Row])[];
+
+interface Part<Rows> {
+  readonly rows: Rows;
+  readonly texts: readonly (readonly [key: string, text: string])[];
+}
 
 export class TableSnapshots<Row> {
   readonly #options: TableSnapshotsOptions<Row>;
@@ -46,29 +55,36 @@ export class TableSnapshots<Row> {
   #tombstonesMs: number | undefined;
   #isCaughtUp = false;
   #isWaiting = false;
+  #hasRestarted = false;
 
   constructor(options: TableSnapshotsOptions<Row>) {
     this.#options = options;
-    this.#id = `table/${options.topic}/${options.version}`;
+    this.#id = `${options.applyText ? 'texts' : 'rows'}/${options.topic}/${options.version}`;
   }
 
   /** Fills the rows. Returns the position behind them, or undefined if there is no snapshot that can be used. */
   async load(): Promise<TopicPosition | undefined> {
-    const { bus, snapshots, rows } = this.#options;
+    const { bus, snapshots, table, applyText } = this.#options;
     const snapshot = await snapshots.load(this.#id);
     if (snapshot?.validMs === undefined) return undefined;
-    if (bus.cluster.host.clock.wallTimeMs() - snapshot.atMs >= snapshot.validMs) return undefined;
-    for (const [part, stored] of snapshot.parts.entries())
-      rows.loadPart(
-        part,
-        (typeof stored === 'string' ? JSON.parse(stored) : stored) as Columns | Rows<Row>,
-      );
+    // If the clock was set back, the age is not known.
+    const ageMs = bus.cluster.host.clock.wallTimeMs() - snapshot.atMs;
+    if (ageMs < 0 || ageMs >= snapshot.validMs) return undefined;
+    for (const [part, { rows, texts }] of (snapshot.parts as Part<unknown>[]).entries())
+      if (applyText === undefined) {
+        table.stored.loadPart(
+          part,
+          (typeof rows === 'string' ? JSON.parse(rows) : rows) as Columns | Rows<Row>,
+        );
+        table.texts.loadPart(part, texts);
+      } else for (const [key, text] of texts) await applyText(key, text);
+    table.takeChanges();
     this.#since = snapshot.position;
     return snapshot.position;
   }
 
   changed(key: string): void {
-    this.#changed.add(this.#options.rows.partOf(key));
+    this.#changed.add(this.#options.table.stored.partOf(key));
     this.#changes += 1;
     this.#storeSoon();
   }
@@ -82,11 +98,15 @@ export class TableSnapshots<Row> {
   /** The rows are read again from the beginning of the topic. */
   restarted(): void {
     this.#since = undefined;
+    this.#hasRestarted = true;
     this.#isCaughtUp = false;
   }
 
   #storeSoon(): void {
-    const needed = Math.min(CHANGES_PER_SNAPSHOT, this.#options.rows.size / ROWS_PER_CHANGE);
+    const needed = Math.min(
+      CHANGES_PER_SNAPSHOT,
+      this.#options.table.stored.size / ROWS_PER_CHANGE,
+    );
     if (!this.#isCaughtUp || this.#isWaiting || this.#changes === 0 || this.#changes < needed)
       return;
     // Rows of other topics disappear when their records expire, so a snapshot would keep them for too long.
@@ -107,39 +127,52 @@ export class TableSnapshots<Row> {
   }
 
   async #store(): Promise<void> {
-    const { bus, snapshots, rows, position } = this.#options;
+    const { bus, topic, snapshots, table, applyText, position } = this.#options;
     // Later the topic may have forgotten a deletion that is newer than the snapshot.
-    const validMs = (this.#tombstonesMs ??= await this.#askForTombstones());
+    const validMs = (this.#tombstonesMs ??= (await tombstonesMsOf(bus, topic)) ?? 0);
     if (validMs === 0) return;
     for (;;) {
       const at = position();
       if (at === undefined) throw new Error('the table is closed');
-      const parts = new Map<number, Rows<Row>>();
+      const parts = new Map<number, Part<Rows<Row>>>();
       for (let part = 0; part < PARTS; part++)
         if (this.#since === undefined || this.#changed.has(part))
-          parts.set(part, [...rows.part(part)]);
+          parts.set(part, {
+            rows: applyText ? [] : [...table.stored.part(part)],
+            texts: [...table.texts.part(part)],
+          });
       this.#changed.clear();
       this.#changes = 0;
       const info = { position: at, atMs: bus.cluster.host.clock.wallTimeMs(), validMs };
-      const isStored = await snapshots.save(this.#id, info, await this.#toJson(parts), this.#since);
-      this.#since = isStored ? at : undefined;
+      const [since, isReplacement] = [this.#since, this.#hasRestarted];
+      this.#hasRestarted = false;
+      const isStored = await snapshots.save(
+        this.#id,
+        info,
+        await this.#toJson(parts),
+        since,
+        isReplacement,
+      );
+      this.#since = isStored && !this.#hasRestarted ? at : undefined;
       if (isStored) return;
     }
   }
 
   /** Text is faster to load than objects. Rows that JSON cannot represent are stored as they are. */
-  async #toJson(parts: ReadonlyMap<number, Rows<Row>>): Promise<ReadonlyMap<number, unknown>> {
+  async #toJson(
+    parts: ReadonlyMap<number, Part<Rows<Row>>>,
+  ): Promise<ReadonlyMap<number, unknown>> {
     const { clock } = this.#options.bus.cluster.host;
     const converted = new Map<number, unknown>();
     let count = 0;
-    for (const [part, rows] of parts) {
+    for (const [part, { rows, texts }] of parts) {
       try {
-        converted.set(
-          part,
-          serdes.string.deserialize(serdes.json.serialize(toColumns(rows) ?? rows)),
-        );
+        converted.set(part, {
+          rows: serdes.string.deserialize(serdes.json.serialize(toColumns(rows) ?? rows)),
+          texts,
+        });
       } catch {
-        converted.set(part, rows);
+        converted.set(part, { rows, texts });
       }
       count += rows.length;
       if (count < ROWS_AT_ONCE) continue;
@@ -147,14 +180,5 @@ export class TableSnapshots<Row> {
       await new Promise<void>((resolve) => void clock.setTimeout(resolve, 0));
     }
     return converted;
-  }
-
-  /** For how long the topic keeps deletions; 0 for a topic that is not compacted. */
-  async #askForTombstones(): Promise<number> {
-    const { bus, topic } = this.#options;
-    const entries = await bus.admin.describeConfig({ topic }, [POLICY, TOMBSTONES]);
-    const valueOf = (key: string): string | null | undefined =>
-      entries.find(({ name }) => name === key)?.value;
-    return valueOf(POLICY)?.includes('compact') === true ? Number(valueOf(TOMBSTONES)) : 0;
   }
 }

@@ -2,6 +2,7 @@
  * Keeps the contents of a topic in memory as a table. Each row holds the latest value of one record key. Local changes
  * that have not been sent to the topic yet take precedence over the topic's values. This class does no I/O.
  */
+import { isSameValue } from '@odradek/client/same-value';
 import { PartedMap, sourceOf, type RowSource } from './parted-map.ts';
 
 /** A record of the topic. */
@@ -9,6 +10,8 @@ export interface TableChange<Row> {
   readonly key: string;
   /** Null deletes the row. */
   readonly value: Row | null;
+  /** The record's value as JSON, if it says more than the row. */
+  readonly text?: string | undefined;
 }
 
 export interface RowChange<Row> {
@@ -29,8 +32,10 @@ export interface RowsToSearch<Row> {
 export class Table<Row> {
   /** The rows of the topic, without unsent changes. */
   readonly stored: PartedMap<Row>;
-  /** By key and local number, oldest first. Null deletes the row. */
-  readonly #unsent = new Map<string, Map<number, Row | null>>();
+  /** The `text` of the latest record of each key. */
+  readonly texts: PartedMap<string>;
+  /** By key and local number, oldest first. */
+  readonly #unsent = new Map<string, Map<number, TableChange<Row>>>();
   /**
    * For each row that has changed since the last call of `takeChanges`: the row at that call, and whether it had unsent
    * changes.
@@ -39,12 +44,19 @@ export class Table<Row> {
 
   constructor(partCount: number) {
     this.stored = new PartedMap(partCount);
+    this.texts = new PartedMap(partCount);
   }
 
   get(key: string): Row | undefined {
     const unsent = this.#unsent.get(key);
     if (unsent === undefined) return this.stored.get(key);
-    return [...unsent.values()].at(-1) ?? undefined;
+    return [...unsent.values()].at(-1)?.value ?? undefined;
+  }
+
+  /** The `text` that belongs to the row that `get` returns. */
+  textOf(key: string): string | undefined {
+    const unsent = this.#unsent.get(key);
+    return unsent === undefined ? this.texts.get(key) : [...unsent.values()].at(-1)?.text;
   }
 
   *entries(): Generator<readonly [string, Row], void, undefined> {
@@ -69,8 +81,10 @@ export class Table<Row> {
     return this.#unsent.has(key);
   }
 
-  apply({ key, value }: TableChange<Row>): void {
+  apply({ key, value, text }: TableChange<Row>): void {
     this.#remember(key);
+    if (text === undefined) this.texts.delete(key);
+    else this.texts.set(key, text);
     if (value === null) this.stored.delete(key);
     else this.stored.set(key, value);
   }
@@ -79,24 +93,26 @@ export class Table<Row> {
   clearStored(): void {
     for (const [key] of this.stored) this.#remember(key);
     this.stored.clear();
+    this.texts.clear();
   }
 
-  addUnsent(local: number, { key, value }: TableChange<Row>): void {
+  addUnsent(local: number, change: TableChange<Row>): void {
+    const { key } = change;
     this.#remember(key);
     const unsent = this.#unsent.get(key);
-    if (unsent === undefined) this.#unsent.set(key, new Map([[local, value]]));
-    else unsent.set(local, value);
+    if (unsent === undefined) this.#unsent.set(key, new Map([[local, change]]));
+    else unsent.set(local, change);
   }
 
   removeUnsent(local: number, key: string): void {
     this.#remember(key);
     const unsent = this.#unsent.get(key);
-    const row = unsent?.get(local);
+    const row = unsent?.get(local)?.value;
     unsent?.delete(local);
     if (unsent?.size === 0) this.#unsent.delete(key);
     // The topic usually has the same row now. Keep the object, because an application may compare objects.
     const stored = this.stored.get(key);
-    if (row != null && stored !== undefined && isSame(stored, row)) this.stored.set(key, row);
+    if (row != null && stored !== undefined && isSameValue(stored, row)) this.stored.set(key, row);
   }
 
   /** The rows that have changed since the last call. A row also changes when its last unsent change was sent. */
@@ -115,6 +131,3 @@ export class Table<Row> {
     if (!this.#before.has(key)) this.#before.set(key, [this.get(key), this.isUnsent(key)]);
   }
 }
-
-const isSame = (one: unknown, other: unknown): boolean =>
-  JSON.stringify(one) === JSON.stringify(other);

@@ -12,11 +12,12 @@ import type {
   PendingMutation,
   SyncConfig,
 } from '@tanstack/db';
+import { callGuarded, guardedOption } from '../guarded.ts';
 import type { RefusedChange } from '../refused-change.ts';
 import { assertReadable } from '../state-bus.ts';
 import type { StateBus } from '../state-bus.ts';
 import { LiveTable } from '../table/live-table.ts';
-import type { RowFormat } from '../table/live-table.ts';
+import type { RowFormat } from '../table/row-codec.ts';
 import type { RowChange } from '../table/table.ts';
 import { Subsets } from './subsets.ts';
 
@@ -50,7 +51,8 @@ export interface TopicCollectionOptions<
    * The browser saves the rows for the next start, labelled with this version. If the saved rows have a different
    * version, the rows are read from the topic again. The default is the source text of `toRow`, so an edit of `toRow`
    * itself changes the version, but an edit of a function that it calls does not. If such an edit changes the rows that
-   * `toRow` returns, set a new version yourself.
+   * `toRow` returns, set a new version yourself. If the topic has a schema and you set a version, change it whenever you
+   * change the schema.
    */
   readonly version?: string;
   /**
@@ -58,7 +60,10 @@ export interface TopicCollectionOptions<
    * `change.discard()` or `change.resend()`, it is called again for this change each time the application starts.
    */
   readonly onRefused?: (change: RefusedChange<string, Row>) => void;
-  /** Is called for a record that is not a row of the collection. The record is ignored. */
+  /**
+   * Is called for a record that does not fit the topic, or for which `toRow` or `getKey` throws. The collection then has
+   * no row with that key. Without this function, the first errors are written to the console.
+   */
   readonly onInvalid?: (error: Error) => void;
 }
 
@@ -124,10 +129,10 @@ export function topicCollection<
   if (!(bus instanceof Promise)) assertReadable(bus, topic.name);
   const format = formatOf(options);
   let table: LiveTable<Row> | undefined;
-  const write = async (mutations: readonly PendingMutation<Row>[], isDeletion = false) => {
+  const write = async (mutations: readonly PendingMutation<Row>[]) => {
     if (table === undefined) throw new Error('the collection is not open: it has no subscriber');
-    const changes = mutations.map(({ key, modified }) =>
-      table!.write(String(key), withoutMarks(modified), isDeletion),
+    const changes = mutations.map(({ key, modified, type }) =>
+      table!.write(String(key), withoutMarks(modified), type),
     );
     await Promise.all(changes);
   };
@@ -141,7 +146,7 @@ export function topicCollection<
     utils: { isUnsent: (key) => table?.rows.isUnsent(String(key)) ?? false },
     onInsert: ({ transaction }) => write(transaction.mutations),
     onUpdate: ({ transaction }) => write(transaction.mutations),
-    onDelete: ({ transaction }) => write(transaction.mutations, true),
+    onDelete: ({ transaction }) => write(transaction.mutations),
     sync: {
       rowUpdateMode: 'full',
       sync(parameters) {
@@ -178,6 +183,7 @@ class CollectionSource<Row extends object, Key extends string | number> {
   readonly #loaded = new Map<string, Key>();
   /** Resolves when the table can answer queries. */
   readonly #hasRows: Promise<void>;
+  readonly #invalid: (error: Error) => void;
 
   constructor(
     options: SourceOptions<Row, Key>,
@@ -189,23 +195,37 @@ class CollectionSource<Row extends object, Key extends string | number> {
     this.#parameters = parameters;
     let resolveRows!: () => void;
     this.#hasRows = new Promise((resolve) => (resolveRows = resolve));
-    const invalid = (error: unknown): void => options.onInvalid?.(asError(error));
-    const { bus, version = String(format?.toRow ?? '') } = options;
+    this.#invalid = guardedOption(
+      'onInvalid',
+      options.onInvalid,
+      `a record of ${topic.name} is not a row`,
+    );
+    const { bus, version } = options;
+    const guarded = (call: () => unknown): void =>
+      callGuarded(`a subscriber of the collection of ${topic.name}`, call);
     this.table = new LiveTable(
-      { bus, topic, format, version },
+      { bus, topic, format, version, withoutMarks },
       {
         loaded: () => {
-          if (options.syncMode !== 'on-demand') void this.#write([...this.table.rows.entries()]);
+          if (options.syncMode !== 'on-demand')
+            guarded(() => this.#write([...this.table.rows.entries()]));
           resolveRows();
         },
-        changed: (changes) => this.#changed(changes),
+        changed: (changes) => guarded(() => this.#changed(changes)),
         ready: () => {
           resolveRows();
-          parameters.markReady();
+          guarded(() => parameters.markReady());
         },
-        refused: (change) => options.onRefused?.(change),
-        invalid,
-        failed: (error) => parameters.markError(error),
+        refused: guardedOption(
+          'onRefused',
+          options.onRefused,
+          `a change of ${topic.name} was refused`,
+        ),
+        invalid: (error) => this.#invalid(asError(error)),
+        failed: (error) => {
+          resolveRows();
+          if (parameters.collection.status !== 'error') guarded(() => parameters.markError(error));
+        },
       },
     );
   }
@@ -222,12 +242,12 @@ class CollectionSource<Row extends object, Key extends string | number> {
     return this.#commit(entries.map(([key, after]) => ({ key, before: undefined, after })));
   }
 
-  #changed(changes: readonly RowChange<Row>[]): void {
+  #changed(changes: readonly RowChange<Row>[]): true | Promise<void> {
     const isNeeded = ({ key, after }: RowChange<Row>): boolean =>
       this.#options.syncMode !== 'on-demand' ||
       this.#loaded.has(key) ||
       (after !== undefined && this.subsets.isNeeded(after));
-    void this.#commit(changes.filter(isNeeded));
+    return this.#commit(changes.filter(isNeeded));
   }
 
   #commit(changes: readonly RowChange<Row>[]): true | Promise<void> {
@@ -236,16 +256,10 @@ class CollectionSource<Row extends object, Key extends string | number> {
     begin();
     for (const { key, after } of changes) {
       const loaded = this.#loaded.get(key);
-      if (after === undefined) {
+      const own = after === undefined ? undefined : this.#keyOf(after, key);
+      if (after === undefined || own === undefined) {
         if (loaded !== undefined) write({ type: 'delete', key: loaded });
         this.#loaded.delete(key);
-        continue;
-      }
-      const own = this.#options.getKey(after);
-      if (String(own) !== key) {
-        this.#options.onInvalid?.(
-          new RangeError(`the record with the key ${key} has a row with the key ${own}`),
-        );
         continue;
       }
       const value = this.table.rows.isUnsent(key) ? { ...after, ...UNSENT } : after;
@@ -253,6 +267,18 @@ class CollectionSource<Row extends object, Key extends string | number> {
       this.#loaded.set(key, own);
     }
     return commit();
+  }
+
+  /** Undefined if the row does not have the key of its record. */
+  #keyOf(row: Row, key: string): Key | undefined {
+    try {
+      const own = this.#options.getKey(row);
+      if (String(own) === key) return own;
+      throw new RangeError(`the record with the key ${key} has a row with the key ${own}`);
+    } catch (error) {
+      this.#invalid(asError(error));
+      return undefined;
+    }
   }
 }
 
@@ -262,9 +288,16 @@ class CollectionSource<Row extends object, Key extends string | number> {
  */
 const UNSENT = { $synced: false, $hasPendingWrites: true };
 
-/** The names of the library's own properties begin with `$`. They do not belong in a record. */
+/** The library's own properties. They do not belong in a record. */
+const MARKS: ReadonlySet<string> = new Set([
+  ...Object.keys(UNSENT),
+  '$origin',
+  '$key',
+  '$collectionId',
+]);
+
 const withoutMarks = <Row extends object>(row: Row): Row =>
-  Object.fromEntries(Object.entries(row).filter(([name]) => !name.startsWith('$'))) as Row;
+  Object.fromEntries(Object.entries(row).filter(([name]) => !MARKS.has(name))) as Row;
 
 function formatOf<Row, Value>({
   toRow,

@@ -75,7 +75,12 @@ export async function openFolder({
   }
   return new NodeVolume(
     io,
-    { durability: 'disk', openFilesMax, location, ...(spellings.ignoresCase && { ignoresCase: true }) },
+    {
+      durability: 'disk',
+      openFilesMax,
+      location,
+      ...(spellings.ignoresCase && { ignoresCase: true }),
+    },
     lockFile,
     lock,
     spellings,
@@ -213,9 +218,10 @@ class NodeVolume implements Volume {
   async readEnd(name: string, length: number): Promise<Uint8Array | undefined> {
     this.#assertOpen();
     this.#assertValidName(name);
-    const tiny = this.#tasks.isBusy(name) || this.#spellings.hasOthers(name)
-      ? undefined
-      : this.#io.attempt((fs) => endOfTinyFile(fs, `${this.traits.location}/${name}`, length));
+    const tiny =
+      this.#tasks.isBusy(name) || this.#spellings.hasOthers(name)
+        ? undefined
+        : this.#io.attempt((fs) => endOfTinyFile(fs, `${this.traits.location}/${name}`, length));
     if (tiny === undefined) return this.#tasks.run(name, () => this.#readEnd(name, length));
     await this.#io.nextTurn();
     return tiny;

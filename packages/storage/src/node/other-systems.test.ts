@@ -94,15 +94,18 @@ describe('a file that another program holds open', () => {
     return outcome!;
   }
 
-  it.each(['EPERM', 'EBUSY', 'EACCES'])('is renamed and removed on Windows after %s', async (code) => {
-    const disk = refusingFs();
-    const io = createIo(disk.fs, 'win32');
-    disk.refuseNext('rename', code, 0, 5);
-    expect(await outcomeOf(io.rename(join(directory, 'a'), join(directory, 'b')))).toBe('done');
-    disk.refuseNext('unlink', code, 0, 5);
-    expect(await outcomeOf(io.unlink(join(directory, 'b')))).toBe('done');
-    expect(readdirSync(directory)).toEqual([]);
-  });
+  it.each(['EPERM', 'EBUSY', 'EACCES'])(
+    'is renamed and removed on Windows after %s',
+    async (code) => {
+      const disk = refusingFs();
+      const io = createIo(disk.fs, 'win32');
+      disk.refuseNext('rename', code, 0, 5);
+      expect(await outcomeOf(io.rename(join(directory, 'a'), join(directory, 'b')))).toBe('done');
+      disk.refuseNext('unlink', code, 0, 5);
+      expect(await outcomeOf(io.unlink(join(directory, 'b')))).toBe('done');
+      expect(readdirSync(directory)).toEqual([]);
+    },
+  );
 
   it.each([
     ['win32', 1_000],
