@@ -3,7 +3,7 @@
  * even if the controller's process is suspended for a while, or if its timers always fire late.
  */
 import { silentLogger } from '@odradek/ports';
-import { ManualClock } from '@odradek/ports/testing';
+import { ManualClock, seededRandom } from '@odradek/ports/testing';
 import { nodeId, type Uuid } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import { expect, it } from 'vitest';
@@ -30,6 +30,7 @@ const acting = async () => {
     image: metadata.image,
     policy: policyOf(),
     clock,
+    random: seededRandom(1),
     heartbeatTimes: () => ({ sessionTimeoutMs: SESSION_MS, linkLossTimeoutMs: 300 }),
     metadataOffset: () => metadata.endOffset,
   });

@@ -2,7 +2,7 @@
  * Creates the `ClusterController`, which fences brokers, elects leaders and changes the replicas of partitions. Its
  * settings come from the broker's configuration.
  */
-import type { Clock } from '@odradek/ports';
+import type { Clock, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import {
   ClusterController,
@@ -15,7 +15,7 @@ export const createClusterController = (
   quorum: QuorumMember,
   image: MetadataImage,
   settings: Settings,
-  clock: Clock,
+  { clock, random }: { readonly clock: Clock; readonly random: Random },
   askLogInfo?: ClusterControllerOptions['askLogInfo'],
 ): ClusterController =>
   new ClusterController({
@@ -26,6 +26,7 @@ export const createClusterController = (
       isUncleanElectionEnabled: (topic) => settings.topic(topic)['unclean.leader.election.enable'],
     },
     clock,
+    random,
     heartbeatTimes: () => ({
       sessionTimeoutMs: settings.broker['broker.session.timeout.ms'],
       linkLossTimeoutMs: settings.broker['odradek.broker.link.loss.timeout.ms'],

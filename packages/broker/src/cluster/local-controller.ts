@@ -41,7 +41,7 @@ export class LocalController {
   constructor(options: LocalControllerOptions) {
     this.#options = options;
     const { nodeId, quorum, controller, image, settings, clock, logger, random } = options;
-    const cluster = createClusterController(quorum, image, settings, clock, (node, partitions) =>
+    const cluster = createClusterController(quorum, image, settings, options, (node, partitions) =>
       askLogInfo(options.ask, nodeId, node, partitions),
     );
     this.requests = new ControllerRequestHandler({

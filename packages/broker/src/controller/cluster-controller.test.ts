@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { partitionPath, topicPath } from '../metadata/paths.ts';
 import { encodeNode } from '../metadata/nodes.ts';
 import { partitionOf, policyOf, WORDS, WORDS_ID, type Partition } from '../testing/image-of.ts';
-import { ManualClock } from '@odradek/ports/testing';
+import { ManualClock, seededRandom } from '@odradek/ports/testing';
 import { MetadataLog } from '../testing/small-cluster/metadata-log.ts';
 import { ClusterController, type ClusterControllerOptions } from './cluster-controller.ts';
 
@@ -35,6 +35,7 @@ const cluster = async (partitions: readonly Partition[] = []) => {
     image: metadata.image,
     policy: policyOf(),
     clock,
+    random: seededRandom(1),
     heartbeatTimes: () => ({ sessionTimeoutMs: 1_000, linkLossTimeoutMs: 100 }),
     metadataOffset: () => metadata.endOffset,
   });
@@ -203,7 +204,10 @@ describe('the active controller', () => {
     const { controller, epochs } = await cluster();
     const ask = (id: number) => controller.allocateProducerIds(nodeId(id), epochs[id - 1]!, 1_000);
     const blocks = await Promise.all([ask(1), ask(2), ask(3)]);
-    expect(blocks.map((it) => it.ok && it.value)).toEqual([0, 1_000, 2_000]);
+    const firsts = blocks.map((it) => (it.ok ? it.value : NaN));
+    expect(firsts.map((first) => first - firsts[0]!)).toEqual([0, 1_000, 2_000]);
+    // The stored id, 0, may come from a backup.
+    expect(firsts[0]).toBeGreaterThanOrEqual(2 ** 32);
     expect(await controller.allocateProducerIds(ONE, 99, 10)).toMatchObject({
       errorCode: ErrorCode.STALE_BROKER_EPOCH,
     });

@@ -3,7 +3,7 @@
  * partitions. Each decision is based on the controller's own copy of the metadata (the image). A change is complete
  * when the metadata quorum has committed it and this node has applied it.
  */
-import type { Clock } from '@odradek/ports';
+import type { Clock, Random } from '@odradek/ports';
 import {
   ErrorCode,
   type AlterPartitionReassignmentsRequest,
@@ -43,6 +43,7 @@ import {
 } from './unclean-recovery.ts';
 import { misplacedLeaders } from './leader-balance.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
+import { ProducerIdBlocks } from './producer-ids.ts';
 import { CONFLICTS, propose } from './propose.ts';
 import { decideReassignments, type ReassignmentResult } from './reassignments.ts';
 import { decideDirectories } from './replica-directories.ts';
@@ -56,6 +57,7 @@ export interface ClusterControllerOptions {
   readonly image: MetadataImage;
   readonly policy: TopicPolicy;
   readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly random: Random;
   readonly heartbeatTimes: () => HeartbeatTimes;
   /** The offset up to which the metadata log is committed and applied here. */
   readonly metadataOffset: () => Offset;
@@ -85,11 +87,13 @@ interface PendingChange<T> {
 export class ClusterController {
   readonly heartbeats: BrokerHeartbeats;
   readonly #options: ClusterControllerOptions;
+  readonly #producerIdBlocks: ProducerIdBlocks;
   readonly #mutex = new KeyedMutex();
   #isAskingReplicas = false;
 
   constructor(options: ClusterControllerOptions) {
     this.#options = options;
+    this.#producerIdBlocks = new ProducerIdBlocks(options.random);
     this.heartbeats = new BrokerHeartbeats(options.clock, options.heartbeatTimes);
   }
 
@@ -299,7 +303,7 @@ export class ClusterController {
     return this.#change('producer ids', () => {
       const checked = checkBrokerEpoch(image, nodeId, brokerEpoch);
       if (!checked.ok) return checked;
-      const first = image.nextProducerId;
+      const first = this.#producerIdBlocks.choose(image.nextProducerId, blockSize);
       const value = encodeNode({ nextProducerId: first + blockSize });
       return decided({ ops: [{ op: 'set', path: PRODUCER_IDS_PATH, value }], value: first });
     });

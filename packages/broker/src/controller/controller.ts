@@ -32,7 +32,7 @@ import {
 } from './create-topics.ts';
 import { decideDeleteTopic } from './delete-topic.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
-import { firstProducerId } from './producer-ids.ts';
+import { ProducerIdBlocks, firstProducerId } from './producer-ids.ts';
 import { CONFLICTS, propose } from './propose.ts';
 import { decideNewBrokerEpoch, decideRegistration, type Registration } from './register-broker.ts';
 import { collisionKey } from './topic-name.ts';
@@ -65,12 +65,14 @@ export class Controller {
   readonly #random: Random;
   readonly #options: ControllerOptions;
   readonly #mutex = new KeyedMutex();
+  readonly #producerIdBlocks: ProducerIdBlocks;
   #partitionsUnderWay = 0;
 
   constructor(options: ControllerOptions) {
     this.#quorum = options.quorum;
     this.#image = options.image;
     this.#random = options.random;
+    this.#producerIdBlocks = new ProducerIdBlocks(options.random);
     this.#options = options;
   }
 
@@ -327,7 +329,7 @@ export class Controller {
     // Blocks are allocated one after the other, however many brokers ask. Topic names contain no slash, so that the key
     // is unique.
     return this.#mutex.run('ids/producers', async () => {
-      const first = this.#image.nextProducerId;
+      const first = this.#producerIdBlocks.choose(this.#image.nextProducerId, blockSize);
       const next = encodeNode({ nextProducerId: first + blockSize });
       const result = await this.#propose(
         [{ op: 'set', path: PRODUCER_IDS_PATH, value: next }],

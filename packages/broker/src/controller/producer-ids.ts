@@ -24,6 +24,35 @@ export const firstProducerId = (random: Random): number => {
   return (firstBlock + Math.floor(fraction * blocks)) * PRODUCER_ID_BLOCK_SIZE;
 };
 
+/**
+ * Chooses the blocks that a controller allocates. The metadata says where the next block begins, but it may have been
+ * restored from a backup, and clients may still use ids that were allocated after the backup. A broker cannot tell a
+ * restored folder from any other. So a controller continues only after a block that it has allocated itself, and
+ * otherwise at a random place.
+ */
+export class ProducerIdBlocks {
+  readonly #random: Random;
+  #ownEnd: number | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  /** Returns the first id of the next block. The caller stores the end of the block as `nextProducerId`. */
+  choose(nextProducerId: number, blockSize: number): number {
+    const first = nextProducerId === this.#ownEnd ? nextProducerId : this.#awayFrom(nextProducerId);
+    this.#ownEnd = first + blockSize;
+    return first;
+  }
+
+  /** The result also depends on the stored id, so that ids do not repeat on a host whose random numbers do. */
+  #awayFrom(stored: number): number {
+    const id = (stored % FIRST_ID_MAX) + firstProducerId(this.#random);
+    const wrapped = id < FIRST_ID_MAX ? id : id - FIRST_ID_MAX + FIRST_ID_MIN;
+    return Math.ceil(wrapped / PRODUCER_ID_BLOCK_SIZE) * PRODUCER_ID_BLOCK_SIZE;
+  }
+}
+
 export class ProducerIds {
   readonly #controller: Pick<ControllerApi, 'allocateProducerIds'>;
   #next = 0;

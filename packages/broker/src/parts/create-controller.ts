@@ -56,5 +56,5 @@ export const standaloneController = (
   quorum: QuorumMember,
 ): (() => ClusterController) => {
   let controller: ClusterController | undefined;
-  return () => (controller ??= createClusterController(quorum, image, settings, options.clock));
+  return () => (controller ??= createClusterController(quorum, image, settings, options));
 };

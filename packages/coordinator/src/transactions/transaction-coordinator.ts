@@ -91,7 +91,11 @@ export class TransactionCoordinator {
         replay: (record) => shard.replay(record),
         isWanted: () => this.#shards.get(partition) === shard,
       });
-      if (isRead) shard.activate();
+      if (!isRead) return;
+      shard.activate();
+      // In a log from a backup, an open transaction lacks its later records. Its producer may still run, and must not
+      // commit this part together with its next transaction.
+      this.#abortTimedOut(shard);
     } catch (cause) {
       if (this.#shards.get(partition) === shard) this.unload(partition);
       throw new CoordinatorLoadError(

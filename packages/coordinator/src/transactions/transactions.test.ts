@@ -117,6 +117,19 @@ describe('a transaction', () => {
     expect(await add(next)).toBe(ErrorCode.NONE);
   });
 
+  it('that is past its timeout when the log is loaded, as from a backup, cannot be committed', async () => {
+    const { host, init, add, end, status } = await start({
+      timeoutCheckIntervalMs: 10 * TIMEOUT_MS,
+    });
+    const producer = await init();
+    await add(producer, 0);
+    await host.clock.advance(2 * TIMEOUT_MS);
+    await host.restart();
+    await host.clock.settle();
+    expect(status()).toBe('CompleteAbort');
+    expect(await end(producer, true, 0)).toMatchObject({ errorCode: ErrorCode.PRODUCER_FENCED });
+  });
+
   it('is aborted after its timeout, and its producer can continue with a new epoch', async () => {
     const { host, init, add, end, status } = await start();
     const producer = await init();

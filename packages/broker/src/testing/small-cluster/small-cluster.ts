@@ -93,6 +93,7 @@ export class SmallCluster implements SimCluster {
         isUncleanElectionEnabled: () => false,
       },
       clock: this.clock,
+      random: seededRandom(options.seed),
       heartbeatTimes: () => ({ sessionTimeoutMs: 500, linkLossTimeoutMs: 200 }),
       metadataOffset: () => this.metadata.endOffset,
       askLogInfo: (node) =>
