@@ -112,8 +112,10 @@ const withOwnPort = (setting: string, nodeId: number): string =>
     String(Number(port) + nodeId - 1),
   );
 
-export const dataFolder = ({ dataDir }: UpOptions, { environment }: World): string =>
-  dataDir ?? environment['ODRADEK_DATA_DIR'] ?? DATA_FOLDER_DEFAULT;
+export const dataFolder = (
+  { dataDir }: Pick<UpOptions, 'dataDir'>,
+  { environment }: World,
+): string => dataDir ?? environment['ODRADEK_DATA_DIR'] ?? DATA_FOLDER_DEFAULT;
 
 /** The configuration key with the voters, as --set takes it. */
 export const votersOf = ({ brokers, host, httpPort }: ClusterLayout): string =>

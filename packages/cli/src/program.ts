@@ -7,6 +7,7 @@ import type { OutputConfiguration } from 'commander';
 import type { Action, AddCommands } from './commands/add-commands.ts';
 import { addAclCommands } from './commands/acl.ts';
 import { addAmqpCommand } from './commands/amqp.ts';
+import { addBackupCommand, addRestoreCommand } from './commands/backup.ts';
 import { addBenchCommands } from './commands/bench.ts';
 import { addClusterCommand } from './commands/cluster.ts';
 import { addCompletionCommands } from './commands/completion.ts';
@@ -80,6 +81,8 @@ const COMMANDS: ReadonlyMap<string, AddCommands> = new Map<string, AddCommands>(
   ['amqp', addAmqpCommand],
   ['link', addLinkCommands],
   ['move', addMoveCommand],
+  ['backup', addBackupCommand],
+  ['restore', addRestoreCommand],
   ['user', addUserCommands],
   ['acl', addAclCommands],
   ['quota', addQuotaCommands],

@@ -3,7 +3,7 @@
  * WebSocket connections over HTTP.
  */
 import { getHeapStatistics } from 'node:v8';
-import { Broker, type BrokerConfig } from '@odradek/broker';
+import { Broker, parseVoters, type BrokerConfig } from '@odradek/broker';
 import type { BufferPool, Dial, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume } from '@odradek/storage/node';
@@ -60,7 +60,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   const peerTls = isEncrypted(peerListener) ? certificates?.of(peerListener.name) : undefined;
   const volume = options.memory
     ? createMemoryVolume({ random, buffers })
-    : await (options.openVolume ?? openFolder)(dataFolder(parsed.config), buffers);
+    : await (options.openVolume ?? openFolder)(dataFolder(parsed.config), buffers, parsed.config);
   const listeners: OpenListener[] = [];
   const dialPeer = (path?: string): Dial =>
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
@@ -128,8 +128,22 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   return running(broker, listeners, volume, certificates, { amqp, zookeeper });
 };
 
-const openFolder = (directory: string, buffers: BufferPool): Promise<Volume> =>
-  openNodeVolume({ directory, buffers });
+const MEMBER_WARNING =
+  'this broker belongs to a running cluster. Backups of its brokers from different moments do not fit together: stop all brokers for a backup of the cluster (docs/backup.md)';
+
+const openFolder = (
+  directory: string,
+  buffers: BufferPool,
+  config: BrokerConfig,
+): Promise<Volume> => {
+  const voters = parseVoters(config['controller.quorum.voters']);
+  const hasPeers = typeof voters !== 'string' && voters.some(({ id }) => id !== config['node.id']);
+  return openNodeVolume({
+    directory,
+    buffers,
+    snapshotWarning: hasPeers ? MEMBER_WARNING : undefined,
+  });
+};
 
 /** Kafka's `log.dirs` may list several folders. This version supports one. */
 const dataFolder = (config: BrokerConfig): string => {

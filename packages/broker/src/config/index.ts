@@ -33,4 +33,4 @@ export { topicKeys } from './topic-keys.ts';
 export type { TopicConfig } from './topic-keys.ts';
 export { nearest, unsupportedKeys } from './unsupported-keys.ts';
 export { formatValue } from './value.ts';
-export type { Voter } from './voters.ts';
+export { parseVoters, type Voter } from './voters.ts';

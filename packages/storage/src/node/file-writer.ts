@@ -24,6 +24,7 @@ export interface WriterHost {
    * process owns it.
    */
   confirmOwner(): Promise<void> | undefined;
+  truncate(sizeBytes: number, done: (error: Error | null) => void): void;
   /** All calls up to this number are written or have failed. */
   written(call: number): void;
   /** The call has failed. Syncs of the same epoch that would have covered it must fail, too. */
@@ -233,9 +234,9 @@ export class FileWriter {
     const complete = appends.filter((append) => append.position + append.length <= writtenEnd);
     const [firstTorn, ...others] = appends.slice(complete.length);
     if (firstTorn === undefined) throw new Error('a write has failed after all bytes were written');
-    const { fs, fd, name, path } = this.#host;
+    const { name, path } = this.#host;
     const cause = volumeError(error, `append to ${path}`, name);
-    fs.ftruncate(fd, firstTorn.position, () => {
+    this.#host.truncate(firstTorn.position, () => {
       for (const append of complete) append.resolve();
       this.#failEpoch(firstTorn.epoch, firstTorn.call, firstTorn.position, cause);
       for (const append of [firstTorn, ...others]) append.reject(cause);
@@ -245,7 +246,7 @@ export class FileWriter {
   }
 
   #truncate(entry: QueuedTruncate): void {
-    const { fs, fd, name, path } = this.#host;
+    const { name, path } = this.#host;
     const intactBytes = this.#appendFailure?.intactBytes ?? entry.previousSizeBytes;
     const error = this.#permanentFailure ?? growthError(path, name, intactBytes, entry.sizeBytes);
     const finish = (failure: VolumeError | undefined): void => {
@@ -261,7 +262,7 @@ export class FileWriter {
       this.#next();
     };
     if (error !== undefined) return finish(error);
-    fs.ftruncate(fd, entry.sizeBytes, (systemError) => {
+    this.#host.truncate(entry.sizeBytes, (systemError) => {
       finish(
         systemError === null ? undefined : volumeError(systemError, `truncate of ${path}`, name),
       );

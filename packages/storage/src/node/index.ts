@@ -22,6 +22,8 @@ export interface NodeVolumeOptions {
   readonly openFilesMax?: number;
   /** Memory for large reads. Without it, each read allocates a new buffer. */
   readonly buffers?: BufferPool;
+  /** Whoever copies the folder while this process uses it gets this text (snapshot/). */
+  readonly snapshotWarning?: string | undefined;
   /** For tests with failing file systems. */
   readonly fs?: NodeFs;
 }
@@ -40,6 +42,7 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     openFilesMax = Math.min(OPEN_FILES_MAX_DEFAULT, Math.floor(filesAllowed() / 2)),
     fs = nodeFs,
     buffers,
+    snapshotWarning,
   } = options;
   return openFolder({
     io: createIo(withQuickCalls(fs)),
@@ -47,6 +50,7 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     lockFile,
     openFilesMax,
     buffers,
+    snapshotWarning,
   });
 }
 

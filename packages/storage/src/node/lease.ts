@@ -28,13 +28,23 @@ export class Lease {
   #renewing: Promise<void> | undefined;
   #lossError: VolumeError | undefined;
 
+  /** Called each second while this process owns the folder. */
+  onRenewed: () => void = () => {};
+
   constructor(io: Io, path: string, lock: HeldLock, createAgain: () => Promise<HeldLock>) {
     this.#io = io;
     this.#path = path;
     this.#lock = lock;
     this.#createAgain = createAgain;
     this.#validUntilMs = validFrom(performance.now());
-    this.#timer = setInterval(() => void this.#renew().catch(() => {}), RENEWAL_MS);
+    this.#timer = setInterval(
+      () =>
+        void this.#renew().then(
+          () => this.onRenewed(),
+          () => {},
+        ),
+      RENEWAL_MS,
+    );
     // `unref` is missing if a test runner replaces Node's timers with those of a page.
     this.#timer.unref?.();
   }

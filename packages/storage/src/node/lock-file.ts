@@ -22,6 +22,8 @@ export interface FolderLock {
    * promise, and writes nothing if it rejects.
    */
   confirm(): Promise<void> | undefined;
+  /** Sets the function that is called each second while this process owns the folder. */
+  onRenewed(listener: () => void): void;
   /** Removes the lock file if this process still owns it. */
   release(): Promise<void>;
 }
@@ -51,6 +53,7 @@ export async function acquireLock(
   const lease = new Lease(io, path, await acquire(), acquire);
   const lock: FolderLock = {
     confirm: () => lease.confirm(),
+    onRenewed: (listener) => void (lease.onRenewed = listener),
     async release() {
       const { fd, inode } = await lease.end();
       try {

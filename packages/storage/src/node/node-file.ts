@@ -8,6 +8,7 @@ import { volumeError } from './errors.ts';
 import { FileWriter } from './file-writer.ts';
 import { GroupSync } from './group-sync.ts';
 import { readFully, type Io } from './io.ts';
+import type { Truncate } from './snapshot/snapshot-keeper.ts';
 
 /** What the file needs from its volume. */
 export interface FileHost {
@@ -19,6 +20,8 @@ export interface FileHost {
    * process owns it.
    */
   confirmOwner(): Promise<void> | undefined;
+  /** Runs the truncation of a file. A snapshot of the folder may have to save the file's bytes first. */
+  truncating(name: string, truncate: Truncate, done: (error: Error | null) => void): void;
   /** Makes the directory entry of this file durable, and all earlier removals of other files in the volume. */
   syncEntries(name: string): Promise<void>;
   areEntriesSynced(name: string): boolean;
@@ -49,6 +52,8 @@ export class NodeFile implements AppendFile {
         name,
         path: this.#path,
         confirmOwner: () => host.confirmOwner(),
+        truncate: (size, done) =>
+          host.truncating(name, (cut) => host.io.fs.ftruncate(fd, size, cut), done),
         written: (call) => this.#syncs.written(call),
         epochFailed: (epoch, call, cause) => this.#syncs.fail(epoch, call, cause),
         idle: () => this.#closeWhenIdle(),

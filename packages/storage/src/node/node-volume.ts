@@ -37,6 +37,8 @@ import { Semaphore } from './semaphore.ts';
 import { endOfTinyFile } from './shortcuts.ts';
 import { SmallFiles, removeDrafts } from './small-files.ts';
 import { Spellings } from './spellings.ts';
+import { UNFINISHED_RESTORE, isOfSnapshot } from './snapshot/names.ts';
+import { SnapshotKeeper, removeSnapshots } from './snapshot/snapshot-keeper.ts';
 
 /**
  * How many small files and folders are open at once. Each is opened synchronously, so thousands at once would block the
@@ -50,6 +52,7 @@ export interface OpenFolderOptions {
   readonly lockFile: string;
   readonly openFilesMax: number;
   readonly buffers: BufferPool | undefined;
+  readonly snapshotWarning?: string | undefined;
 }
 
 /** Takes the lock of the folder, and removes temporary files that a previous owner has left. */
@@ -59,6 +62,7 @@ export async function openFolder({
   lockFile,
   openFilesMax,
   buffers,
+  snapshotWarning,
 }: OpenFolderOptions): Promise<Volume> {
   assertFileName(lockFile);
   const location = resolvePath(directory);
@@ -67,7 +71,14 @@ export async function openFolder({
   try {
     await createFolderDurably(io, location);
     lock = await acquireLock(io, location, lockFile);
-    await removeDrafts(io, location);
+    const names = (await io.readdir(location)).map(({ name }) => name);
+    if (names.includes(UNFINISHED_RESTORE))
+      throw new VolumeError(
+        'failed',
+        `a restore into ${location} has not finished: run odradek restore again`,
+      );
+    await removeDrafts(io, location, names);
+    await removeSnapshots(location, names.filter(isOfSnapshot));
     spellings = await Spellings.of(io, location, lockFile);
   } catch (error) {
     await lock?.release();
@@ -85,6 +96,7 @@ export async function openFolder({
     lock,
     spellings,
     buffers,
+    new SnapshotKeeper(location, lockFile, snapshotWarning),
   );
 }
 
@@ -94,6 +106,7 @@ class NodeVolume implements Volume {
   readonly #lockFile: string;
   readonly #lock: FolderLock;
   readonly #spellings: Spellings;
+  readonly #snapshots: SnapshotKeeper;
   readonly #folders: Folders;
   readonly #smallFiles: SmallFiles;
   readonly #tasks = new TaskQueues();
@@ -111,6 +124,7 @@ class NodeVolume implements Volume {
     lock: FolderLock,
     spellings: Spellings,
     buffers: BufferPool | undefined,
+    snapshots: SnapshotKeeper,
   ) {
     const { location, openFilesMax } = traits;
     this.#io = io;
@@ -118,12 +132,15 @@ class NodeVolume implements Volume {
     this.#lockFile = lockFile;
     this.#lock = lock;
     this.#spellings = spellings;
+    this.#snapshots = snapshots;
+    lock.onRenewed(() => void snapshots.look());
     const briefFiles = new Semaphore(Math.min(BRIEF_FILES_MAX, Math.floor(openFilesMax / 4)));
     this.#folders = new Folders(io, location, briefFiles);
     this.#smallFiles = new SmallFiles(io, location, this.#folders, briefFiles);
     this.#host = {
       io,
       confirmOwner: () => lock.confirm(),
+      truncating: (name, truncate, done) => snapshots.truncating(name, truncate, done),
       buffers,
       location,
       syncEntries: (name) => this.#folders.sync(name),
@@ -256,6 +273,7 @@ class NodeVolume implements Volume {
     const closed = await Promise.allSettled(
       Array.from(this.#files.values(), (file) => file?.close()),
     );
+    await this.#snapshots.close();
     await this.#lock.release();
     for (const outcome of closed) if (outcome.status === 'rejected') throw outcome.reason;
   }

@@ -88,7 +88,10 @@ export class SmallFiles {
 }
 
 /** Removes the temporary files of replaces that were interrupted. */
-export async function removeDrafts(io: Io, location: string): Promise<void> {
-  for (const { name } of await io.readdir(location))
-    if (name.startsWith(draftPrefix)) await io.unlink(join(location, name));
+export async function removeDrafts(
+  io: Io,
+  location: string,
+  names: readonly string[],
+): Promise<void> {
+  for (const name of names) if (name.startsWith(draftPrefix)) await io.unlink(join(location, name));
 }

@@ -1,0 +1,82 @@
+/** Copies a volume's folder to a backup (manifest.ts), whether a process uses the folder or not. */
+import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { FOLDER_MODE, createFolderDurably } from '../create-folder.ts';
+import { isErrorOf } from '../io.ts';
+import { BackupError, explained } from './errors.ts';
+import { areNested, plainIo, syncFolders } from './files.ts';
+import { DATA_FOLDER, verifyFiles, writeManifest } from './manifest.ts';
+import type { BackedUpFile, Manifest } from './manifest.ts';
+import { openSource } from './source.ts';
+import type { Source } from './source.ts';
+
+export interface CreatedBackup extends Pick<Source, 'pausedMs' | 'warning'> {
+  readonly manifest: Manifest;
+}
+
+/** The files get their place only when they are verified, so that nobody starts a broker on a part of them. */
+const UNFINISHED_FOLDER = '~unfinished';
+
+/** `target` must be missing or empty. After a failure it is empty, and after a kill it has no manifest. */
+export async function createBackup(
+  directory: string,
+  target: string,
+  signal?: AbortSignal,
+): Promise<CreatedBackup> {
+  const location = resolve(directory);
+  const backup = resolve(target);
+  const unfinished = await claim(location, backup).catch((error: unknown) => {
+    throw explained(error, backup);
+  });
+  try {
+    const source = await openSource(location, signal).catch((error: unknown) => {
+      throw explained(error, location);
+    });
+    const createdAt = new Date().toISOString();
+    const files: BackedUpFile[] = [];
+    try {
+      for (const [index, { name }] of source.files.entries())
+        files.push({ name, ...(await source.copy(index, join(unfinished, name))) });
+    } finally {
+      await source.close();
+    }
+    await syncFolders(
+      unfinished,
+      files.map(({ name }) => name),
+    );
+    await verifyFiles(unfinished, files, signal);
+    await rename(unfinished, join(backup, DATA_FOLDER));
+    await syncFolders(backup);
+    const manifest: Manifest = { format: 1, createdAt, files };
+    await writeManifest(backup, manifest);
+    return { manifest, pausedMs: source.pausedMs, warning: source.warning };
+  } catch (error) {
+    for (const name of await entriesOf(backup))
+      await rm(join(backup, name), { recursive: true, force: true });
+    throw explained(error, backup);
+  }
+}
+
+/** Returns the folder for the files. Of two backups to the same place, only one can create it. */
+async function claim(location: string, backup: string): Promise<string> {
+  const nested = new BackupError(
+    `${backup} and the data folder lie within each other: choose another place`,
+  );
+  const taken = new BackupError(`${backup} is not empty: choose a new folder for each backup`);
+  await createFolderDurably(plainIo(), backup);
+  if (await areNested(location, backup)) {
+    // An empty folder must not stay among the broker's files.
+    await rmdir(backup).catch(() => {});
+    throw nested;
+  }
+  if ((await entriesOf(backup)).length > 0) throw taken;
+  const unfinished = join(backup, UNFINISHED_FOLDER);
+  await mkdir(unfinished, FOLDER_MODE).catch((error: unknown) => {
+    throw isErrorOf(error, 'EEXIST') ? taken : error;
+  });
+  return unfinished;
+}
+
+/** The root of a file system counts as empty. */
+const entriesOf = async (folder: string): Promise<readonly string[]> =>
+  (await readdir(folder)).filter((name) => name !== 'lost+found');
