@@ -72,10 +72,10 @@ describe('an outbox', () => {
         partition: 1,
         key: text('k'),
         value: null,
-        timestampMs: 1_234_567_890_123,
         headers: [
           { key: 'h', value: text('v') },
           { key: 'none', value: null },
+          { key: 'odradek.created.ms', value: text('1234567890123') },
         ],
       },
       { partition: 1, key: null, value: new Uint8Array(0) },

@@ -3,6 +3,7 @@
  * decoders is asynchronous, for example because it validates against a schema.
  */
 import type { Message, Topic } from '@odradek/client';
+import { asCreated } from '@odradek/client/created-at';
 
 export interface EncodedRecord {
   readonly key: Uint8Array | null;
@@ -28,10 +29,9 @@ export function decode<K, V>(
     topic: topic.name,
     partition,
     offset,
-    timestampMs,
     key: decodedKey,
     value: decodedValue,
-    headers,
+    ...asCreated({ timestampMs, headers }),
   });
   const decodedKey = key === null ? null : topic.key.decode(key);
   const decodedValue = value === null ? null : topic.value.decode(value);

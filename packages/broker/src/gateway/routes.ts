@@ -4,6 +4,7 @@
  */
 import {
   ErrorCode,
+  type ApiVersionsRequest,
   type Body,
   type DescribeConfigsRequest,
   type ShareAcknowledgeRequest,
@@ -13,6 +14,7 @@ import {
   type metadataResponse,
 } from '@odradek/protocol';
 import { answerFetch } from '../handlers/01-fetch.ts';
+import { timeIfWanted } from '../handlers/18-api-versions.ts';
 import { describeResource } from '../handlers/32-describe-configs.ts';
 import { consumerGroupDescribe } from '../handlers/69-consumer-group-describe.ts';
 import { addressesOf } from '../handlers/addresses.ts';
@@ -202,7 +204,10 @@ export const ROUTES: Partial<Record<ServedApiName, Route>> = {
   SyncGroup: syncGroup,
   DescribeGroups: toGroups(['groups', 'groups']),
   ListGroups: toAll('groups'),
-  ApiVersions: ({ capabilities }, call) => capabilities.answer(call),
+  ApiVersions: ({ capabilities, services }, call) => ({
+    ...(capabilities.answer(call) as Fields),
+    ...timeIfWanted(call.request as unknown as ApiVersionsRequest, services.clock),
+  }),
   CreateTopics: toAny,
   DeleteTopics: toAny,
   DeleteRecords: toLeaders,

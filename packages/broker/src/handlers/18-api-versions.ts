@@ -1,6 +1,7 @@
 /**
  * ApiVersions: returns the APIs that this broker supports, with the range of versions for each.
  */
+import type { Clock } from '@odradek/ports';
 import {
   ErrorCode,
   apiVersionsRequest,
@@ -32,8 +33,17 @@ export const apiVersions = handler({
   response: apiVersionsResponse,
   versions: [0, 4],
   notes: 'Finalized features: group.version 1, share.version 1, transaction.version 2.',
-  handle: (broker, request, context) => describeVersions(broker.handlers, request, context),
+  handle: (broker, request, context) => ({
+    ...describeVersions(broker.handlers, request, context),
+    ...timeIfWanted(request, broker.clock),
+  }),
 });
+
+/** An outbox gives its records the server's time, because the clock of a device may be wrong (docs/outbox.md). */
+export const timeIfWanted = (
+  { wantsTime }: ApiVersionsRequest,
+  clock: Pick<Clock, 'wallTimeMs'>,
+): { readonly wallTimeMs?: number } => (wantsTime ? { wallTimeMs: clock.wallTimeMs() } : {});
 
 /** Describes the versions of these APIs. A gateway uses it with the APIs of its cluster. */
 export function describeVersions(

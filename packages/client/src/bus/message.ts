@@ -1,5 +1,6 @@
 /** A received record, with its key and value decoded. */
 import type { ConsumerRecord } from '../consumer/fetched.ts';
+import { asCreated } from '../created-at.ts';
 import { SchemaMismatch, asError } from '../errors.ts';
 import type { Topic } from './topic.ts';
 
@@ -9,10 +10,16 @@ export interface Message<K = unknown, V = unknown> {
   readonly partition: number;
   readonly offset: number;
   /**
-   * When the record was created, in milliseconds since 1970. With `message.timestamp.type=LogAppendTime`, this is the
-   * time when the broker appended the record.
+   * When the record was created, in milliseconds since 1970, by the clock of its writer. With
+   * `message.timestamp.type=LogAppendTime`, this is the time when the broker appended the record, unless the message
+   * has `sentAtMs`.
    */
   readonly timestampMs: number;
+  /**
+   * The server's time when an outbox sent the record. Retention and searches by time use it. It is absent unless the
+   * record has waited in the outbox, or the clock of its writer was wrong.
+   */
+  readonly sentAtMs?: number;
   /** Null for a record without a key. */
   readonly key: K | null;
   readonly value: V;
@@ -25,12 +32,12 @@ export async function decodeMessage<K, V>(
   topic: Topic<never, never, K, V>,
   record: ConsumerRecord,
 ): Promise<Message<K, V>> {
-  const { partition, offset, timestampMs, headers } = record;
+  const { partition, offset } = record;
   try {
     const key = record.key === null ? null : await topic.key.decode(record.key);
     const value =
       record.value === null ? (withoutValue(topic) as V) : await topic.value.decode(record.value);
-    return { topic: topic.name, partition, offset, timestampMs, key, value, headers };
+    return { topic: topic.name, partition, offset, key, value, ...asCreated(record) };
   } catch (cause) {
     throw new SchemaMismatch(
       `${topic.name}-${partition} at offset ${offset}: ${asError(cause).message}`,

@@ -15,7 +15,9 @@ import type { Fate } from './fates.ts';
 import { latestOf, readJournal, toJournalRecord } from './journal.ts';
 import type { JournalSource } from './journal.ts';
 import { EMPTY_LEDGER } from './ledger.ts';
-import type { Ledger, Notice } from './ledger.ts';
+import type { Ledger } from './ledger.ts';
+import { latestNotices } from './notice.ts';
+import type { Notice } from './notice.ts';
 import { OUTBOX_PARTITION, ensureOutboxTopics } from './topics.ts';
 import type { OutboxTopics } from './topics.ts';
 
@@ -49,7 +51,6 @@ interface Waiting {
   readonly timestampMs: number;
 }
 
-const NOTICES_MAX = 20;
 const RETRY_MS = 250;
 const LATEST = -1;
 const EARLIEST = -2;
@@ -233,7 +234,7 @@ export class Backlog {
     const journal = toJournalRecord(record);
     if (journal === undefined) return;
     this.#ledger = journal.ledger;
-    this.#notices = [...this.#notices, ...journal.notices].slice(-NOTICES_MAX);
+    this.#notices = latestNotices([...this.#notices, ...journal.notices]);
     for (const [local, fate] of fatesIn(journal)) this.#settled(local, fate);
     // The server has lost these records, so they are pending again. Their sizes are not known any more.
     for (const local of journal.ledger.again) {
@@ -262,7 +263,7 @@ export class Backlog {
           if (!this.#pending.has(local)) this.#fates.setEarlier(local, fate);
         this.#changed();
       }
-      this.#notices = [...notices, ...this.#notices].slice(-NOTICES_MAX);
+      this.#notices = latestNotices([...notices, ...this.#notices]);
       this.#changed();
     } catch {
       // These results stay unknown, like those that the journal no longer has.

@@ -5,24 +5,31 @@
 import { crc32cJs } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { BrokerError, ConnectionLost } from '../errors.ts';
-import type { ClientHost } from '../host.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
 import { Delivery } from './delivery.ts';
 import type { OutboxEntry } from './entry.ts';
 import type { Plan } from './ledger.ts';
-import type { FoundBatch, Outcome, Upstream } from './upstream.ts';
+import { markOf } from './own-batch.ts';
+import { ServerClock } from './server-clock.ts';
+import type { SearchResult } from './server-log.ts';
+import { UploadPace } from './upload-pace.ts';
+import type { Outcome } from './upstream.ts';
 
 const IDENTITY = { producerId: 7, producerEpoch: 0 };
+/** One that the sender has chosen at random. */
+const SEQUENCE = 700_000_004;
 const LOST = new ConnectionLost('cut');
 const UNKNOWN = new BrokerError(59, {});
 const NO_TOPIC = new BrokerError(3, {});
 
 /** A server that answers each attempt as the test specifies. */
-class ScriptedUpstream implements Pick<Upstream, 'produce' | 'find'> {
+class ScriptedUpstream {
+  readonly pace = new UploadPace();
   readonly outcomes: Outcome[];
-  readonly found: FoundBatch | 'absent' | 'gone';
+  readonly found: SearchResult;
   asked = 0;
 
-  constructor(outcomes: Outcome[], found: FoundBatch | 'absent' | 'gone' = 'absent') {
+  constructor(outcomes: Outcome[], found: SearchResult = 'absent') {
     this.outcomes = outcomes;
     this.found = found;
   }
@@ -31,7 +38,7 @@ class ScriptedUpstream implements Pick<Upstream, 'produce' | 'find'> {
     return Promise.resolve(batches.map(() => this.outcomes.shift()!));
   }
 
-  find(): Promise<FoundBatch | 'absent' | 'gone'> {
+  find(): Promise<SearchResult> {
     this.asked += 1;
     return Promise.resolve(this.found);
   }
@@ -40,7 +47,9 @@ class ScriptedUpstream implements Pick<Upstream, 'produce' | 'find'> {
 const plan: Plan = {
   end: 12,
   refused: [],
-  batches: [{ topic: 't', partition: 0, baseSequence: 4, locals: [10, 11], upstreamEnd: 100 }],
+  batches: [
+    { topic: 't', partition: 0, baseSequence: SEQUENCE, locals: [10, 11], upstreamEnd: 100 },
+  ],
 };
 const entries: readonly OutboxEntry[] = [10, 11].map((localOffset) => ({
   localOffset,
@@ -51,23 +60,33 @@ const entries: readonly OutboxEntry[] = [10, 11].map((localOffset) => ({
 }));
 
 function deliver(upstream: ScriptedUpstream, isUncertain = false) {
-  let nowMs = 0;
-  const host = {
-    crc32c: crc32cJs,
-    clock: { monotonicMs: () => nowMs },
-  } as unknown as ClientHost;
+  const clock = new ManualClock();
+  const awakeMs = clock.monotonicMs.bind(clock);
+  let sleptMs = 0;
+  clock.monotonicMs = () => awakeMs() - sleptMs;
   const delivery = new Delivery({
-    host,
-    upstream: upstream as unknown as Upstream,
+    host: { crc32c: crc32cJs, clock },
+    upstream,
+    log: upstream,
+    serverClock: new ServerClock(clock, () => Promise.resolve(undefined)),
     plan,
     identity: IDENTITY,
     entries,
     isUncertain,
   });
-  return { delivery, pass: (ms: number) => (nowMs += ms) };
+  const pass = (ms: number): void => clock.sleep(ms);
+  /** On some systems the monotonic clock stands still meanwhile. */
+  const sleep = (ms: number): void => {
+    pass(ms);
+    sleptMs += ms;
+  };
+  return { delivery, pass, sleep };
 }
 
-const sentAt = (baseOffset: number) => [{ topic: 't', partition: 0, baseOffset, locals: [10, 11] }];
+const mark = markOf({ ...IDENTITY, baseSequence: SEQUENCE });
+const sentAt = (baseOffset: number) => [
+  { topic: 't', partition: 0, baseOffset, locals: [10, 11], mark },
+];
 
 describe('a delivery', () => {
   it('repeats the same batch while the server knows its numbers, without a search', async () => {
@@ -101,6 +120,31 @@ describe('a delivery', () => {
     expect(delivery.results.sent).toEqual(sentAt(100));
   });
 
+  it('searches the log after the device has slept, although its monotonic clock stood still', async () => {
+    const upstream = new ScriptedUpstream([{ is: 'failed', error: LOST, isUncertain: true }], {
+      baseOffset: 100,
+      recordCount: 2,
+    });
+    const { delivery, sleep } = deliver(upstream);
+    await expect(delivery.attempt()).rejects.toBe(LOST);
+    sleep(2 * 86_400_000);
+    await delivery.attempt();
+    expect(delivery.results.sent).toEqual(sentAt(100));
+  });
+
+  it.each(['absent', 'unreadable'] as const)(
+    'does not believe an acknowledgement of an offset from before the plan (%s)',
+    async (found) => {
+      const { delivery } = deliver(new ScriptedUpstream([{ is: 'sent', baseOffset: 98 }], found));
+      await delivery.attempt();
+      expect(delivery.results).toMatchObject({
+        sent: [],
+        unsettled: [10, 11],
+        isIdentityLost: true,
+      });
+    },
+  );
+
   it('gives up its producer id when the server knows neither the producer nor the batch', async () => {
     const upstream = new ScriptedUpstream([{ is: 'unknownProducer', error: UNKNOWN }]);
     const { delivery } = deliver(upstream);
@@ -125,10 +169,13 @@ describe('a delivery', () => {
 
   it('adds a notice when the result can no longer be found out', async () => {
     const upstream = new ScriptedUpstream([{ is: 'unknownProducer', error: UNKNOWN }], 'gone');
-    const { delivery } = deliver(upstream);
+    const { delivery } = deliver(upstream, true);
     await delivery.attempt();
     expect(delivery.results.unsettled).toEqual([10, 11]);
     expect(delivery.notices[0]!.message).toContain('may be there twice');
+    expect(delivery.notices[0]!.resent).toEqual([
+      { topic: 't', partition: 0, first: 10, last: 11 },
+    ]);
   });
 
   it('leaves the entries of a deleted topic to the next plan', async () => {

@@ -1,46 +1,51 @@
 /**
  * Sends batches of records from an outbox (a local store of unsent records, docs/outbox.md) to the server. Each batch
  * is sent again until the server has accepted or refused it. The sequence numbers of a batch stay the same, so the
- * server recognises repeated batches.
+ * server recognises repeated batches. The timestamps are those of each attempt, which the server does not compare.
  */
+import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode, buildBatch } from '@odradek/protocol';
-import type { RecordInput } from '@odradek/protocol';
-import { BrokerError } from '../errors.ts';
+import { keyOf } from '../consumer/topic-partition.ts';
+import type { TopicPartition } from '../consumer/topic-partition.ts';
+import { BrokerError, ClientClosed, asError } from '../errors.ts';
 import type { ClientHost } from '../host.ts';
-import type { Identity } from '../producer/producer.machine.ts';
 import type { OutboxEntry } from './entry.ts';
-import type {
-  JournalEvent,
-  NoticeKind,
-  Plan,
-  PlannedBatch,
-  RefusedEntry,
-  SentBatch,
-} from './ledger.ts';
+import type { JournalEvent, Plan, PlannedBatch, RefusedEntry, SenderIdentity } from './ledger.ts';
+import { describeRanges } from './notice.ts';
+import type { NoticeKind, UndatedNotice } from './notice.ts';
+import { isDistinctive, markOf } from './own-batch.ts';
+import type { SentBatch } from './sent-history.ts';
+import { stamped } from './server-clock.ts';
+import type { ServerClock } from './server-clock.ts';
+import type { FoundBatch, Search, ServerLog, WantedBatch } from './server-log.ts';
+import { Stopwatch } from './stopwatch.ts';
 import type { Outcome, Upstream } from './upstream.ts';
 
 export interface DeliveryInput {
-  readonly host: ClientHost;
-  readonly upstream: Upstream;
+  readonly host: Pick<ClientHost, 'clock' | 'crc32c'>;
+  readonly upstream: Pick<Upstream, 'pace' | 'produce'>;
+  readonly log: Pick<ServerLog, 'find'>;
+  readonly serverClock: ServerClock;
   readonly plan: Plan;
-  readonly identity: Identity;
+  readonly identity: SenderIdentity;
   /** The entries of the plan, and perhaps others. */
   readonly entries: readonly OutboxEntry[];
   /** Whether an earlier run may have sent some of the batches. */
   readonly isUncertain: boolean;
+  readonly signal?: AbortSignalLike;
 }
 
 type Results = Omit<Extract<JournalEvent, { type: 'settled' }>, 'type'>;
 
 interface PendingBatch {
   readonly batch: PlannedBatch;
-  bytes: Uint8Array;
-  /** The server may have the batch, although no response has confirmed it. */
-  isUncertain: boolean;
-  /** Since when `isUncertain` is set. A server forgets producers after some time. */
-  uncertainSinceMs: number;
-  /** The batch has new timestamps that are not in the future. */
-  isRestamped: boolean;
+  readonly wanted: WantedBatch;
+  readonly sizeBytes: number;
+  readonly search: Search;
+  /** Set since the server may have the batch, although no response has confirmed it. 'long': since an earlier run. */
+  uncertain: Stopwatch | 'long' | undefined;
+  /** How often in a row the server has refused the timestamps. */
+  timeRefusals: number;
 }
 
 /**
@@ -48,194 +53,273 @@ interface PendingBatch {
  * shorter time, the log is searched instead.
  */
 const NUMBERS_TRUSTED_MS = 10 * 60_000;
+const TIME_REFUSALS_MAX = 2;
 
 export class Delivery {
-  readonly #host: ClientHost;
-  readonly #upstream: Upstream;
-  readonly #identity: Identity;
-  readonly #records: ReadonlyMap<number, RecordInput>;
-  #pending: readonly PendingBatch[];
+  readonly notices: UndatedNotice[] = [];
+  /** Whether the server has refused to begin with a sequence number other than 0. */
+  isFirstSequenceRefused = false;
+  readonly #input: DeliveryInput;
+  /** The batches without a result, by `partitionKey`. */
+  readonly #pending = new Map<string, PendingBatch>();
   readonly #sent: SentBatch[] = [];
   readonly #refused: RefusedEntry[] = [];
   readonly #unsettled: number[] = [];
   readonly #tooLarge: PlannedBatch[] = [];
   #isIdentityLost = false;
-  readonly notices: { readonly kind: NoticeKind; readonly message: string }[] = [];
+  /** The server's time at the last attempt. */
+  #sentAtMs: number | undefined;
+  /** Whether a batch was found in the log, where it may have been for any time. */
+  #hasOldBatch = false;
 
-  constructor({ host, upstream, plan, identity, entries, isUncertain }: DeliveryInput) {
-    this.#host = host;
-    this.#upstream = upstream;
-    this.#identity = identity;
-    this.#records = new Map(entries.map((entry) => [entry.localOffset, entry.record]));
-    this.#pending = plan.batches.map((batch) => ({
-      batch,
-      bytes: this.#bytesOf(batch),
-      isUncertain,
-      // It is not known how long ago an earlier run was.
-      uncertainSinceMs: Number.NEGATIVE_INFINITY,
-      isRestamped: false,
-    }));
+  constructor(input: DeliveryInput) {
+    this.#input = input;
+    const { producerId, producerEpoch } = input.identity;
+    const entries = new Map(input.entries.map((entry) => [entry.localOffset, entry]));
+    for (const batch of input.plan.batches) {
+      const own = batch.locals.map((local) => entries.get(local)!);
+      this.#pending.set(keyOf(batch), {
+        batch,
+        wanted: { ...batch, producerId, producerEpoch, records: own.map(({ record }) => record) },
+        sizeBytes: own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+        search: { offset: batch.upstreamEnd, hasGaps: false },
+        uncertain: input.isUncertain ? 'long' : undefined,
+        timeRefusals: 0,
+      });
+    }
   }
 
   get results(): Results {
+    const sentAtMs = this.#hasOldBatch ? undefined : this.#sentAtMs;
     return {
       sent: this.#sent,
       refused: this.#refused,
       unsettled: this.#unsettled,
       tooLarge: this.#tooLarge,
       isIdentityLost: this.#isIdentityLost,
+      ...(sentAtMs !== undefined && { sentAtMs }),
     };
   }
 
-  /** Resolves when every batch has a result. Otherwise rejects with the reason. */
-  async attempt(): Promise<void> {
-    await this.#lookUpOld();
-    const tried = this.#pending;
-    const outcomes = await this.#upstream.produce(
-      tried.map(({ batch: { topic, partition }, bytes }) => ({ topic, partition, bytes })),
-    );
-    let failure: Error | undefined;
-    const left: PendingBatch[] = [];
-    for (const [index, outcome] of outcomes.entries()) {
-      const pending = tried[index]!;
-      if (outcome.is === 'failed') {
-        failure = outcome.error;
-        if (outcome.isUncertain && !pending.isUncertain) {
-          pending.isUncertain = true;
-          pending.uncertainSinceMs = this.#host.clock.monotonicMs();
-        }
-        left.push(pending);
-      } else if (outcome.is === 'sent') {
-        this.#wasSent(pending, outcome.baseOffset);
-      } else {
-        try {
-          await this.#giveBack(pending, outcome);
-        } catch (error) {
-          failure = error as Error;
-          left.push(pending);
-        }
-      }
-    }
-    this.#pending = left;
-    if (failure !== undefined) throw failure;
-  }
-
-  /** Returns the batches without a result, so that they are planned again. */
-  abandon(): void {
-    for (const { batch } of this.#pending) this.#unsettled.push(...batch.locals);
-    this.#pending = [];
-  }
-
-  /** Searches the log for batches that were sent so long ago that the server may have forgotten their numbers. */
-  async #lookUpOld(): Promise<void> {
-    const nowMs = this.#host.clock.monotonicMs();
-    const left: PendingBatch[] = [];
-    for (const pending of this.#pending) {
-      const isOld = pending.isUncertain && nowMs - pending.uncertainSinceMs > NUMBERS_TRUSTED_MS;
-      if (isOld && (await this.#isThere(pending))) continue;
-      left.push(pending);
-      if (isOld) pending.isUncertain = false;
-    }
-    this.#pending = left;
-  }
-
-  /** Builds a batch. Records with a timestamp after `nowMs` get `nowMs` instead. */
-  #bytesOf({ locals, baseSequence }: PlannedBatch, nowMs = Number.POSITIVE_INFINITY): Uint8Array {
-    return buildBatch({
-      records: locals.map((local) => {
-        const record = this.#records.get(local)!;
-        return { ...record, timestampMs: Math.min(record.timestampMs, nowMs) };
-      }),
-      ...this.#identity,
-      baseSequence,
-      crc32c: this.#host.crc32c,
-    });
-  }
-
-  /** Whether a timestamp is in the future, because the clock was ahead when the record was appended. */
-  #isFromLater({ locals }: PlannedBatch, nowMs: number): boolean {
-    return locals.some((local) => this.#records.get(local)!.timestampMs > nowMs);
+  /** The partitions of the batches without a result. A search for a batch needs a log that reaches `endOffset`. */
+  get unfinished(): readonly (TopicPartition & { readonly endOffset: number })[] {
+    return [...this.#pending.values()].map(({ batch: { topic, partition }, search }) => ({
+      topic,
+      partition,
+      endOffset: search.offset,
+    }));
   }
 
   /**
-   * Handles a batch that the server has rejected. The server may have stored the batch earlier, although the response
-   * was lost. So the server's log is searched for the batch.
-   *
-   * If the log does not contain the batch, the error decides what happens to the records. They are given up, sent in
-   * smaller batches, or planned again.
+   * Resolves when every batch has a result, or when `isDoubted` returns true before a request. Otherwise rejects with
+   * the reason.
    */
-  async #giveBack(
-    pending: PendingBatch,
-    outcome: Exclude<Outcome, { readonly is: 'sent' | 'failed' }>,
-  ): Promise<void> {
-    const { batch } = pending;
-    if (outcome.is === 'refused' && outcome.errorName === 'INVALID_TIMESTAMP') {
-      const nowMs = this.#host.clock.wallTimeMs();
-      const mayHelp = this.#isFromLater(batch, nowMs) && !pending.isRestamped;
-      if (mayHelp) {
-        pending.bytes = this.#bytesOf(batch, nowMs);
-        pending.isRestamped = true;
-        const { topic, partition } = batch;
-        throw new BrokerError(ErrorCode.INVALID_TIMESTAMP, { topic, partition, retriable: true });
+  async attempt(isDoubted: () => boolean = () => false): Promise<void> {
+    await this.#lookUpOld();
+    while (this.#pending.size > 0) {
+      const nowMs = await this.#input.serverClock.nowMs();
+      if (this.#input.signal?.aborted === true) throw new ClientClosed('the sender is closed');
+      if (isDoubted()) return;
+      await this.#send(this.#nextRequest(), nowMs);
+    }
+  }
+
+  /** Returns the batches without a result, so that they are planned again for another cluster. */
+  abandon(): void {
+    for (const pending of this.#pending.values()) this.#planAgain(pending);
+  }
+
+  /**
+   * The logs of these partitions are not those for which the batches were planned. The records of a batch that its log
+   * lacks are planned again, behind those that the server has lost. After a failure, nothing has changed.
+   */
+  async withdraw(partitions: readonly TopicPartition[]): Promise<void> {
+    const withdrawn = partitions.flatMap((each) => this.#pending.get(keyOf(each)) ?? []);
+    const found: (FoundBatch | undefined)[] = [];
+    for (const pending of withdrawn)
+      found.push(pending.uncertain === undefined ? undefined : await this.#search(pending));
+    for (const [index, pending] of withdrawn.entries()) {
+      this.#isIdentityLost = true;
+      if (found[index] === undefined) this.#planAgain(pending);
+      else this.#wasSent(pending, found[index]);
+    }
+  }
+
+  /** The server does not have the partition (any more), so there is no log to search. */
+  missing({ topic, partition }: TopicPartition): void {
+    const pending = this.#pending.get(keyOf({ topic, partition }));
+    if (pending === undefined) return;
+    this.#noticeAbout(pending, 'topicMissing', `the server does not have ${topic}-${partition}`);
+    this.#planAgain(pending);
+  }
+
+  /** The link may have become slower since the plan was made, so a plan can need several requests. */
+  #nextRequest(): readonly PendingBatch[] {
+    let leftBytes = this.#input.upstream.pace.limits.requestBytes;
+    return [...this.#pending.values()].filter(
+      ({ sizeBytes }, at) => (leftBytes -= sizeBytes) >= 0 || at === 0,
+    );
+  }
+
+  async #send(tried: readonly PendingBatch[], nowMs: number): Promise<void> {
+    const { host, upstream } = this.#input;
+    this.#sentAtMs ??= nowMs;
+    const sinceSent = new Stopwatch(host.clock);
+    const outcomes = await upstream.produce(
+      tried.map(({ wanted: { topic, partition, records, ...numbers }, timeRefusals }) => ({
+        topic,
+        partition,
+        bytes: buildBatch({
+          records: records.map((record) => stamped(record, nowMs, timeRefusals > 0)),
+          producerId: numbers.producerId,
+          producerEpoch: numbers.producerEpoch,
+          baseSequence: numbers.baseSequence,
+          crc32c: host.crc32c,
+        }),
+      })),
+    );
+    let failure: Error | undefined;
+    for (const [index, outcome] of outcomes.entries()) {
+      const pending = tried[index]!;
+      if (outcome.is === 'sent' || (outcome.is === 'failed' && outcome.isUncertain))
+        pending.uncertain ??= sinceSent;
+      try {
+        await this.#handle(pending, outcome);
+      } catch (error) {
+        failure = asError(error);
       }
     }
-    const mayBeThere = pending.isUncertain || outcome.is === 'unknownProducer';
-    // A deleted topic has no log to search.
-    if (mayBeThere && outcome.is !== 'noTopic' && (await this.#isThere(pending))) return;
-    switch (outcome.is) {
-      case 'refused':
-        if (batch.locals.length > 1) {
-          // The records are sent again in smaller batches, to find out which one is refused.
-          this.#tooLarge.push(batch);
-          this.#unsettled.push(...batch.locals);
-          return;
-        }
-        this.#refused.push({
-          local: batch.locals[0]!,
-          errorName: outcome.errorName,
-          reason: outcome.reason,
-        });
-        return;
-      case 'tooLarge':
-        if (batch.locals.length === 1) {
-          const { errorName, message: reason } = outcome.error;
-          this.#refused.push({ local: batch.locals[0]!, errorName, reason });
-          return;
-        }
-        this.#tooLarge.push(batch);
-        break;
-      case 'unknownProducer':
-        this.#isIdentityLost = true;
+    if (failure !== undefined) throw failure;
+  }
+
+  /** Rejects if the batch must be sent again. */
+  async #handle(pending: PendingBatch, outcome: Outcome): Promise<void> {
+    if (outcome.is === 'failed') {
+      pending.timeRefusals = 0;
+      throw outcome.error;
+    }
+    if (outcome.is === 'sent') return this.#acknowledged(pending, outcome.baseOffset);
+    if (outcome.is === 'noTopic') return this.missing(pending.batch);
+    const isBadTime = outcome.is === 'refused' && outcome.errorName === 'INVALID_TIMESTAMP';
+    if (isBadTime && pending.timeRefusals++ < TIME_REFUSALS_MAX) {
+      this.#input.serverClock.refused(outcome.reason);
+      this.#sentAtMs = undefined;
+      const { topic, partition } = pending.batch;
+      throw new BrokerError(ErrorCode.INVALID_TIMESTAMP, { topic, partition, retriable: true });
+    }
+    // The server may have stored the batch earlier, although the response was lost.
+    const mayBeThere = pending.uncertain !== undefined || outcome.is === 'unknownProducer';
+    if (!mayBeThere || !(await this.#isThere(pending))) this.#rejected(pending, outcome);
+  }
+
+  /**
+   * The server gives the same answer for a batch that it has stored and for one that it takes for a repetition. If the
+   * earlier batch may be somebody else's, the log decides.
+   */
+  async #acknowledged(pending: PendingBatch, baseOffset: number): Promise<void> {
+    const { baseSequence, upstreamEnd, locals } = pending.batch;
+    const whole = { baseOffset, recordCount: locals.length };
+    const isNew = baseOffset >= upstreamEnd;
+    if (isNew && isDistinctive(baseSequence)) return this.#wasSent(pending, whole);
+    const search =
+      baseOffset < 0
+        ? pending.search
+        : { offset: baseOffset, hasGaps: false, untilOffset: baseOffset + 1 };
+    const found = await this.#input.log.find(pending.wanted, search);
+    if (typeof found === 'object') return this.#wasSent(pending, found);
+    if (found !== 'absent') {
+      const isLikely = isNew || (baseOffset < 0 && isDistinctive(baseSequence));
+      if (isLikely) return this.#wasSent(pending, whole);
+      this.#mayBeTwice(pending);
+    }
+    this.#isIdentityLost = true;
+    this.#planAgain(pending);
+  }
+
+  /** The log does not contain the batch. Its records are given up, sent in smaller batches, or planned again. */
+  #rejected(
+    pending: PendingBatch,
+    outcome: Extract<Outcome, { readonly is: 'refused' | 'tooLarge' | 'unknownProducer' }>,
+  ): void {
+    const { batch } = pending;
+    if (outcome.is === 'unknownProducer') {
+      this.#isIdentityLost = true;
+      const { firstSequence = 0 } = this.#input.identity;
+      if (firstSequence > 0 && batch.baseSequence === firstSequence)
+        this.isFirstSequenceRefused = true;
+      else
         this.notices.push({
           kind: 'producerExpired',
           message: `the server does not know the outbox's producer id any more (${outcome.error.errorName}): the outbox continues with another one`,
         });
-        break;
-      case 'noTopic':
-        this.notices.push({ kind: 'topicMissing', message: outcome.error.message });
+    } else if (batch.locals.length > 1) {
+      // Smaller batches fit, or show which record is refused.
+      this.#tooLarge.push(batch);
+    } else {
+      const { errorName, reason } =
+        outcome.is === 'refused'
+          ? outcome
+          : { errorName: outcome.error.errorName, reason: outcome.error.message };
+      this.#refused.push({ local: batch.locals[0]!, errorName, reason });
+      this.#pending.delete(keyOf(batch));
+      return;
     }
-    this.#unsettled.push(...batch.locals);
+    this.#planAgain(pending);
+  }
+
+  /** Searches the log for batches that were sent so long ago that the server may have forgotten their numbers. */
+  async #lookUpOld(): Promise<void> {
+    for (const pending of this.#pending.values()) {
+      const { uncertain } = pending;
+      const isOld = uncertain === 'long' || (uncertain?.elapsedMs ?? 0) > NUMBERS_TRUSTED_MS;
+      // A request may still be on its way, so a batch that was not found stays uncertain.
+      if (isOld && !(await this.#isThere(pending)))
+        pending.uncertain = new Stopwatch(this.#input.host.clock);
+    }
   }
 
   async #isThere(pending: PendingBatch): Promise<boolean> {
-    const { batch } = pending;
-    const { topic, partition, baseSequence, upstreamEnd, locals } = batch;
-    const found = await this.#upstream.find(batch, this.#identity, baseSequence, upstreamEnd);
-    if (found === 'gone')
-      this.notices.push({
-        kind: 'producerExpired',
-        message: `${topic}-${partition} now begins after offset ${upstreamEnd}, so it is not known whether ${locals.length} records had arrived: they were sent again, and may be there twice`,
-      });
-    if (typeof found === 'string') return false;
-    // The batch may have grown when it was planned again with the same number. Only the records that the log has were
-    // sent.
-    const { baseOffset, recordCount } = found;
-    this.#sent.push({ topic, partition, baseOffset, locals: locals.slice(0, recordCount) });
-    this.#unsettled.push(...locals.slice(recordCount));
-    return true;
+    const found = await this.#search(pending);
+    if (found !== undefined) this.#wasSent(pending, found);
+    return found !== undefined;
   }
 
-  #wasSent({ batch: { topic, partition, locals } }: PendingBatch, baseOffset: number): void {
-    this.#sent.push({ topic, partition, baseOffset, locals });
+  async #search(pending: PendingBatch): Promise<FoundBatch | undefined> {
+    const found = await this.#input.log.find(pending.wanted, pending.search);
+    if (typeof found === 'object') {
+      this.#hasOldBatch = true;
+      return found;
+    }
+    if (found !== 'absent' && pending.uncertain !== undefined) this.#mayBeTwice(pending);
+    pending.search.hasGaps = false;
+    return undefined;
+  }
+
+  /** The batch may have grown when it was planned again with the same number. Then only its first records were sent. */
+  #wasSent({ batch, wanted }: PendingBatch, { baseOffset, recordCount }: FoundBatch): void {
+    const { topic, partition, locals } = batch;
+    const mark = markOf(wanted);
+    this.#sent.push({ topic, partition, baseOffset, locals: locals.slice(0, recordCount), mark });
+    this.#unsettled.push(...locals.slice(recordCount));
+    this.#pending.delete(keyOf(batch));
+  }
+
+  #planAgain({ batch }: PendingBatch): void {
+    this.#unsettled.push(...batch.locals);
+    this.#pending.delete(keyOf(batch));
+  }
+
+  #mayBeTwice(pending: PendingBatch): void {
+    const reason =
+      'it is not known whether records had arrived, because that part of the log was deleted or may not be read, so they may be there twice';
+    this.#noticeAbout(pending, 'producerExpired', reason);
+  }
+
+  #noticeAbout({ batch }: PendingBatch, kind: NoticeKind, reason: string): void {
+    const { topic, partition, locals } = batch;
+    const resent = [{ topic, partition, first: locals[0]!, last: locals.at(-1)! }];
+    const message = `${reason}. The outbox sends these again: ${describeRanges(resent)}`;
+    if (!this.notices.some((notice) => notice.message === message))
+      this.notices.push({ kind, message, resent });
   }
 }

@@ -1,7 +1,7 @@
 export type { BacklogListener, BacklogSnapshot } from './backlog.ts';
 export type { OutboxEntry } from './entry.ts';
 export type { Fate } from './fates.ts';
-export type { Notice, NoticeKind } from './ledger.ts';
+export type { Notice, NoticeKind, RecordRange } from './notice.ts';
 export { Outbox, OutboxFull } from './outbox.ts';
 export type { AppendOptions, Appended, OutboxOptions } from './outbox.ts';
 export { OutboxSender } from './outbox-sender.ts';

@@ -11,9 +11,10 @@ import type { Producer } from '../producer/producer.ts';
 import { listOffsets } from '../list-offsets.ts';
 import { readTopic } from '../reader.ts';
 import type { ReadRecord } from '../read-options.ts';
-import { EMPTY_LEDGER } from './ledger.ts';
+import { EMPTY_LEDGER, upgraded } from './ledger.ts';
 import { pack, unpack } from './packed-offsets.ts';
-import type { JournalEvent, Ledger, Notice } from './ledger.ts';
+import type { JournalEvent, Ledger } from './ledger.ts';
+import type { Notice } from './notice.ts';
 import { OUTBOX_PARTITION } from './topics.ts';
 
 export interface JournalRecord {
@@ -131,7 +132,7 @@ export class Journal {
   async recover(): Promise<Ledger> {
     const { endOffset, latest } = await latestOf(this.#source);
     this.#expectedOffset = endOffset;
-    return latest?.ledger ?? EMPTY_LEDGER;
+    return upgraded(latest?.ledger ?? EMPTY_LEDGER);
   }
 
   /** Rejects with `SenderFenced` when another sender has written. */

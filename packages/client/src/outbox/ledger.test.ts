@@ -7,8 +7,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { OutboxEntry } from './entry.ts';
 import { EMPTY_LEDGER, heldFrom, replay } from './ledger.ts';
-import type { Ledger, PlannedBatch, RefusedEntry, SentBatch } from './ledger.ts';
+import type { Ledger, PlannedBatch, RefusedEntry } from './ledger.ts';
 import { planRound } from './plan.ts';
+import type { SentBatch } from './sent-history.ts';
 
 const LIMITS = { batchBytes: 50, requestBytes: 120, batchEntries: 4 };
 

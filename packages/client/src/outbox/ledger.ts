@@ -11,7 +11,11 @@
  *    the same sequence numbers, so the server recognises any that it has already stored (KIP-98).
  * 3. When every batch has a result, it writes the results to the journal (the event `settled`).
  */
+import { partitionKey } from '../consumer/topic-partition.ts';
+import type { TopicPartition } from '../consumer/topic-partition.ts';
 import type { Identity } from '../producer/producer.machine.ts';
+import { KEPT_ENTRIES_MAX, sentByPartition, withSent, without } from './sent-history.ts';
+import type { SentBatch, SentHistory } from './sent-history.ts';
 
 export interface PlannedBatch {
   readonly topic: string;
@@ -31,12 +35,9 @@ export interface Plan {
   readonly refused: readonly RefusedEntry[];
 }
 
-/** A batch that the server has. Entry n is at offset `baseOffset` + n. */
-export interface SentBatch {
-  readonly topic: string;
-  readonly partition: number;
-  readonly baseOffset: number;
-  readonly locals: readonly number[];
+export interface SenderIdentity extends Identity {
+  /** The first sequence number in each partition (own-batch.ts). Earlier versions do not write it, and begin at 0. */
+  readonly firstSequence?: number;
 }
 
 export interface RefusedEntry {
@@ -54,6 +55,8 @@ interface KnownPartition {
   readonly endOffset: number;
   /** The largest number of entries in a batch, after the server has rejected a larger one. */
   readonly batchMax?: number;
+  /** The server's time when the last batch was sent, if it is known. */
+  readonly sentAtMs?: number;
 }
 
 interface KnownTopic {
@@ -61,39 +64,17 @@ interface KnownTopic {
   readonly partitions: Readonly<Record<number, KnownPartition>>;
 }
 
-export interface Ledger {
+export interface Ledger extends SentHistory {
   /** All entries below this local offset have a result, except for those in `again`. */
   readonly position: number;
   /** Entries below the position that must be sent first: local offsets, rising. */
   readonly again: readonly number[];
   readonly clusterId: string | null;
-  readonly identity: Identity | null;
+  readonly identity: SenderIdentity | null;
   readonly topics: Readonly<Record<string, KnownTopic>>;
   readonly plan: Plan | null;
-  /** The last sent batches, oldest first. They are sent again if the server was restored from a backup. */
-  readonly kept: readonly SentBatch[];
   readonly sentCount: number;
   readonly refusedCount: number;
-}
-
-/** What a notice is about, see docs/outbox.md. */
-export type NoticeKind =
-  | 'producerExpired'
-  | 'serverWentBack'
-  | 'topicRecreated'
-  | 'clusterChanged'
-  | 'topicMissing'
-  | 'storageCleared';
-
-/**
- * An unusual event that the outbox reports, for example that a topic on the server was deleted and created again. If
- * `kind` is 'storageCleared', the storage of the local broker was cleared, and unsent records may be lost. No other
- * kind means such a loss.
- */
-export interface Notice {
-  readonly kind: NoticeKind;
-  readonly message: string;
-  readonly atMs: number;
 }
 
 export type JournalEvent =
@@ -108,21 +89,26 @@ export type JournalEvent =
       readonly tooLarge: readonly PlannedBatch[];
       /** The server does not know the producer id any more. The next plan needs another one. */
       readonly isIdentityLost: boolean;
+      /** The server's time when the batches were sent, if it is known. */
+      readonly sentAtMs?: number;
     }
-  | { readonly type: 'identity.taken'; readonly identity: Identity }
+  | { readonly type: 'identity.taken'; readonly identity: SenderIdentity }
   /** The application has accepted that the server belongs to another cluster now. */
   | { readonly type: 'cluster.changed'; readonly clusterId: string }
   | { readonly type: 'topic.seen'; readonly topic: string; readonly topicId: string }
+  /** The server does not have the topic any more. The application was told which records it had. */
+  | { readonly type: 'topic.missing'; readonly topic: string }
   | {
-      /** The server's log ends before records that the server had acknowledged. */
+      /** The server's log lacks records that the server had acknowledged. */
       readonly type: 'server.wentBack';
       readonly topic: string;
       readonly partition: number;
+      /** The kept batches that end after this offset are lost, and are sent again. */
       readonly endOffset: number;
+      /** The batches from this offset on may be lost too. They are forgotten. */
+      readonly doubtedFrom?: number;
     };
 
-/** About how many sent entries are kept. */
-const KEPT_ENTRIES_MAX = 1000;
 const SEQUENCES = 2 ** 31;
 
 export const EMPTY_LEDGER: Ledger = {
@@ -148,11 +134,14 @@ export function replay(ledger: Ledger, event: JournalEvent): Ledger {
     case 'settled':
       return settled(ledger, event);
     case 'identity.taken':
-      // The sequence numbers of a new producer id start at 0 in each partition.
+      // The sequence numbers of a new producer id start again in each partition.
       return {
         ...ledger,
         identity: event.identity,
-        topics: mapPartitions(ledger.topics, (known) => ({ ...known, nextSequence: 0 })),
+        topics: mapPartitions(ledger.topics, (known) => ({
+          ...known,
+          nextSequence: event.identity.firstSequence ?? 0,
+        })),
       };
     case 'cluster.changed':
       // In the new cluster, the producer id may belong to another producer, whose batches would pass for these.
@@ -167,8 +156,10 @@ export function replay(ledger: Ledger, event: JournalEvent): Ledger {
               ...ledger.topics,
               [event.topic]: { topicId: event.topicId, partitions: {} },
             },
-            kept: ledger.kept.filter(({ topic }) => topic !== event.topic),
+            ...without(ledger, ({ topic }) => topic === event.topic),
           };
+    case 'topic.missing':
+      return { ...ledger, ...without(ledger, ({ topic }) => topic === event.topic) };
     case 'server.wentBack':
       return wentBack(ledger, event);
   }
@@ -192,6 +183,7 @@ function settled(
     unsettled,
     tooLarge,
     isIdentityLost,
+    sentAtMs,
   }: Extract<JournalEvent, { type: 'settled' }>,
 ): Ledger {
   const { plan } = ledger;
@@ -210,10 +202,12 @@ function settled(
       nextSequence: ((batch?.baseSequence ?? 0) + locals.length) % SEQUENCES,
       endOffset: baseOffset < 0 ? endOffset : Math.max(endOffset, baseOffset + locals.length),
       ...(grown !== undefined && grown < KEPT_ENTRIES_MAX && { batchMax: grown }),
+      ...(sentAtMs !== undefined && { sentAtMs }),
     });
   }
   for (const { topic, partition, baseSequence, locals } of tooLarge) {
     topics = withPartition(topics, topic, partition, {
+      ...topics[topic]?.partitions[partition],
       nextSequence: baseSequence,
       endOffset: topics[topic]?.partitions[partition]?.endOffset ?? 0,
       batchMax: Math.max(1, locals.length >> 1),
@@ -226,7 +220,7 @@ function settled(
     identity: isIdentityLost ? null : ledger.identity,
     position: Math.max(ledger.position, plan.end),
     again: [...new Set(again)].sort((a, b) => a - b),
-    kept: newest([...ledger.kept, ...sent]),
+    ...withSent(ledger, sent),
     sentCount: ledger.sentCount + sent.reduce((sum, { locals }) => sum + locals.length, 0),
     refusedCount: ledger.refusedCount + refused.length,
   };
@@ -234,31 +228,46 @@ function settled(
 
 function wentBack(
   ledger: Ledger,
-  { topic, partition, endOffset }: Extract<JournalEvent, { type: 'server.wentBack' }>,
+  event: Extract<JournalEvent, { type: 'server.wentBack' }>,
 ): Ledger {
-  const isAffected = (batch: SentBatch): boolean =>
-    batch.topic === topic &&
-    batch.partition === partition &&
-    batch.baseOffset + batch.locals.length > endOffset;
+  const { topic, partition, endOffset } = event;
+  const heldTo = Math.min(endOffset, event.doubtedFrom ?? endOffset);
+  const isHere = (sent: TopicPartition): boolean =>
+    sent.topic === topic && sent.partition === partition;
   const lost = ledger.kept
-    .filter(isAffected)
+    .filter((batch) => isHere(batch) && batch.baseOffset + batch.locals.length > endOffset)
     .flatMap(({ baseOffset, locals }) => locals.slice(Math.max(0, endOffset - baseOffset)));
   return {
     ...ledger,
+    ...without(ledger, (sent) => isHere(sent) && sent.baseOffset + sent.count > heldTo),
     again: [...new Set([...ledger.again, ...lost])].sort((a, b) => a - b),
-    kept: ledger.kept.filter((batch) => !isAffected(batch)),
     sentCount: ledger.sentCount - lost.length,
     // The server's memory of sequence numbers is as old as its log, so a new producer id is needed.
     identity: null,
-    topics: withPartition(ledger.topics, topic, partition, { nextSequence: 0, endOffset }),
+    topics: withPartition(ledger.topics, topic, partition, { nextSequence: 0, endOffset: heldTo }),
   };
 }
 
-function newest(kept: readonly SentBatch[]): readonly SentBatch[] {
-  let count = 0;
-  let first = kept.length;
-  while (first > 0 && count < KEPT_ENTRIES_MAX) count += kept[--first]!.locals.length;
-  return kept.slice(first);
+/**
+ * A ledger of an earlier version knows of the batches before the kept ones only that they exist. Each partition gets
+ * one span for them, which ends where its kept batches begin.
+ */
+export function upgraded(ledger: Ledger): Ledger {
+  const keptCount = ledger.kept.reduce((sum, { locals }) => sum + locals.length, 0);
+  if (ledger.older !== undefined || ledger.sentCount <= keptCount) return ledger;
+  const kept = sentByPartition(ledger);
+  const older = Object.entries(ledger.topics).flatMap(([topic, { partitions }]) =>
+    Object.entries(partitions).flatMap(([index, { endOffset }]) => {
+      const partition = Number(index);
+      const next = kept.get(partitionKey(topic, partition))?.[0];
+      const last = (next?.first ?? ledger.position) - 1;
+      const baseOffset = (next?.baseOffset ?? endOffset) - 1;
+      return baseOffset < 0 || last < 0
+        ? []
+        : { topic, partition, first: 0, last, baseOffset, count: 1 };
+    }),
+  );
+  return { ...ledger, older };
 }
 
 type Topics = Ledger['topics'];

@@ -6,6 +6,8 @@
  * 1. It writes a plan to its journal. The plan groups the records into batches (planner.ts).
  * 2. It sends the planned batches to the server.
  * 3. It writes the results to its journal.
+ *
+ * When nothing is left to send, it checks whether the server still has what was sent (sent-check.ts).
  */
 import { assign, fromPromise, setup } from 'xstate';
 
@@ -20,6 +22,8 @@ export interface OutboxSenderContext {
 export type OutboxSenderEvent =
   /** The network is back, as far as the host knows: the next attempt can start. */
   | { readonly type: 'upstream.reachable' }
+  /** The server may have been replaced, so what was sent must be checked again. */
+  | { readonly type: 'upstream.doubted' }
   /** A person has looked at the reason of the stall. */
   | { readonly type: 'resume.requested' }
   | { readonly type: 'close.requested' };
@@ -37,6 +41,7 @@ export const outboxSenderMachine = setup({
     isDelivering: ({ context }) => context.step === 'delivering',
     isSettling: ({ context }) => context.step === 'settling',
     hasPlan: (_, { hasPlan }: { hasPlan: boolean }) => hasPlan,
+    isCheckDue: (): boolean => false,
     /** Whether a person must solve the error, because waiting does not help. */
     needsIntervention: (_, _params: { error: unknown }): boolean => false,
   },
@@ -57,6 +62,7 @@ export const outboxSenderMachine = setup({
     makePlan: fromPromise<boolean>(notProvided),
     deliver: fromPromise<void>(notProvided),
     settle: fromPromise<void>(notProvided),
+    checkSent: fromPromise<void>(notProvided),
   },
 }).createMachine({
   id: 'outboxSender',
@@ -88,9 +94,49 @@ export const outboxSenderMachine = setup({
     },
     /** No record is left to send. The sender waits for the application to add a record to the outbox. */
     empty: {
+      on: { 'upstream.doubted': { guard: 'isCheckDue', target: 'checking' } },
       invoke: {
         src: 'awaitEntry',
         onDone: 'draining.planning',
+        onError: {
+          target: 'failed',
+          actions: { type: 'noteFailure', params: ({ event }) => ({ error: event.error }) },
+        },
+      },
+    },
+    /**
+     * No record is left to send. The sender reads the server's log to see whether it still has what was sent to some
+     * partitions. It does so after its start, and after the connection was lost. Records that the server has lost are
+     * pending again afterwards.
+     */
+    checking: {
+      invoke: {
+        src: 'checkSent',
+        onDone: { target: 'draining.planning', actions: 'clearFailures' },
+        onError: [
+          {
+            guard: { type: 'needsIntervention', params: ({ event }) => ({ error: event.error }) },
+            target: 'stalled',
+            actions: { type: 'noteFailure', params: ({ event }) => ({ error: event.error }) },
+          },
+          {
+            target: 'unchecked',
+            actions: { type: 'noteFailure', params: ({ event }) => ({ error: event.error }) },
+          },
+        ],
+      },
+    },
+    /**
+     * No record is left to send, and the server could not be reached for the check. The sender tries again after a
+     * growing backoff, or as soon as the application reports that the network is back. A new record does not wait for
+     * the backoff.
+     */
+    unchecked: {
+      after: { retryBackoff: 'checking' },
+      on: { 'upstream.reachable': 'checking' },
+      invoke: {
+        src: 'awaitEntry',
+        onDone: { target: 'draining.planning', actions: 'clearFailures' },
         onError: {
           target: 'failed',
           actions: { type: 'noteFailure', params: ({ event }) => ({ error: event.error }) },
@@ -116,6 +162,7 @@ export const outboxSenderMachine = setup({
                 target: 'delivering',
                 actions: 'clearFailures',
               },
+              { guard: 'isCheckDue', target: '#outboxSender.checking', actions: 'clearFailures' },
               { target: '#outboxSender.empty', actions: 'clearFailures' },
             ],
             onError: {
@@ -187,8 +234,8 @@ export const outboxSenderMachine = setup({
      */
     stalled: { on: { 'resume.requested': 'resuming' } },
     /**
-     * After a failure, the sender returns to the step that failed. If the failure happened in `empty`, while the sender
-     * was waiting for new records, it goes to `draining.planning` instead. The sender leaves this state at once.
+     * After a failure, the sender returns to the step that failed. If the failure happened while no record was
+     * left to send, it goes to `draining.planning` instead. The sender leaves this state at once.
      */
     resuming: {
       always: [

@@ -18,10 +18,15 @@ import { toEntry } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';
 import { Journal } from './journal.ts';
 import { EMPTY_LEDGER, heldFrom, replay } from './ledger.ts';
-import type { JournalEvent, Ledger, Notice } from './ledger.ts';
+import type { JournalEvent, Ledger } from './ledger.ts';
+import type { UndatedNotice } from './notice.ts';
 import { outboxSenderMachine } from './outbox-sender.machine.ts';
 import { Planner } from './planner.ts';
 import { toLetter } from './refused.ts';
+import { SentCheck, noticeOfLosses } from './sent-check.ts';
+import type { Loss } from './sent-check.ts';
+import { ServerClock } from './server-clock.ts';
+import { ServerLog } from './server-log.ts';
 import { OUTBOX_PARTITION, ensureOutboxTopics, outboxTopics } from './topics.ts';
 import type { OutboxTopics } from './topics.ts';
 import { Upstream } from './upstream.ts';
@@ -64,7 +69,12 @@ export const needsIntervention = (error: unknown): boolean =>
 
 const MISSING_TOPIC_MS = 60_000;
 const RETRY: RetryPolicy = { timeoutMs: 0, backoffMs: 500, backoffMaxMs: 30_000 };
-const LIMITS = { batchBytes: 128 * 1024, requestBytes: 768 * 1024, batchEntries: 1000 };
+const CHECKED_AT_ONCE = 16;
+/**
+ * Servers and proxies close idle connections, and each check opens a new one. So an idle sender stops checking after
+ * this many lost connections in a row at which the server could be reached again at once.
+ */
+const IDLE_CHECKS_MAX = 3;
 /** How many entries are read for one plan. */
 const ROUND_ENTRIES_MAX = 4000;
 /** Sent entries are deleted from the local broker when there are this many. */
@@ -87,25 +97,39 @@ export class OutboxSender {
   readonly topics: OutboxTopics;
   readonly #local: Cluster;
   readonly #upstream: Upstream;
+  readonly #log: ServerLog;
+  readonly #serverClock: ServerClock;
+  readonly #sentCheck: SentCheck;
   readonly #planner: Planner;
+  readonly #unwatch: () => void;
   readonly #abort = new AbortSource();
   readonly #producer: Producer;
   readonly #connectionName: string;
   readonly #journal: Journal;
   #ledger: Ledger = EMPTY_LEDGER;
   #delivery: Delivery | undefined;
-  /** The server may have been replaced since the plan was made. */
-  #isPlanOld = true;
+  /** What the server has lost since the current plan was made. The journal gets it together with the plan's results. */
+  #losses: Loss[] = [];
+  #nextEntry: Promise<void> | undefined;
+  #idleChecksLeft = IDLE_CHECKS_MAX;
   #trimmedTo = 0;
 
   constructor(local: Cluster, upstream: Cluster, options: OutboxSenderOptions = {}) {
     this.topics = outboxTopics(options.name);
     this.#local = local;
     this.#upstream = new Upstream(upstream);
-    this.#planner = new Planner(local.host, this.#upstream, {
+    this.#log = new ServerLog(upstream);
+    this.#serverClock = new ServerClock(local.host.clock, () => this.#upstream.timeMs());
+    this.#sentCheck = new SentCheck({
+      clock: local.host.clock,
+      log: this.#log,
+      serverTimeMs: () => this.#serverClock.nowMs(),
+      readOwn: async (locals) => (await this.#readThese(new Set(locals))).map((it) => it.record),
+    });
+    const server = { upstream: this.#upstream, log: this.#log, sentCheck: this.#sentCheck };
+    this.#planner = new Planner(local.host, server, {
       mayCreateTopics: options.mayCreateTopics ?? false,
       missingTopicMs: options.missingTopicMs ?? MISSING_TOPIC_MS,
-      limits: LIMITS,
       onTopicFound: options.onTopicFound ?? (() => {}),
     });
     this.#producer = new Producer(local);
@@ -120,20 +144,30 @@ export class OutboxSender {
       delays: {
         retryBackoff: ({ context }) => backoffMs(local.host, policy, context.failures - 1),
       },
-      guards: { needsIntervention: (_, { error }) => needsIntervention(error) },
+      guards: {
+        needsIntervention: (_, { error }) => needsIntervention(error),
+        isCheckDue: () => this.#sentCheck.due(this.#ledger).length > 0,
+      },
       actors: {
         recover: fromPromise(() => this.#recover()),
         awaitEntry: fromPromise(() => this.#awaitEntry()),
-        makePlan: fromPromise(() => this.#makePlan()),
-        deliver: fromPromise(() => this.#deliver()),
+        makePlan: fromPromise(() => this.#withServer(() => this.#makePlan())),
+        deliver: fromPromise(() => this.#withServer(() => this.#deliver())),
         settle: fromPromise(() => this.#settle()),
+        checkSent: fromPromise(() => this.#withServer(() => this.#checkSent())),
       },
     });
     this.actor = createActor(logic, { clock: local.host.clock }).start();
+    this.#unwatch = this.#watchConnection(upstream);
   }
 
-  /** Reports that the network is back. The sender then starts its next attempt at once. */
+  /**
+   * Reports that the network is back. The sender then starts its next attempt at once, and checks whether the server
+   * still has what was sent.
+   */
   reachable(): void {
+    this.#idleChecksLeft = IDLE_CHECKS_MAX;
+    this.#doubtServer();
     this.#sendEvent({ type: 'upstream.reachable' });
   }
 
@@ -150,6 +184,7 @@ export class OutboxSender {
   /** Stops sending. The remaining records stay in the outbox. */
   async close(): Promise<void> {
     this.#sendEvent({ type: 'close.requested' });
+    this.#unwatch();
     this.#abort.abort(new Error('the outbox was closed'));
     this.#local.closeLane(this.#connectionName);
     await this.#producer.close();
@@ -164,30 +199,25 @@ export class OutboxSender {
     await ensureOutboxTopics(this.#local, this.topics);
     this.#ledger = await this.#journal.recover();
     this.#trimmedTo = heldFrom(this.#ledger);
-    const { plan, identity } = this.#ledger;
+    const { plan } = this.#ledger;
     if (plan === null) return false;
-    this.#isPlanOld = true;
     // It is not known which batches of the plan were sent.
     const locals = new Set(plan.batches.flatMap((batch) => batch.locals));
-    const entries = locals.size === 0 ? [] : await this.#readThese(locals);
-    this.#delivery = new Delivery({
-      host: this.#local.host,
-      upstream: this.#upstream,
-      plan,
-      identity: identity!,
-      entries,
-      isUncertain: true,
-    });
+    this.#beginDelivery(locals.size === 0 ? [] : await this.#readThese(locals), true);
     return true;
   }
 
-  async #awaitEntry(): Promise<void> {
-    const { position, again } = this.#ledger;
-    if (again.length > 0) return;
-    const { entries: topic } = this.topics;
+  /** The state machine may stop waiting and begin again. The read goes on meanwhile. */
+  #awaitEntry(): Promise<void> {
+    if (this.#ledger.again.length > 0) return Promise.resolve();
+    this.#nextEntry ??= this.#readNextEntry().finally(() => (this.#nextEntry = undefined));
+    return this.#nextEntry;
+  }
+
+  async #readNextEntry(): Promise<void> {
     const options = {
-      topic,
-      from: { offset: position },
+      topic: this.topics.entries,
+      from: { offset: this.#ledger.position },
       signal: this.#abort,
       lane: this.#connectionName,
     };
@@ -197,33 +227,91 @@ export class OutboxSender {
   async #makePlan(): Promise<boolean> {
     for (;;) {
       const entries = await this.#nextEntries();
-      if (entries.length === 0) return false;
+      if (entries.length === 0) {
+        this.#sentCheck.paused();
+        return false;
+      }
+      this.#sentCheck.noticePause();
       const { events, notices, hasPlan } = await this.#planner.plan(this.#ledger, entries);
       await this.#write(events, notices);
       if (!hasPlan) continue;
-      this.#isPlanOld = false;
-      this.#delivery = new Delivery({
-        host: this.#local.host,
-        upstream: this.#upstream,
-        plan: this.#ledger.plan!,
-        identity: this.#ledger.identity!,
-        entries,
-        isUncertain: false,
-      });
+      this.#beginDelivery(entries, false);
       return true;
     }
   }
 
+  #beginDelivery(entries: readonly OutboxEntry[], isUncertain: boolean): void {
+    this.#losses = [];
+    this.#idleChecksLeft = IDLE_CHECKS_MAX;
+    this.#delivery = new Delivery({
+      host: this.#local.host,
+      upstream: this.#upstream,
+      log: this.#log,
+      serverClock: this.#serverClock,
+      plan: this.#ledger.plan!,
+      identity: this.#ledger.identity!,
+      entries,
+      isUncertain,
+      signal: this.#abort,
+    });
+  }
+
   async #deliver(): Promise<void> {
     const delivery = this.#delivery!;
-    if (this.#isPlanOld && (await this.#planner.isPlanObsolete(this.#ledger)))
-      return delivery.abandon();
-    this.#isPlanOld = true;
-    await delivery.attempt();
+    while (delivery.unfinished.length > 0) {
+      this.#sentCheck.noticePause();
+      // A request opens a lost connection again by itself, perhaps to a server that was restored meanwhile.
+      const isDoubted = this.#sentCheck.watch();
+      if (!delivery.unfinished.every((each) => this.#sentCheck.isFresh(each)))
+        this.#losses.push(...(await this.#planner.revise(this.#ledger, delivery)));
+      await delivery.attempt(isDoubted);
+    }
+    this.#sentCheck.answered();
+    this.#planner.mustStartAtZero ||= delivery.isFirstSequenceRefused;
+    if (delivery.results.isIdentityLost) this.#sentCheck.doubt();
+  }
+
+  /** Checks only a few partitions, so that a new record does not wait for all of them. */
+  async #checkSent(): Promise<void> {
+    const partitions = this.#sentCheck.due(this.#ledger).slice(0, CHECKED_AT_ONCE);
+    if (partitions.length === 0) return;
+    const { events, notices } = await this.#planner.check(this.#ledger, partitions);
+    await this.#write(events, notices);
+  }
+
+  /** A step that uses the server. After its failure, the server that answers may be a restored one. */
+  async #withServer<T>(step: () => Promise<T>): Promise<T> {
+    try {
+      return await step();
+    } catch (error) {
+      this.#idleChecksLeft = IDLE_CHECKS_MAX;
+      this.#sentCheck.doubt();
+      throw error;
+    }
+  }
+
+  /** Returns a function that ends the watch. */
+  #watchConnection(upstream: Cluster): () => void {
+    const { status } = upstream;
+    let isConnected = status.getSnapshot().value === 'connected';
+    return status.subscribe(() => {
+      const wasConnected = isConnected;
+      isConnected = status.getSnapshot().value === 'connected';
+      if (!wasConnected || isConnected || upstream.isClosed) return;
+      if (this.#idleChecksLeft-- > 0) this.#doubtServer();
+      else this.#sentCheck.paused();
+    });
+  }
+
+  #doubtServer(): void {
+    this.#sentCheck.doubt();
+    this.#sendEvent({ type: 'upstream.doubted' });
   }
 
   async #settle(): Promise<void> {
-    const { results, notices } = this.#delivery!;
+    // The step is repeated if only the trimming has failed.
+    if (this.#delivery === undefined) return this.#trim();
+    const { results, notices } = this.#delivery;
     const refused = [...this.#ledger.plan!.refused, ...results.refused];
     if (refused.length > 0) {
       // Refused entries are stored before they leave the outbox. After a crash they are stored again with the same key.
@@ -234,21 +322,24 @@ export class OutboxSender {
           toLetter(
             fate,
             entries.find(({ localOffset }) => localOffset === fate.local)!,
+            this.#local.host.clock.wallTimeMs(),
           ),
         ),
       );
     }
     await this.#write(
-      [{ type: 'settled', ...results, refused }],
-      notices.map(({ kind, message }) => this.#planner.notice(kind, message)),
+      [...this.#losses.map(({ event }) => event), { type: 'settled', ...results, refused }],
+      [...noticeOfLosses(this.#losses), ...notices],
     );
     this.#delivery = undefined;
     await this.#trim();
   }
 
-  async #write(events: readonly JournalEvent[], notices: readonly Notice[]): Promise<void> {
+  async #write(events: readonly JournalEvent[], undated: readonly UndatedNotice[]): Promise<void> {
     if (events.length === 0) return;
     const ledger = events.reduce(replay, this.#ledger);
+    const atMs = this.#local.host.clock.wallTimeMs();
+    const notices = undated.map((notice) => ({ ...notice, atMs }));
     await this.#journal.write({ events, notices, ledger });
     this.#ledger = ledger;
   }
@@ -263,6 +354,7 @@ export class OutboxSender {
       until: { at: 'latest' },
       signal: this.#abort,
     });
+    const { requestBytes } = this.#upstream.pace.limits;
     let bytes = 0;
     for await (const some of records) {
       for (const record of some) {
@@ -270,7 +362,7 @@ export class OutboxSender {
         entries.push(entry);
         bytes += entry.sizeBytes;
       }
-      if (entries.length >= ROUND_ENTRIES_MAX || bytes >= LIMITS.requestBytes) break;
+      if (entries.length >= ROUND_ENTRIES_MAX || bytes >= requestBytes) break;
     }
     return entries.slice(0, Math.max(first.length, ROUND_ENTRIES_MAX));
   }

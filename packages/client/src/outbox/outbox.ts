@@ -243,7 +243,8 @@ export class Outbox {
       key: record.key ?? null,
       value: record.value ?? null,
       headers: record.headers ?? [],
-      timestampMs: record.timestampMs,
+      // The local broker refuses timestamps from the future, which a record has after the clock was set back.
+      timestampMs: Math.min(record.timestampMs, this.#local.host.clock.wallTimeMs()),
       ...(partition !== undefined && { partition }),
     };
     const appended = await this.append(topic, again, settings);

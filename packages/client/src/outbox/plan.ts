@@ -73,7 +73,8 @@ export function planRound(
     topic,
     partition,
     locals,
-    baseSequence: partitionOf(ledger, topic, partition)?.nextSequence ?? 0,
+    baseSequence:
+      partitionOf(ledger, topic, partition)?.nextSequence ?? ledger.identity?.firstSequence ?? 0,
     upstreamEnd: 0,
   }));
   return { end, batches, refused };

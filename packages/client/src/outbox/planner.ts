@@ -9,26 +9,42 @@ import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { BrokerError, ClientError, isRetriable } from '../errors.ts';
 import type { ClientHost } from '../host.ts';
+import type { Delivery } from './delivery.ts';
 import type { OutboxEntry } from './entry.ts';
-import { partitionOf, replay } from './ledger.ts';
-import type { JournalEvent, Ledger, Notice, NoticeKind } from './ledger.ts';
+import { replay } from './ledger.ts';
+import type { JournalEvent, Ledger } from './ledger.ts';
+import { describeRanges } from './notice.ts';
+import type { NoticeKind, UndatedNotice } from './notice.ts';
+import { randomFirstSequence } from './own-batch.ts';
 import { planRound } from './plan.ts';
-import type { Destination, PlanLimits } from './plan.ts';
-import type { TopicSeen, Upstream } from './upstream.ts';
+import type { Destination } from './plan.ts';
+import { noticeOfLosses } from './sent-check.ts';
+import type { Loss, SentCheck } from './sent-check.ts';
+import { rangesOfTopic } from './sent-history.ts';
+import type { ServerLog } from './server-log.ts';
+import type { Survey, TopicSeen, Upstream } from './upstream.ts';
+
+export interface PlannerServer {
+  readonly upstream: Upstream;
+  readonly log: ServerLog;
+  readonly sentCheck: SentCheck;
+}
 
 export interface PlannerOptions {
   readonly mayCreateTopics: boolean;
   /** How long a topic may be missing before its entries are refused. */
   readonly missingTopicMs: number;
-  readonly limits: PlanLimits;
   /** Called for a topic to which nothing was sent yet. */
   readonly onTopicFound: (topic: string) => void;
 }
 
-export interface Round {
+export interface Findings {
   /** The planner's decisions. The sender writes them to its journal, a local topic. */
-  readonly events: readonly JournalEvent[];
-  readonly notices: readonly Notice[];
+  readonly events: JournalEvent[];
+  readonly notices: UndatedNotice[];
+}
+
+export interface Round extends Findings {
   /** False if there is no plan yet: write the events, then plan again. */
   readonly hasPlan: boolean;
 }
@@ -45,43 +61,50 @@ export class OtherCluster extends ClientError {
 export class Planner {
   /** Whether the next cluster that differs from the previous one is accepted. Applies to one change. */
   mayChangeCluster = false;
+  /** Whether the server has refused a first sequence number other than 0. */
+  mustStartAtZero = false;
   #acceptedClusterId: string | undefined;
   readonly #host: ClientHost;
-  readonly #upstream: Upstream;
+  readonly #server: PlannerServer;
   readonly #options: PlannerOptions;
   readonly #missingSinceMs = new Map<string, number>();
 
-  constructor(host: ClientHost, upstream: Upstream, options: PlannerOptions) {
+  constructor(host: ClientHost, server: PlannerServer, options: PlannerOptions) {
     this.#host = host;
-    this.#upstream = upstream;
+    this.#server = server;
     this.#options = options;
   }
 
   /** Rejects with a retriable error while the server cannot be reached, or a topic is missing that may still appear. */
   async plan(ledger: Ledger, entries: readonly OutboxEntry[]): Promise<Round> {
+    const { upstream, log, sentCheck } = this.#server;
     const names = [...new Set(entries.map(({ topic }) => topic))];
     for (const { topic, settings } of entries)
-      if (settings !== undefined) this.#upstream.noteSettings(topic, settings);
-    const { clusterId, topics } = await this.#upstream.survey(names, this.#options.mayCreateTopics);
-    const events: JournalEvent[] = [];
-    const notices: Notice[] = [];
-    if (this.#hasClusterChanged(ledger, clusterId)) {
-      events.push({ type: 'cluster.changed', clusterId });
-      notices.push(this.notice('clusterChanged', describeChange(ledger.clusterId, clusterId)));
+      if (settings !== undefined) upstream.noteSettings(topic, settings);
+    const { clusterId, topics } = await upstream.survey(names, this.#options.mayCreateTopics);
+    const findings = this.#compareCluster(ledger, clusterId);
+    const { events, notices } = findings;
+    const destinations = new Map<string, Destination>();
+    for (const name of names) {
+      const seen = topics.get(name);
+      const destination = this.#destination(name, seen?.errorCode, seen?.partitionCount ?? 0);
+      destinations.set(name, destination);
+      if ('partitionCount' in destination) this.#compareTopic(ledger, name, seen!, findings);
     }
-    const destinations = this.#destinations(ledger, names, topics, events, notices);
     const seenLedger = events.reduce(replay, ledger);
-    const placed = planRound(seenLedger, entries, destinations, this.#options.limits);
-    const ends = await this.#upstream.ends(placed.batches);
-    const isBehind = this.#wentBack(seenLedger, placed.batches, ends, events, notices);
-    let next = events.reduce(replay, ledger);
-    if (next.identity === null) {
-      const identity = await this.#upstream.takeIdentity();
-      events.push({ type: 'identity.taken', identity });
-      next = replay(next, events.at(-1)!);
+    const placed = planRound(seenLedger, entries, destinations, upstream.pace.limits);
+    const ends = await log.ends(placed.batches);
+    const losses = await sentCheck.losses(seenLedger, placed.batches, ends);
+    events.push(...losses.map(({ event }) => event));
+    notices.push(...noticeOfLosses(losses));
+    const { identity } = events.reduce(replay, ledger);
+    if (identity === null || (!identity.firstSequence && !this.mustStartAtZero)) {
+      const firstSequence = this.mustStartAtZero ? 0 : randomFirstSequence(this.#host.random);
+      const taken = { ...(await upstream.takeIdentity()), firstSequence };
+      events.push({ type: 'identity.taken', identity: taken });
+      // With a new identity the numbers start again, and a server that has lost records must get them first.
+      return { events, notices, hasPlan: false };
     }
-    // With a new identity the numbers start again, and a server that has lost records must get them first.
-    if (isBehind || next.identity !== ledger.identity) return { events, notices, hasPlan: false };
     const batches = placed.batches.map((batch) => ({
       ...batch,
       upstreamEnd: ends.get(keyOf(batch)) ?? 0,
@@ -90,14 +113,77 @@ export class Planner {
     return { events, notices, hasPlan: true };
   }
 
-  notice(kind: NoticeKind, message: string): Notice {
-    return { kind, message, atMs: this.#host.clock.wallTimeMs() };
+  /** Checks what was sent to partitions for which nothing is pending. */
+  async check(ledger: Ledger, partitions: readonly TopicPartition[]): Promise<Findings> {
+    const { upstream, log, sentCheck } = this.#server;
+    const names = [...new Set(partitions.map(({ topic }) => topic))];
+    const { clusterId, topics } = await upstream.survey(names, false);
+    const findings = this.#compareCluster(ledger, clusterId);
+    const present: TopicPartition[] = [];
+    for (const name of names) {
+      const seen = topics.get(name);
+      const own = partitions.filter(({ topic }) => topic === name);
+      if (seen === undefined || seen.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+        findings.events.push({ type: 'topic.missing', topic: name });
+        findings.notices.push(
+          noticeOfTopic('topicMissing', `the server does not have ${name} any more`, ledger, name),
+        );
+      } else if (isDescribed(name, seen)) {
+        this.#compareTopic(ledger, name, seen, findings);
+        present.push(...own);
+      } else sentCheck.skip(own);
+    }
+    const ends = await log.ends(present.filter((each) => exists(each, topics)));
+    const losses = await sentCheck.losses(findings.events.reduce(replay, ledger), present, ends);
+    findings.events.push(...losses.map(({ event }) => event));
+    findings.notices.push(...noticeOfLosses(losses));
+    return findings;
   }
 
-  /** Whether the current plan is for another cluster than the server's. Throws if the change is not accepted. */
-  async isPlanObsolete(ledger: Ledger): Promise<boolean> {
-    const { clusterId } = await this.#upstream.survey([], false);
-    return this.#hasClusterChanged(ledger, clusterId);
+  /**
+   * Takes those batches out of a delivery for which the plan is obsolete, because the server has changed since. Returns
+   * what the server has lost. Throws if the server belongs to another cluster, and the change is not accepted.
+   */
+  async revise(ledger: Ledger, delivery: Delivery): Promise<readonly Loss[]> {
+    const { upstream, log, sentCheck } = this.#server;
+    const { unfinished } = delivery;
+    const names = [...new Set(unfinished.map(({ topic }) => topic))];
+    const { clusterId, topics } = await upstream.survey(names, false);
+    if (this.#hasClusterChanged(ledger, clusterId)) {
+      delivery.abandon();
+      return [];
+    }
+    const present = unfinished.filter((each) => {
+      const seen = topics.get(each.topic);
+      const isMissing =
+        seen === undefined || seen.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      // The server will refuse the batch for a topic that it does not describe.
+      if (!isMissing && !isDescribed(each.topic, seen)) return false;
+      if (exists(each, topics)) return true;
+      delivery.missing(each);
+      return false;
+    });
+    const isSameTopic = ({ topic }: TopicPartition): boolean =>
+      ledger.topics[topic]?.topicId === topics.get(topic)?.topicId;
+    const ends = await log.ends(present);
+    const losses = await sentCheck.losses(ledger, present.filter(isSameTopic), ends);
+    const behind = new Set(losses.map(({ event }) => keyOf(event)));
+    const obsolete = present.filter(
+      (each) =>
+        !isSameTopic(each) ||
+        behind.has(keyOf(each)) ||
+        (ends.get(keyOf(each)) ?? 0) < each.endOffset,
+    );
+    await delivery.withdraw(obsolete);
+    return losses;
+  }
+
+  #compareCluster(ledger: Ledger, clusterId: string | null): Findings {
+    if (!this.#hasClusterChanged(ledger, clusterId)) return { events: [], notices: [] };
+    return {
+      events: [{ type: 'cluster.changed', clusterId }],
+      notices: [{ kind: 'clusterChanged', message: describeChange(ledger.clusterId, clusterId) }],
+    };
   }
 
   #hasClusterChanged({ clusterId: known }: Ledger, clusterId: string | null): clusterId is string {
@@ -111,32 +197,14 @@ export class Planner {
     throw new OtherCluster(`${change}: call resume({ acceptCluster: true }) to send to it`);
   }
 
-  #destinations(
-    ledger: Ledger,
-    names: readonly string[],
-    topics: ReadonlyMap<string, TopicSeen>,
-    events: JournalEvent[],
-    notices: Notice[],
-  ): ReadonlyMap<string, Destination> {
-    const destinations = new Map<string, Destination>();
-    for (const name of names) {
-      const seen = topics.get(name);
-      const destination = this.#destination(name, seen?.errorCode, seen?.partitionCount ?? 0);
-      destinations.set(name, destination);
-      if (!('partitionCount' in destination)) continue;
-      const known = ledger.topics[name]?.topicId;
-      if (known === seen!.topicId) continue;
-      this.#options.onTopicFound(name);
-      events.push({ type: 'topic.seen', topic: name, topicId: seen!.topicId });
-      if (known !== undefined)
-        notices.push(
-          this.notice(
-            'topicRecreated',
-            `${name} was deleted and created again since the last record was sent to it`,
-          ),
-        );
-    }
-    return destinations;
+  #compareTopic(ledger: Ledger, name: string, { topicId }: TopicSeen, findings: Findings): void {
+    const known = ledger.topics[name]?.topicId;
+    if (known === topicId) return;
+    this.#options.onTopicFound(name);
+    findings.events.push({ type: 'topic.seen', topic: name, topicId });
+    if (known === undefined) return;
+    const reason = `${name} was deleted and created again since the last record was sent to it`;
+    findings.notices.push(noticeOfTopic('topicRecreated', reason, ledger, name));
   }
 
   /** Throws a retriable error while the topic may still appear. */
@@ -160,34 +228,33 @@ export class Planner {
     }
     return { errorName: errorName(code), reason: error.message };
   }
+}
 
-  /**
-   * Finds partitions that end before records which the server had acknowledged. The server was restored from a backup,
-   * or has elected an unclean leader. Returns whether there are any.
-   */
-  #wentBack(
-    ledger: Ledger,
-    batches: readonly TopicPartition[],
-    ends: ReadonlyMap<string, number>,
-    events: JournalEvent[],
-    notices: Notice[],
-  ): boolean {
-    let isBehind = false;
-    for (const { topic, partition } of batches) {
-      const had = partitionOf(ledger, topic, partition)?.endOffset ?? 0;
-      const endOffset = ends.get(keyOf({ topic, partition })) ?? 0;
-      if (endOffset >= had) continue;
-      isBehind = true;
-      events.push({ type: 'server.wentBack', topic, partition, endOffset });
-      notices.push(
-        this.notice(
-          'serverWentBack',
-          `${topic}-${partition} ends at offset ${endOffset} on the server, which had acknowledged records up to ${had}: the outbox sends again those that it still has`,
-        ),
-      );
-    }
-    return isBehind;
-  }
+/** False if the user may not use the topic. Throws a retriable error if the server cannot describe it for now. */
+function isDescribed(topic: string, { errorCode }: TopicSeen): boolean {
+  if (errorCode === ErrorCode.NONE) return true;
+  const error = new BrokerError(errorCode, { topic });
+  if (isRetriable(error)) throw error;
+  return false;
+}
+
+const exists = ({ topic, partition }: TopicPartition, topics: Survey['topics']): boolean =>
+  partition < (topics.get(topic)?.partitionCount ?? 0);
+
+/**
+ * The records of a topic that is gone are named, but not sent again. A backup from before the topic's creation looks
+ * the same as a deletion on purpose.
+ */
+function noticeOfTopic(
+  kind: NoticeKind,
+  reason: string,
+  ledger: Ledger,
+  topic: string,
+): UndatedNotice {
+  const lost = rangesOfTopic(ledger, topic);
+  if (lost.length === 0) return { kind, message: reason };
+  const message = `${reason}. The outbox does not send these again: ${describeRanges(lost)}`;
+  return { kind, message, lost };
 }
 
 const describeChange = (known: string | null, clusterId: string): string =>

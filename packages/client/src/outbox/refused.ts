@@ -28,12 +28,14 @@ const REASON_HEADER = 'odradek.outbox.refused';
  */
 const KEY_HEADER = 'odradek.outbox.key';
 
+/** The local broker refuses timestamps from the future, which a record has after the clock was set back. */
 export function toLetter(
   { local, errorName, reason }: RefusedEntry,
   { topic, partition, settings, record }: OutboxEntry,
+  nowMs: number,
 ): ProducerRecord {
   const plain = {
-    timestampMs: record.timestampMs,
+    timestampMs: Math.min(record.timestampMs, nowMs),
     value: record.value ?? null,
     headers: record.headers ?? [],
     ...(partition !== undefined && { partition }),

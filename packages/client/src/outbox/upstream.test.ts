@@ -17,6 +17,7 @@ const batch = { topic: 't', partition: 0, bytes: new Uint8Array(1) };
 function clusterThatLoses(times: number) {
   let isKnown = true;
   return {
+    host: new FakeBroker().host,
     leaderOf: () => (isKnown ? 1 : undefined),
     forgetLeaders: () => (isKnown = false),
     metadata: () => Promise.resolve((isKnown = true)),

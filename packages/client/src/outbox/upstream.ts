@@ -2,18 +2,22 @@
  * An outbox stores records locally until a remote cluster, called the upstream, has accepted them. This module sends
  * the outbox's requests to the upstream. Retrying failed requests is left to `OutboxSender`.
  */
-import { ErrorCode, batchesIn, errorName } from '@odradek/protocol';
+import {
+  ErrorCode,
+  describeQuorumRequest,
+  describeQuorumResponse,
+  errorName,
+} from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';
-import { fetchApi, initProducerIdApi, produceApi } from '../api.ts';
+import { api, apiVersionsApi, initProducerIdApi, produceApi } from '../api.ts';
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster.ts';
-import { lookUpOffsets } from '../consumer/offset-lookup.ts';
-import { partitionKey } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { noteSettings } from '../described-topics.ts';
-import { BrokerError, asError, check, isRetriable } from '../errors.ts';
+import { BrokerError, UnsupportedApi, asError, check, isRetriable } from '../errors.ts';
 import type { Identity } from '../producer/producer.machine.ts';
 import { pause } from '../retry.ts';
+import { UploadPace } from './upload-pace.ts';
 
 export interface TopicSeen {
   readonly errorCode: number;
@@ -39,11 +43,6 @@ export type Outcome =
   /** The batch must be sent again later. `isUncertain`: the server may have it. */
   | { readonly is: 'failed'; readonly error: Error; readonly isUncertain: boolean };
 
-export interface FoundBatch {
-  readonly baseOffset: number;
-  readonly recordCount: number;
-}
-
 export interface OutgoingBatch extends TopicPartition {
   readonly bytes: Uint8Array;
 }
@@ -55,8 +54,8 @@ const APPEARING: ReadonlySet<number> = new Set([
 ]);
 /** A topic usually takes less time. After that, the sender pauses before it tries again. */
 const CREATION_PAUSES_MS = [20, 40, 80, 160];
+/** How long the server may wait for its replicas, once it has the whole request. */
 const PRODUCE_TIMEOUT_MS = 30_000;
-const FETCH_BYTES_MAX = 1024 * 1024;
 const UNKNOWN_PRODUCER: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -75,7 +74,11 @@ const TOO_LARGE: ReadonlySet<number> = new Set([
   ErrorCode.RECORD_LIST_TOO_LARGE,
 ]);
 
+/** Not the one in admin-api.ts, which would add all admin requests to a page. */
+const quorumApi = /*@__PURE__*/ api(describeQuorumRequest, describeQuorumResponse);
+
 export class Upstream {
+  readonly pace = new UploadPace();
   readonly #cluster: Cluster;
 
   constructor(cluster: Cluster) {
@@ -110,14 +113,26 @@ export class Upstream {
     };
   }
 
-  /** The end of each partition, by `partitionKey`. */
-  async ends(partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, number>> {
-    const found = await lookUpOffsets(
-      this.#cluster,
-      partitions.map((each) => ({ ...each, timestamp: -1 })),
-      false,
-    );
-    return new Map([...found].map(([key, { offset }]) => [key, offset]));
+  /**
+   * The server's time, or undefined if the server does not tell it. Odradek's brokers and gateways tell it to every
+   * user. Apache Kafka mentions it in the description of its metadata quorum, to users who may describe the cluster.
+   */
+  async timeMs(): Promise<number | undefined> {
+    const { wallTimeMs } = await this.#cluster.askAny(apiVersionsApi, {
+      clientSoftwareName: 'odradek',
+      clientSoftwareVersion: '0.1.0',
+      wantsTime: true,
+    });
+    if (wallTimeMs >= 0) return wallTimeMs;
+    const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
+    const answer = await this.#cluster.askAny(quorumApi, { topics }).catch((error: unknown) => {
+      if (error instanceof UnsupportedApi) return undefined;
+      throw error;
+    });
+    const quorum = answer?.topics[0]?.partitions[0];
+    const leader = quorum?.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
+    const timeMs = leader?.lastCaughtUpTimestamp ?? -1;
+    return timeMs >= 0 ? timeMs : undefined;
   }
 
   async takeIdentity(): Promise<Identity> {
@@ -134,6 +149,12 @@ export class Upstream {
     const outcomes = new Map<OutgoingBatch, Outcome>();
     const byLeader = new Map<number, OutgoingBatch[]>();
     await this.#findLeaders(batches);
+    // The requests to all leaders share the uplink.
+    const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const extraMs = this.pace.uploadMs(sizeBytes);
+    const { clock } = this.#cluster.host;
+    const startMs = clock.monotonicMs();
+    let failure: Error | undefined;
     for (const batch of batches) {
       const leader = this.#cluster.leaderOf(batch.topic, batch.partition);
       if (leader === undefined)
@@ -143,16 +164,19 @@ export class Upstream {
     await Promise.all(
       [...byLeader].map(async ([leader, led]) => {
         try {
-          for (const [batch, outcome] of await this.#produceTo(leader, led))
+          for (const [batch, outcome] of await this.#produceTo(leader, led, extraMs))
             outcomes.set(batch, outcome);
         } catch (error) {
+          failure = asError(error);
           for (const batch of led) {
             this.#cluster.forgetLeaders(batch.topic);
-            outcomes.set(batch, outcomeOf(asError(error)));
+            outcomes.set(batch, outcomeOf(failure));
           }
         }
       }),
     );
+    if (failure !== undefined) this.pace.unanswered(sizeBytes, failure);
+    else if (byLeader.size > 0) this.pace.answered(sizeBytes, clock.monotonicMs() - startMs);
     return batches.map((batch) => outcomes.get(batch)!);
   }
 
@@ -170,59 +194,14 @@ export class Upstream {
     await this.#cluster.metadata({ topics }).catch(() => {});
   }
 
-  /**
-   * Searches the log from `fromOffset` on for the producer's batch with this number. Returns 'gone' when the log now
-   * begins after `fromOffset`, because the batch may have been deleted.
-   */
-  async find(
-    { topic, partition }: TopicPartition,
-    { producerId, producerEpoch }: Identity,
-    baseSequence: number,
-    fromOffset: number,
-  ): Promise<FoundBatch | 'absent' | 'gone'> {
-    const end = (await this.ends([{ topic, partition }])).get(partitionKey(topic, partition)) ?? 0;
-    for (let next = fromOffset; next < end;) {
-      const leader = this.#cluster.leaderOf(topic, partition);
-      if (leader === undefined) throw this.#leaderless({ topic, partition });
-      const { errorCode, responses } = await this.#cluster.ask(leader, fetchApi, {
-        maxWaitMs: 0,
-        minBytes: 0,
-        maxBytes: FETCH_BYTES_MAX,
-        isolationLevel: 0,
-        topics: [
-          {
-            topic,
-            partitions: [{ partition, fetchOffset: next, partitionMaxBytes: FETCH_BYTES_MAX }],
-          },
-        ],
-        forgottenTopicsData: [],
-      });
-      check(errorCode, { api: 'Fetch' });
-      const answer = responses[0]?.partitions[0];
-      if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return 'gone';
-      check(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, { topic, partition });
-      const before = next;
-      for (const batch of batchesIn(answer?.records ?? new Uint8Array(0))) {
-        const isIt =
-          batch.producerId === producerId &&
-          batch.producerEpoch === producerEpoch &&
-          batch.baseSequence === baseSequence;
-        if (isIt) return { baseOffset: batch.baseOffset, recordCount: batch.recordCount };
-        next = Math.max(next, batch.nextOffset);
-      }
-      // The records in between may have been removed by compaction.
-      if (next === before) break;
-    }
-    return 'absent';
-  }
-
   async #produceTo(
     leader: number,
     led: readonly OutgoingBatch[],
+    extraMs: number,
   ): Promise<readonly (readonly [OutgoingBatch, Outcome])[]> {
     const byTopic = new Map<string, OutgoingBatch[]>();
     for (const batch of led) byTopic.set(batch.topic, [...(byTopic.get(batch.topic) ?? []), batch]);
-    const { responses } = await this.#cluster.ask(leader, produceApi, {
+    const request = {
       acks: -1,
       timeoutMs: PRODUCE_TIMEOUT_MS,
       topicData: [...byTopic].map(([name, batches]) => ({
@@ -232,7 +211,8 @@ export class Upstream {
           records: bytes,
         })),
       })),
-    });
+    };
+    const { responses } = await this.#cluster.ask(leader, produceApi, request, { extraMs });
     return led.map((batch) => {
       const answer = responses
         .find(({ name }) => name === batch.topic)
@@ -242,8 +222,10 @@ export class Upstream {
         return [batch, { is: 'sent', baseOffset: answer!.baseOffset }];
       this.#cluster.forgetLeaders(batch.topic);
       const { topic, partition } = batch;
-      const detail =
-        answer?.errorMessage ?? answer?.recordErrors[0]?.batchIndexErrorMessage ?? null;
+      // Apache Kafka names the accepted timestamps only in the error of a record.
+      const ofRecord = answer?.recordErrors[0]?.batchIndexErrorMessage;
+      const isBadTime = errorCode === ErrorCode.INVALID_TIMESTAMP;
+      const detail = (isBadTime ? ofRecord : null) ?? answer?.errorMessage ?? ofRecord ?? null;
       return [batch, outcomeOf(new BrokerError(errorCode, { topic, partition, detail }))];
     });
   }

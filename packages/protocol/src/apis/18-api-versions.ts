@@ -13,12 +13,17 @@ import { array, boolean, errorCode, int16, int64, string } from '../schema/field
 import { type Body, message } from '../schema/message.ts';
 import { throttleTimeMs } from './common-fields.ts';
 
+/** Far above the tags that Apache Kafka assigns. */
+const EXTENSION_TAG = 10_000;
+
 /** Returns the APIs and versions that a broker supports. It is the first request of a client. */
 export const apiVersionsRequest = /*@__PURE__*/ message(
   { key: 18, name: 'ApiVersionsRequest', versions: [0, 4], flexible: 3 },
   () => ({
     clientSoftwareName: string({ since: 3 }),
     clientSoftwareVersion: string({ since: 3 }),
+    /** An extension of Odradek: asks for `wallTimeMs`. Other brokers ignore the field. */
+    wantsTime: boolean({ since: 3, default: false, tag: EXTENSION_TAG }),
   }),
 );
 export type ApiVersionsRequest = Body<typeof apiVersionsRequest>;
@@ -55,6 +60,8 @@ export const apiVersionsResponse = /*@__PURE__*/ message(
       { since: 3, tag: 2 },
     ),
     zkMigrationReady: boolean({ since: 3, default: false, tag: 3 }),
+    /** An extension of Odradek: the time of the broker's clock if the request has `wantsTime`, otherwise -1. */
+    wallTimeMs: int64({ since: 3, default: -1, tag: EXTENSION_TAG }),
   }),
 );
 export type ApiVersionsResponse = Body<typeof apiVersionsResponse>;

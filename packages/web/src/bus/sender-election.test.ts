@@ -1,4 +1,5 @@
 import type { OutboxSender } from '@odradek/client/outbox';
+import { ManualClock } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';
 import { createBrowserClock } from '../host.ts';
 import { SenderElection } from './sender-election.ts';
@@ -30,4 +31,34 @@ it('the election of the sending tab can be closed while it takes the lock from a
   } finally {
     Reflect.deleteProperty(locks, 'request');
   }
+});
+
+it('a tab that answers keeps sending, however long its upload takes', async () => {
+  const name = crypto.randomUUID();
+  const sender = { actor: { subscribe() {} }, close: async () => {} } as unknown as OutboxSender;
+  const began: string[] = [];
+  let answers = 0;
+  const elect = (tab: string, clock: ManualClock, changed: () => void): SenderElection =>
+    new SenderElection({
+      name,
+      clock,
+      begin: () => (began.push(tab), sender),
+      progress: () => 0,
+      changed,
+    });
+  const slow = elect('slow', new ManualClock(), () => {});
+  await expect.poll(() => began).toEqual(['slow']);
+  const clock = new ManualClock();
+  const watching = elect('watching', clock, () => (answers += 1));
+  for (let round = 1; round <= 10; round++) {
+    await expect.poll(() => answers, { interval: 1 }).toBe(round);
+    // The first step ends the wait for an answer, and the second the wait for progress.
+    for (const _ of round === 1 ? [1] : [1, 2]) {
+      clock.advance(2_000);
+      await expect.poll(() => clock.pendingTimers, { interval: 1 }).toBe(1);
+    }
+  }
+  expect(began).toEqual(['slow']);
+  await watching.close();
+  await slow.close();
 });

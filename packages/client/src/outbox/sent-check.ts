@@ -1,0 +1,201 @@
+/**
+ * Checks whether the server's log still holds what an outbox has sent. A server loses acknowledged records when it is
+ * restored from a backup, or elects an unclean leader. Others may have written to the same offsets since, so the check
+ * reads the batches and does not only compare offsets.
+ *
+ * A server loses the end of a log. So if it has the last batch that was sent to a partition, it has all earlier ones.
+ * That holds only if no batch is sent to a partition whose loss has not been noticed. So the sender checks a partition
+ * before it sends there, unless the server has answered without a pause since the last check.
+ */
+import type { Clock } from '@odradek/ports';
+import type { RecordInput } from '@odradek/protocol';
+import { keyOf } from '../consumer/topic-partition.ts';
+import type { TopicPartition } from '../consumer/topic-partition.ts';
+import { partitionOf } from './ledger.ts';
+import type { JournalEvent, Ledger } from './ledger.ts';
+import { describeRanges } from './notice.ts';
+import type { RecordRange, UndatedNotice } from './notice.ts';
+import { hasSameContent, isDistinctive, markOf } from './own-batch.ts';
+import { rangeOf, sentByPartition } from './sent-history.ts';
+import type { Sent } from './sent-history.ts';
+import type { ServerLog } from './server-log.ts';
+import { Stopwatch } from './stopwatch.ts';
+
+export interface SentCheckOptions {
+  readonly clock: Clock;
+  readonly log: Pick<ServerLog, 'read' | 'recordsOf'>;
+  /** The server's time, as far as it is known. */
+  readonly serverTimeMs: () => Promise<number>;
+  /** Reads records of the outbox by local offset. */
+  readonly readOwn: (locals: readonly number[]) => Promise<readonly RecordInput[]>;
+}
+
+/** What the server has lost of one partition. */
+export interface Loss {
+  readonly event: Extract<JournalEvent, { type: 'server.wentBack' }>;
+  readonly resent: readonly RecordRange[];
+  readonly lost: readonly RecordRange[];
+}
+
+/** 'held' includes a batch that retention has deleted. 'compacted': no batch has its offsets any more. */
+type Verdict = 'held' | 'lost' | 'compacted' | 'unknown';
+
+/** After a longer pause, the server may have been replaced behind a gateway, or while the device slept. */
+const PAUSE_MS_MAX = 2_000;
+/** A search among all kept batches takes ten reads. Compacted batches add to them. */
+const READS_MAX = 24;
+/** Compaction keeps the header of a producer's last batch for `producer.id.expiration.ms`, by default twice as long. */
+const HEADER_KEPT_MS = 12 * 3_600_000;
+
+export class SentCheck {
+  readonly #options: SentCheckOptions;
+  /** The partitions that were checked since the last doubt. The sets are replaced, so that late results do not count. */
+  #checked = new Set<string>();
+  /** Those of them that were checked since the last pause. */
+  #fresh = new Set<string>();
+  /** Topics that the user may not read. Only their end offsets are compared. */
+  #unreadable = new Set<string>();
+  #sinceAnswer: Stopwatch | undefined;
+
+  constructor(options: SentCheckOptions) {
+    this.#options = options;
+  }
+
+  /** The server may have been replaced. All partitions are checked again. */
+  doubt(): void {
+    this.#checked = new Set();
+    this.#unreadable = new Set();
+    this.paused();
+  }
+
+  paused(): void {
+    this.#fresh = new Set();
+  }
+
+  answered(): void {
+    this.#sinceAnswer = new Stopwatch(this.#options.clock);
+  }
+
+  /** Call this before a step that sends requests. */
+  noticePause(): void {
+    if ((this.#sinceAnswer?.elapsedMs ?? Infinity) > PAUSE_MS_MAX) this.paused();
+  }
+
+  /** Returns a function that says whether there was a doubt or a pause since this call. */
+  watch(): () => boolean {
+    const fresh = this.#fresh;
+    return () => this.#fresh !== fresh;
+  }
+
+  isFresh(partition: TopicPartition): boolean {
+    return this.#fresh.has(keyOf(partition));
+  }
+
+  /** The partitions to which something was sent, and that were not checked since the last doubt. */
+  due(ledger: Ledger): readonly TopicPartition[] {
+    return [...sentByPartition(ledger)].flatMap(([key, [sent]]) =>
+      this.#checked.has(key) ? [] : { topic: sent!.topic, partition: sent!.partition },
+    );
+  }
+
+  /** For partitions that cannot be checked. */
+  skip(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) this.#checked.add(keyOf(partition));
+  }
+
+  /** A partition that `ends` lacks does not exist on the server any more. */
+  async losses(
+    ledger: Ledger,
+    partitions: readonly TopicPartition[],
+    ends: ReadonlyMap<string, number>,
+  ): Promise<readonly Loss[]> {
+    const [checked, fresh] = [this.#checked, this.#fresh];
+    const history = sentByPartition(ledger);
+    const losses = await Promise.all(
+      partitions.map(async (each) => {
+        const key = keyOf(each);
+        const end = ends.get(key) ?? 0;
+        const known = partitionOf(ledger, each.topic, each.partition);
+        if (fresh.has(key) && end >= (known?.endOffset ?? 0)) return [];
+        const loss = await this.#lossOf(history.get(key) ?? [], end, known?.sentAtMs);
+        if (loss !== undefined) return [loss];
+        checked.add(key);
+        fresh.add(key);
+        return [];
+      }),
+    );
+    // A server that has lost records of one partition has probably lost others.
+    if (losses.some((loss) => loss.length > 0)) this.#checked = new Set(this.#fresh);
+    this.answered();
+    return losses.flat();
+  }
+
+  async #lossOf(
+    sent: readonly Sent[],
+    end: number,
+    sentAtMs: number | undefined,
+  ): Promise<Loss | undefined> {
+    // A binary search for the last batch that is held and the first that is lost. It begins with the latest batch.
+    let held = -1;
+    let open = [...sent.keys()].filter((at) => sent[at]!.baseOffset + sent[at]!.count <= end);
+    let lost = open.length;
+    let isLastCompacted = false;
+    for (let reads = 0; open.length > 0 && reads < READS_MAX; reads++) {
+      const at = reads === 0 ? open.at(-1)! : open[open.length >> 1]!;
+      const verdict = await this.#verdictOn(sent[at]!);
+      if (verdict === 'held') held = at;
+      else if (verdict === 'lost') lost = at;
+      else if (verdict === 'compacted') isLastCompacted ||= at === sent.length - 1;
+      open = open.filter((each) => each > held && each < lost && each !== at);
+    }
+    if (lost === sent.length) {
+      if (!isLastCompacted || sentAtMs === undefined) return undefined;
+      // So soon, compaction can have removed the header only if the batch was another producer's.
+      if ((await this.#options.serverTimeMs()) - sentAtMs > HEADER_KEPT_MS) return undefined;
+    }
+    // A compacted batch is not sent again: if the server did have it, it would replace the later records of its keys.
+    const missing = sent.slice(held + 1);
+    const resent = sent.slice(lost).filter(({ locals }) => locals !== undefined);
+    const { topic, partition, baseOffset: doubtedFrom } = missing[0]!;
+    const endOffset = Math.min(end, sent[lost]?.baseOffset ?? end);
+    return {
+      event: { type: 'server.wentBack', topic, partition, endOffset, doubtedFrom },
+      resent: rangeOf(resent),
+      lost: rangeOf(missing.slice(0, missing.length - resent.length)),
+    };
+  }
+
+  async #verdictOn(sent: Sent): Promise<Verdict> {
+    const { topic, baseOffset, count, mark, locals } = sent;
+    if (this.#unreadable.has(topic) || (mark === undefined && locals === undefined))
+      return 'unknown';
+    const { log, readOwn } = this.#options;
+    const batches = await log.read(sent, baseOffset);
+    if (typeof batches === 'number') return 'held';
+    if (batches === 'unreadable') {
+      this.#unreadable.add(topic);
+      return 'unknown';
+    }
+    const batch = batches[0]!;
+    if (batch.baseOffset >= baseOffset + count) return 'compacted';
+    if (batch.baseOffset !== baseOffset || batch.lastOffsetDelta + 1 !== count) return 'lost';
+    if (mark !== undefined && markOf(batch) !== mark) return 'lost';
+    if (locals === undefined || (mark !== undefined && isDistinctive(batch.baseSequence)))
+      return 'held';
+    const [stored, own] = await Promise.all([log.recordsOf(batch), readOwn(locals)]);
+    return stored.every((record) => hasSameContent(record, own[record.index])) ? 'held' : 'lost';
+  }
+}
+
+/** One notice for all partitions. None if nothing is lost. */
+export function noticeOfLosses(losses: readonly Loss[]): readonly UndatedNotice[] {
+  if (losses.length === 0) return [];
+  const resent = losses.flatMap((loss) => loss.resent);
+  const lost = losses.flatMap((loss) => loss.lost);
+  const message = [
+    'the server has lost records that it had acknowledged, for example because it was restored from a backup',
+    ...(resent.length > 0 ? [`The outbox sends these again: ${describeRanges(resent)}`] : []),
+    ...(lost.length > 0 ? [`It cannot send these again: ${describeRanges(lost)}`] : []),
+  ].join('. ');
+  return [{ kind: 'serverWentBack', message, resent, lost }];
+}

@@ -1,0 +1,159 @@
+/** Reads the server's log for an outbox's sender, which looks for its own batches there. Nothing is retried here. */
+import { ErrorCode, batchesIn, recordsIn } from '@odradek/protocol';
+import type { BatchView, RecordInput } from '@odradek/protocol';
+import { fetchApi } from '../api.ts';
+import type { Cluster } from '../cluster.ts';
+import { prepareCodec } from '../codecs.ts';
+import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
+import { keyOf } from '../consumer/topic-partition.ts';
+import type { TopicPartition } from '../consumer/topic-partition.ts';
+import { BrokerError, check } from '../errors.ts';
+import { hasSameContent, hasSameTime, markOf } from './own-batch.ts';
+import type { BatchNumbers, StoredRecord } from './own-batch.ts';
+
+export interface WantedBatch extends TopicPartition, BatchNumbers {
+  readonly records: readonly RecordInput[];
+  /** Where the partition ended before the batch was first sent. */
+  readonly upstreamEnd: number;
+}
+
+/** How far a search has come. After a failure, the next search continues there. */
+export interface Search {
+  offset: number;
+  /** Whether retention or compaction has removed offsets that the search has passed. */
+  hasGaps: boolean;
+  /** The default is the end of the log. */
+  readonly untilOffset?: number;
+}
+
+export interface FoundBatch {
+  readonly baseOffset: number;
+  /** As the batch was sent, although compaction may have removed records. */
+  readonly recordCount: number;
+}
+
+/** 'gone': the batch may have been deleted. 'unreadable': the user may write to the topic, but not read it. */
+export type SearchResult = FoundBatch | 'absent' | 'gone' | 'unreadable';
+
+const SEARCH_BYTES_MAX = 256 * 1024;
+const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
+
+export class ServerLog {
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** The end of each partition, by `partitionKey`. */
+  ends(partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, number>> {
+    return this.#offsets(partitions, 'latest');
+  }
+
+  /**
+   * Returns the batch that contains `offset`, or the next one if compaction has removed that. With `bytesMax`, later
+   * batches follow. `offset` must be below the end of the log. A number is the start of a log that begins after
+   * `offset`.
+   */
+  async read(
+    { topic, partition }: TopicPartition,
+    offset: number,
+    bytesMax = 1,
+  ): Promise<readonly BatchView[] | number | 'unreadable'> {
+    const leader = this.#cluster.leaderOf(topic, partition);
+    if (leader === undefined)
+      throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic, partition });
+    const { errorCode, responses } = await this.#cluster.ask(leader, fetchApi, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes: bytesMax,
+      isolationLevel: 0,
+      topics: [
+        { topic, partitions: [{ partition, fetchOffset: offset, partitionMaxBytes: bytesMax }] },
+      ],
+      forgottenTopicsData: [],
+    });
+    check(errorCode, { api: 'Fetch' });
+    const answer = responses[0]?.partitions[0];
+    const code = answer?.errorCode ?? ErrorCode.OFFSET_NOT_AVAILABLE;
+    if (code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return 'unreadable';
+    if (code === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      const starts = await this.#offsets([{ topic, partition }], 'earliest');
+      const start = starts.get(keyOf({ topic, partition })) ?? 0;
+      if (start > offset) return start;
+    } else {
+      if (code !== ErrorCode.NONE) this.#cluster.forgetLeaders(topic);
+      check(code, { topic, partition });
+      const batches = [...batchesIn(answer?.records ?? new Uint8Array(0))];
+      const wanted = batches.filter(({ nextOffset }) => nextOffset > offset);
+      if (wanted.length > 0) return wanted;
+    }
+    // The log has become shorter just now, or a new leader, a gateway or a quota holds the records back. That must not
+    // pass for their absence.
+    throw new BrokerError(ErrorCode.OFFSET_NOT_AVAILABLE, { topic, partition, retriable: true });
+  }
+
+  /** Searches for a batch with these numbers and records. It may have been sent with only the first of the records. */
+  async find(wanted: WantedBatch, search: Search): Promise<SearchResult> {
+    const end = (await this.ends([wanted])).get(keyOf(wanted)) ?? 0;
+    const until = Math.min(end, search.untilOffset ?? end);
+    const bytesMax = search.untilOffset === undefined ? SEARCH_BYTES_MAX : 1;
+    while (search.offset < until) {
+      const batches = await this.read(wanted, search.offset, bytesMax);
+      if (batches === 'unreadable') return batches;
+      if (typeof batches === 'number') {
+        search.hasGaps = true;
+        search.offset = batches;
+        continue;
+      }
+      for (const batch of batches) {
+        const { baseOffset, lastOffsetDelta, nextOffset } = batch;
+        if (await this.#isIt(batch, wanted))
+          return { baseOffset, recordCount: lastOffsetDelta + 1 };
+        search.hasGaps ||= baseOffset > search.offset;
+        search.offset = nextOffset;
+      }
+    }
+    return search.hasGaps ? 'gone' : 'absent';
+  }
+
+  async recordsOf(batch: BatchView): Promise<readonly StoredRecord[]> {
+    const { compression } = this.#cluster.host;
+    if (batch.compression !== undefined) await prepareCodec(this.#cluster, batch.compression);
+    const records = recordsIn(
+      batch,
+      (codec, bytes, limit) => compression.decompress(codec, bytes, limit),
+      DECOMPRESSED_BYTES_MAX,
+    );
+    return Array.from(records, ({ offset, timestampMs, key, value, headers }) => ({
+      index: offset - batch.baseOffset,
+      timestampMs: batch.isLogAppendTime ? undefined : timestampMs,
+      key,
+      value,
+      headers,
+    }));
+  }
+
+  async #isIt(batch: BatchView, wanted: WantedBatch): Promise<boolean> {
+    const { producerId, records, upstreamEnd } = wanted;
+    if (batch.producerId !== producerId || markOf(batch) !== markOf(wanted)) return false;
+    if (batch.lastOffsetDelta >= records.length) return false;
+    // Compaction may have left only the header.
+    if (batch.recordCount === 0) return batch.baseOffset >= upstreamEnd;
+    return (await this.recordsOf(batch)).every(
+      (stored) =>
+        hasSameContent(stored, records[stored.index]) &&
+        hasSameTime(stored, records[stored.index]!),
+    );
+  }
+
+  async #offsets(
+    partitions: readonly TopicPartition[],
+    at: 'earliest' | 'latest',
+  ): Promise<ReadonlyMap<string, number>> {
+    const timestamp = timestampOf(at);
+    const wanted = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
+    const found = await lookUpOffsets(this.#cluster, wanted, false);
+    return new Map([...found].map(([key, { offset }]) => [key, offset]));
+  }
+}
