@@ -11,9 +11,14 @@ import { expectWithin } from '../support/timing.ts';
 import { until } from '../support/until.ts';
 import { serveSite } from './page.ts';
 
-/** The part of the address after "#" contains the kind of storage. */
+/**
+ * The part of the address after "#" contains the kind of storage. The bus ends its worker when the browser announces that
+ * it freezes the page. Not every browser does that, so this page hides the events, and the worker is frozen too.
+ */
 const code = `
   import { openBus } from '@odradek/web/bus';
+  for (const type of ['freeze', 'resume'])
+    addEventListener(type, (event) => event.stopImmediatePropagation(), { capture: true });
   const [storage] = location.hash.slice(1).split('/');
   const bus = await openBus({ name: 'frozen', ...(storage && { storage }) });
   const received = [];

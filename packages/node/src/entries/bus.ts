@@ -5,6 +5,9 @@
  */
 export { topic } from '@odradek/client';
 
+/** Lets a module that handles this error of `signOut` be imported on a server. It is never thrown there. */
+export class UnsentRecords extends Error {}
+
 export const openBus = (): Promise<never> =>
   Promise.reject(
     new Error(

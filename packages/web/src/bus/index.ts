@@ -9,4 +9,8 @@ export type { TabBus } from './tab-bus.ts';
 export type { StorageReport, TabBusSnapshot } from './tab-report.ts';
 export type { ResumeOptions, SenderProblems } from './sender-election.ts';
 export type { Published, UplinkSnapshot } from './uplink.ts';
+export type { MirrorSelection } from '../mirror/selection.ts';
+export type { ClosedReason } from '../users/register.ts';
+export { UnsentRecords } from '../users/sign-out.ts';
+export type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 export type { Credentials } from '../credentials/token-source.ts';

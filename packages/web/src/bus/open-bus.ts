@@ -5,18 +5,21 @@
  * A page needs only this module before it renders. The rest of the client (tab-bus.ts) and the worker that runs the
  * broker are loaded lazily, in parallel, when the page calls `openBus`.
  */
-import { Cluster } from '@odradek/client/cluster';
+import type { Cluster } from '@odradek/client';
+import { AuthenticationFailed } from '@odradek/client/errors';
 import type { Credentials } from '../credentials/token-source.ts';
+import { toSelection } from '../mirror/selection.ts';
 import type { MirrorOptions, MirrorSelection } from '../mirror/selection.ts';
 import { askToKeep } from '../origin-storage.ts';
-import { HOSTED_ENDPOINT } from '../worker/endpoint.ts';
+import { openStore } from '../users/open-store.ts';
+import type { Lockout, UserGuard } from '../users/user-guard.ts';
 import { shareBroker } from '../worker/share-broker.ts';
 import type { ShareBrokerOptions } from '../worker/share-broker.ts';
 import type { BusNetwork } from './bus-network.ts';
 import { loaded } from './loaded.ts';
-import { PatientCluster } from './patient-cluster.ts';
 import type { TabBus } from './tab-bus.ts';
 import { untilOpen } from './until-open.ts';
+import type { Uplink } from './uplink.ts';
 
 export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
   /**
@@ -32,9 +35,20 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
    */
   readonly credentials?: Credentials;
   /**
+   * The user of the page. Each user has data of their own in this browser, also offline. With `credentials`, this must
+   * be the user of the tokens. Without this option, the bus learns the user from the tokens.
+   */
+  readonly user?: string | undefined;
+  /**
+   * Returns the user of a token, or undefined if the token does not tell.
+   *
+   * @defaultValue the claim `sub` of a JSON Web Token
+   */
+  readonly userOfToken?: (token: string) => string | undefined;
+  /**
    * Topics of the server that this browser copies, by name or pattern: "orders", "news.*". `consume` reads the copies,
-   * also without the server. Pass the same value in all tabs, because only the value of the leading tab (the one that
-   * runs the broker) takes effect. Requires `upstream`.
+   * also without the server. The bus copies what any open tab wants. `bus.mirror` adds topics later. Requires
+   * `upstream`.
    */
   readonly mirror?: readonly string[] | MirrorSelection;
   /**
@@ -46,6 +60,9 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
   /** Simulates network failures, for demos and tests. */
   readonly network?: BusNetwork;
 }
+
+/** How often `openBus` starts again because the user has changed meanwhile. */
+const ATTEMPTS_MAX = 3;
 
 /**
  * Opens the bus of this page: one durable broker for all tabs of the origin, and a client of it. It works without a
@@ -60,6 +77,7 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
  * @throws NoBrokerReachable when no broker answers within 15 seconds, or within 60 seconds while a tab is still
  * starting the broker. Every tab loads the broker's code, and the time for loading it does not count towards either
  * limit.
+ * @throws AuthenticationFailed when the token is not of `user`, or when the bus cannot tell whose data to open
  * @throws RangeError when `upstream` is not an address, or when `mirror` or `credentials` is set without `upstream`
  *
  * @example
@@ -75,54 +93,81 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
  * await bus.close();
  * ```
  */
-export async function openBus({
-  upstream,
-  credentials,
-  mirror,
-  persist = false,
-  network,
-  ...options
-}: OpenBusOptions): Promise<TabBus> {
+export async function openBus(options: OpenBusOptions): Promise<TabBus> {
+  const { upstream, credentials, user } = options;
   if (credentials !== undefined && upstream === undefined)
     throw new RangeError('`credentials` are for a server: set `upstream`');
-  const mirrored = mirror && mirrorOptions(mirror, upstream);
+  if (user !== undefined && (typeof user !== 'string' || user === ''))
+    throw new RangeError('`user` must be a string that is not empty');
+  const mirror = mirrorOptions(options);
+  for (let attempt = 1; ; attempt++) {
+    const opened = await openForUser(options, mirror);
+    if (!('reason' in opened)) return opened;
+    if (user !== undefined || attempt === ATTEMPTS_MAX)
+      throw new AuthenticationFailed(opened.message);
+  }
+}
+
+/** Resolves with a `Lockout` if the user has changed while the bus was opened. */
+async function openForUser(
+  options: OpenBusOptions,
+  mirror: MirrorOptions | undefined,
+): Promise<TabBus | Lockout> {
+  const { name, upstream, credentials, user, userOfToken, persist, network, ...rest } = options;
+  const { mirror: _, ...ofBroker } = rest;
+  const who = { name, user, credentials, userOfToken };
+  const opened = await openStore(who);
+  const { storageName } = opened.store;
+  let guard: UserGuard | undefined;
+  let local: Cluster | undefined;
+  let uplink: Uplink | undefined;
+  let guardExists!: (guard: UserGuard) => void;
+  const whenGuarded = new Promise<UserGuard>((resolve) => (guardExists = resolve));
+  const guarded = credentials && (async () => (await whenGuarded).credentials());
   const shared = shareBroker({
-    ...options,
-    ...(mirrored && { mirror: mirrored, ...(credentials && { credentials }) }),
+    ...ofBroker,
+    name: storageName,
+    ...(mirror && { mirror, ...(guarded && { credentials: guarded }) }),
   });
-  const { dial } = shared.clientHost;
-  const host = { ...shared.clientHost, dial: network?.through('tabs', dial) ?? dial };
-  const address = { bootstrap: [HOSTED_ENDPOINT] };
-  const local = mirrored
-    ? new PatientCluster(host, address, options.name, mirrored)
-    : new Cluster(host, address);
+  let bus: TabBus | undefined;
+  let isOver = false;
   try {
-    const [client, uplink] = await untilOpen(host.clock, shared, async () => {
+    const client = await untilOpen(shared.clientHost.clock, shared, async () => {
       const [clientPart, serverPart] = await Promise.all([
         loaded('the bus', import('./tab-bus.ts')),
         upstream === undefined
           ? undefined
           : loaded('the connection to the server', import('./uplink.ts')),
-        local.metadata({ topics: [] }),
       ]);
-      const server = { name: options.name, local, upstream: upstream!, network, credentials };
-      return [clientPart, await serverPart?.Uplink.open(server)] as const;
+      // `untilOpen` may have given up while the code was loaded.
+      if (isOver) return clientPart;
+      guardExists((guard ??= new clientPart.UserGuard(who, opened)));
+      local ??= clientPart.connectLocally(storageName, shared, network);
+      await local.metadata({ topics: [] });
+      const server = { name: storageName, local, upstream: upstream!, network };
+      uplink = await serverPart?.Uplink.open({ ...server, credentials: guarded });
+      return clientPart;
     });
-    if (persist) void askToKeep();
+    if (guard!.lockout !== undefined) return guard!.lockout;
+    if (persist === true) void askToKeep();
     // `bus.admin` needs this code. The page may be offline when it is first used.
     void import('@odradek/client/admin-functions').catch(() => {});
-    return new client.TabBus({ name: options.name, local, shared, uplink });
-  } catch (error) {
-    local.close();
-    await shared.close();
-    throw error;
+    return (bus = new client.TabBus({ name, guard: guard!, local: local!, shared, uplink }));
+  } finally {
+    isOver = true;
+    if (bus === undefined) {
+      local?.close();
+      await uplink?.close();
+      await shared.close();
+      guard?.close();
+    }
   }
 }
 
-function mirrorOptions(
-  mirror: readonly string[] | MirrorSelection,
-  upstream: OpenBusOptions['upstream'],
-): MirrorOptions {
+/** A bus with a server can mirror even if this tab wants nothing yet. A member of a cluster cannot. */
+function mirrorOptions({ mirror, upstream, config }: OpenBusOptions): MirrorOptions | undefined {
+  if (mirror === undefined && (upstream === undefined || config?.['controller.quorum.voters']))
+    return undefined;
   if (upstream === undefined) throw new RangeError('`mirror` needs a server: set `upstream`');
-  return { ...('topics' in mirror ? mirror : { topics: mirror }), upstream };
+  return { ...toSelection(mirror ?? []), upstream };
 }

@@ -3,7 +3,7 @@
  * `TabBus` extends `Bus`, the general client class of packages/client, in two ways: it creates topics on first use, and
  * it adds methods such as `publish` and `flush` for sending records to a remote server.
  */
-import { Bus, toRecord } from '@odradek/client';
+import { Bus, ClientClosed, toRecord } from '@odradek/client';
 import type {
   Cluster,
   ConsumeOptions,
@@ -13,19 +13,35 @@ import type {
   WaitOptions,
 } from '@odradek/client';
 import type { Outbox } from '@odradek/client/outbox';
+import { ErrorCode } from '@odradek/protocol/core';
+import { isWantedBy, toSelection } from '../mirror/selection.ts';
+import type { MirrorSelection } from '../mirror/selection.ts';
+import { eraseStore, finishSignOuts } from '../users/erase.ts';
+import { UnsentRecords } from '../users/sign-out.ts';
+import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
+import type { UserGuard } from '../users/user-guard.ts';
 import type { SharedBroker } from '../worker/share-broker.ts';
+import { loaded } from './loaded.ts';
 import type { ResumeOptions } from './sender-election.ts';
 import { TabReport } from './tab-report.ts';
 import type { TabBusSnapshot } from './tab-report.ts';
+import { untilOpen } from './until-open.ts';
 import type { Published, Uplink } from './uplink.ts';
 import { whenCopied } from './when-copied.ts';
 
+// `openBus` loads these parts together with this module.
+export { UserGuard } from '../users/user-guard.ts';
+export { connectLocally } from './local-cluster.ts';
+
 export interface TabBusParts {
   readonly name: string;
+  readonly guard: UserGuard;
   readonly local: Cluster;
   readonly shared: SharedBroker;
   readonly uplink: Uplink | undefined;
 }
+
+const OUTBOX_TOPIC = 'odradek.outbox';
 
 /**
  * The bus of one tab. `openBus` creates it. It has all functions of `Bus`. `send` and `consume` use the broker in this
@@ -34,17 +50,40 @@ export interface TabBusParts {
 export class TabBus extends Bus {
   /** The name that was passed to `openBus`. */
   readonly name: string;
+  /** The name under which this user's data is stored. For the first user of a browser it is `name`. */
+  readonly storageName: string;
+  readonly #guard: UserGuard;
   readonly #shared: SharedBroker;
   readonly #uplink: Uplink | undefined;
   readonly #report: TabReport;
+  /** The calls of `publish` that have not stored their message yet. */
+  readonly #publishing = new Set<Promise<unknown>>();
+  /** The names and patterns that were passed to `mirror`. */
+  readonly #added = new Set<string>();
+  readonly #stopErasing: () => void;
   #leaving: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+  #erasing: Promise<SignedOut> | undefined;
 
-  constructor({ name, local, shared, uplink }: TabBusParts) {
+  constructor({ name, guard, local, shared, uplink }: TabBusParts) {
     super(local, { mayCreateTopics: true });
     this.name = name;
+    this.storageName = guard.storageName;
+    this.#guard = guard;
     this.#shared = shared;
     this.#uplink = uplink;
-    this.#report = new TabReport({ name, shared, status: this.status, uplink });
+    this.#report = new TabReport({
+      name: this.storageName,
+      guard,
+      shared,
+      status: this.status,
+      uplink,
+    });
+    guard.subscribe(() => this.#report.userChanged(() => this.#closeIfLockedOut()));
+    // The broker starts again when the storage was cleared or erased.
+    shared.subscribe(() => guard.checkRegister());
+    guard.checkRegister();
+    this.#stopErasing = finishSignOuts((hasLeftovers) => this.#report.setLeftovers(hasLeftovers));
   }
 
   /**
@@ -100,6 +139,20 @@ export class TabBus extends Bus {
     message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
     options?: WaitOptions,
   ): Promise<Published> {
+    const publishing = this.#publish(to, message, options);
+    this.#publishing.add(publishing);
+    try {
+      return await publishing;
+    } finally {
+      this.#publishing.delete(publishing);
+    }
+  }
+
+  async #publish<K, V>(
+    to: Topic<K, V, unknown, unknown> | string,
+    message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
+    options: WaitOptions | undefined,
+  ): Promise<Published> {
     const uplink = this.#uplinked();
     const record = toRecord(to, message);
     const { name, keep, partitions } = typeof to === 'string' ? { name: to } : to;
@@ -120,7 +173,43 @@ export class TabBus extends Bus {
    * `getSnapshot().outbox.stalled` contains the error. Any tab can call this method.
    */
   resume(options?: ResumeOptions): void {
-    this.#uplinked().senderElection.resume(options);
+    const { senderElection } = this.#uplinked();
+    if (this.#leaving !== undefined) return;
+    // An application calls this after a login, which may be that of another user.
+    this.#guard.check();
+    senderElection.resume(options);
+  }
+
+  /**
+   * Copies further topics of the server, as the option `mirror` of `openBus` does. Returns a function that releases
+   * them. The bus updates a copy as long as any open tab wants it. After that the copy stays in the browser as it is.
+   *
+   * @throws RangeError when the bus was opened without `upstream`
+   *
+   * @example
+   * ```js
+   * import { openBus } from 'odradek/bus';
+   *
+   * const bus = await openBus({ name: 'my-app', upstream: 'ws://127.0.0.1:9094' });
+   * const release = bus.mirror(['project.7.*']);
+   * release();
+   * await bus.close();
+   * ```
+   */
+  mirror(topics: readonly string[] | MirrorSelection): () => void {
+    this.#uplinked();
+    if (this.#leaving !== undefined) throw new ClientClosed('the bus is closed');
+    const selection = toSelection(topics);
+    for (const topic of selection.topics) this.#added.add(topic);
+    return this.#shared.want(selection);
+  }
+
+  /**
+   * Whether this tab has asked for a copy of the topic. It stays true after the topic was released, so that a
+   * collection goes on sending its changes to the server. `cluster.isMirrored` tells whether any tab wants it now.
+   */
+  isMirrored(topic: string): boolean {
+    return isWantedBy([...this.#shared.wanted, { topics: [...this.#added] }], topic);
   }
 
   /**
@@ -148,11 +237,90 @@ export class TabBus extends Bus {
     return (this.#leaving ??= this.#leave());
   }
 
-  async #leave(): Promise<void> {
+  /**
+   * Closes the bus in all tabs, and deletes everything that it has stored for this user: local topics, copies, the
+   * outbox, and the snapshots of collections and views. It also works offline. If the page ends before the data is
+   * deleted, the next `openBus` deletes the rest.
+   *
+   * @throws UnsentRecords when the outbox has more pending and refused records than `discardUnsent` allows. Nothing has
+   * changed then.
+   * @throws ClientClosed when the bus is closed because of another user, or is closed and cannot count the records
+   *
+   * @example
+   * ```js
+   * import { UnsentRecords, openBus } from 'odradek/bus';
+   *
+   * const bus = await openBus({ name: 'my-app', user: 'alice' });
+   * try {
+   *   await bus.signOut();
+   * } catch (error) {
+   *   if (!(error instanceof UnsentRecords)) throw error;
+   *   if (confirm(`Delete ${error.count} unsent changes?`)) await bus.signOut({ discardUnsent: error.count });
+   * }
+   * ```
+   */
+  async signOut({ discardUnsent = 0 }: SignOutOptions = {}): Promise<SignedOut> {
+    if (discardUnsent !== true && this.#guard.lockout === undefined)
+      await this.#assertUnsentAtMost(Number(discardUnsent)).catch((error: unknown) => {
+        // Another tab has signed out meanwhile, or another user has come.
+        if (this.#guard.lockout === undefined) throw error;
+      });
+    const { lockout } = this.#guard;
+    if (lockout?.reason === 'otherUser') throw new ClientClosed(lockout.message);
+    await this.#guard.signOut();
+    return this.#erase();
+  }
+
+  async #assertUnsentAtMost(count: number): Promise<void> {
+    await Promise.allSettled(this.#publishing);
+    // The tab that runs the broker may be changing.
+    const unsent = await untilOpen(this.cluster.host.clock, this.#shared, async () => {
+      if (this.#uplink === undefined) {
+        // Other tabs may have been opened with `upstream`.
+        const { topics } = await this.cluster.metadata({ topics: [OUTBOX_TOPIC] });
+        if (topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
+      }
+      return (await loaded('the outbox', import('./uplink.ts'))).countUnsent(this.cluster);
+    });
+    if (unsent && !(unsent.pending + unsent.refused <= count)) throw new UnsentRecords(unsent);
+  }
+
+  /** Unlike `close`, this waits for nothing: no further record may be read or written. */
+  #closeIfLockedOut(): void {
+    const { lockout } = this.#guard;
+    if (lockout === undefined) return;
     this.#report.close();
+    this.cluster.close();
+    this.server?.close();
+    // The broker would otherwise run until the application's handlers have ended.
+    this.#stopBroker().catch(() => {});
+    this.close().catch(() => {});
+    if (lockout.reason === 'signedOut') this.#erase().catch(() => {});
+  }
+
+  /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
+  #erase(): Promise<SignedOut> {
+    return (this.#erasing ??= this.#stopBroker()
+      .then(() => eraseStore(this.name, this.storageName))
+      .then((isErased) => {
+        this.#report.setLeftovers(!isErased);
+        return { isErased };
+      })
+      .finally(() => (this.#erasing = undefined)));
+  }
+
+  #stopBroker(): Promise<void> {
+    return (this.#stopping ??= this.#shared.close().finally(() => this.#guard.close()));
+  }
+
+  async #leave(): Promise<void> {
+    this.#stopErasing();
+    this.#report.close();
+    // Loops over `consume` must not go on with the records that they have fetched.
+    const closing = this.#guard.lockout && super.close();
     await this.#uplink?.close();
-    await super.close();
-    await this.#shared.close();
+    await (closing ?? super.close());
+    await this.#stopBroker();
   }
 
   #uplinked(): Uplink {

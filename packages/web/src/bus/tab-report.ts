@@ -8,12 +8,23 @@
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot, BusStatus } from '@odradek/client';
 import { originStorage } from '../origin-storage.ts';
+import type { ClosedReason } from '../users/register.ts';
+import type { UserGuard } from '../users/user-guard.ts';
 import type { WorkerStatus } from '../worker/control.ts';
 import type { SharedBroker } from '../worker/share-broker.ts';
 import type { Uplink, UplinkSnapshot } from './uplink.ts';
 
 /** The state of a bus. It adds the state of the broker and of the storage to the client's state (`BusSnapshot`). */
 export interface TabBusSnapshot extends BusSnapshot {
+  /** The user whose data the bus holds: the option `user`, or the user of the tokens. Undefined while none is known. */
+  readonly user: string | undefined;
+  /**
+   * Why the bus has closed by itself. Undefined while it is open, and after `close`.
+   *
+   * - `signedOut`: the user has signed out, in any tab. The data is deleted.
+   * - `otherUser`: another user has signed in. The data waits for its user. Call `openBus` again for the new user.
+   */
+  readonly closed: ClosedReason | undefined;
   /** Whether this tab's worker runs the broker. */
   readonly isLeader: boolean;
   /**
@@ -29,13 +40,14 @@ export interface TabBusSnapshot extends BusSnapshot {
   /**
    * The broker's problems, as error messages. A running broker may be unable to serve some of its data, for example
    * because a partition is offline. The messages then name that data and the cause. If no tab runs a broker and this
-   * tab's worker has failed, the list contains the reason for that failure.
+   * tab's worker has failed, the list contains the reason for that failure. It also says why the bus is `closed`, and
+   * whether data of a user who has signed out is left.
    */
   readonly problems: readonly string[];
   readonly storage: StorageReport;
   /** The records that wait for the server: `pending`, `oldestTimestampMs` and more. Undefined without `upstream`. */
   readonly outbox: UplinkSnapshot | undefined;
-  /** The state of the copied topics. Undefined without `mirror`, and until the leading tab has reported it. */
+  /** The state of the copied topics. Undefined until a tab wants a topic and the leading tab has reported it. */
   readonly mirror: MirrorSnapshot | undefined;
 }
 
@@ -48,8 +60,9 @@ export interface StorageReport {
 }
 
 interface Sources {
-  /** The name of the bus. */
+  /** The name of the bus's storage. */
   readonly name: string;
+  readonly guard?: Pick<UserGuard, 'user' | 'lockout'>;
   readonly shared: SharedBroker;
   readonly status: BusStatus;
   readonly uplink: Uplink | undefined;
@@ -64,6 +77,8 @@ type ReportMessage =
 
 /** Browsers have no event for the growth of the storage, so it is checked at this interval. */
 const CHECK_MS = 5_000;
+const NOT_ERASED =
+  'some data of a user who has signed out is not deleted yet, because a tab that hangs has it open: close that tab';
 
 export class TabReport {
   readonly #sources: Sources;
@@ -77,6 +92,7 @@ export class TabReport {
   /** Why this tab's worker cannot lead. Only set while no tab leads. */
   #failure: string | undefined;
   #storage: StorageReport = { usageBytes: undefined, quotaBytes: undefined, isPersisted: false };
+  #hasLeftovers = false;
   #isClosed = false;
 
   constructor(sources: Sources) {
@@ -107,16 +123,22 @@ export class TabReport {
   }
 
   getSnapshot(): TabBusSnapshot {
-    const { status, uplink } = this.#sources;
-    return (this.#snapshot ??= {
-      ...status.getSnapshot(),
-      isLeader: this.#isLeader,
-      durability: this.#host?.durability,
-      problems: this.#failure === undefined ? (this.#host?.problems ?? []) : [this.#failure],
-      storage: this.#storage,
-      outbox: uplink?.getSnapshot(),
-      mirror: this.#mirror,
-    });
+    return (this.#snapshot ??= this.#compose());
+  }
+
+  /** Runs `effect`, during which `getSnapshot` already has the guard's new state. Then calls the listeners. */
+  userChanged(effect: () => void): void {
+    this.#snapshot = undefined;
+    effect();
+    this.#snapshot = undefined;
+    this.#changed();
+  }
+
+  /** @param hasLeftovers - whether data of a user who has signed out is left */
+  setLeftovers(hasLeftovers: boolean): void {
+    if (hasLeftovers === this.#hasLeftovers) return;
+    this.#hasLeftovers = hasLeftovers;
+    this.#changed();
   }
 
   subscribe(listener: () => void): () => void {
@@ -128,6 +150,34 @@ export class TabReport {
     this.#isClosed = true;
     for (const unsubscribe of this.#unsubscribes) unsubscribe();
     this.#channel.close();
+  }
+
+  #compose(): TabBusSnapshot {
+    const { guard, status, uplink } = this.#sources;
+    const lockout = guard?.lockout;
+    const outbox = uplink?.getSnapshot();
+    const problems = this.#failure === undefined ? (this.#host?.problems ?? []) : [this.#failure];
+    const leftovers = this.#hasLeftovers ? [NOT_ERASED] : [];
+    const snapshot: TabBusSnapshot = {
+      ...status.getSnapshot(),
+      user: guard?.user,
+      closed: lockout?.reason,
+      isLeader: this.#isLeader,
+      durability: this.#host?.durability,
+      problems: [...problems, ...leftovers],
+      storage: this.#storage,
+      outbox,
+      mirror: this.#mirror,
+    };
+    if (lockout === undefined) return snapshot;
+    // Notices and problems name topics and records of the user.
+    return {
+      ...snapshot,
+      isLeader: false,
+      problems: [lockout.message, ...leftovers],
+      outbox: outbox && { ...outbox, notices: [], stalled: undefined },
+      mirror: undefined,
+    };
   }
 
   async #check(): Promise<void> {
@@ -176,7 +226,13 @@ export class TabReport {
       this.#snapshot = before;
       return;
     }
-    for (const listener of [...this.#listeners]) listener();
+    // A listener that throws must not keep the others from learning, for example, that the bus is closed.
+    for (const listener of [...this.#listeners])
+      try {
+        listener();
+      } catch (error) {
+        reportError(error);
+      }
   }
 }
 

@@ -22,7 +22,7 @@ export interface Published extends Appended {
 }
 
 export interface UplinkOptions {
-  /** The name of the bus. */
+  /** The name of the bus's storage. */
   readonly name: string;
   readonly local: Cluster;
   readonly upstream: string | readonly string[];
@@ -32,6 +32,20 @@ export interface UplinkOptions {
 
 /** The records that wait for the server, and why they are not sent. */
 export interface UplinkSnapshot extends BacklogSnapshot, SenderProblems {}
+
+/** Counts the records that the server does not have. A new `Outbox` knows all that any tab has stored so far. */
+export async function countUnsent(
+  local: Cluster,
+): Promise<{ readonly pending: number; readonly refused: number }> {
+  const outbox = await Outbox.open(local);
+  try {
+    // In this order, a record that is refused in between is not missed.
+    const { pending } = outbox.getSnapshot();
+    return { pending, refused: (await outbox.refused()).length };
+  } finally {
+    await outbox.close();
+  }
+}
 
 export class Uplink {
   readonly outbox: Outbox;

@@ -21,6 +21,7 @@ export * from '../bus/index.ts';
  * @throws NoBrokerReachable when no broker answers within 15 seconds, or within 60 seconds while a tab is still
  * starting the broker. Every tab loads the broker's code, and the time for loading it does not count towards either
  * limit.
+ * @throws AuthenticationFailed when the token is not of `user`, or when the bus cannot tell whose data to open
  * @throws RangeError when `upstream` is not an address, or when `mirror` or `credentials` is set without `upstream`
  *
  * @example

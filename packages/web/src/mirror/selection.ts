@@ -32,3 +32,17 @@ export const newMirrorsChannel = (name: string): string => `odradek/${name}/new-
  */
 export const mirrorSelector = ({ topics }: MirrorSelection): ((topic: string) => boolean) =>
   topicSelector(topics);
+
+export const isWantedBy = (selections: readonly MirrorSelection[], topic: string): boolean =>
+  selections.some((each) => mirrorSelector(each)(topic));
+
+/** Accepts both forms of the option `mirror`. Throws RangeError for anything else, because all tabs would get it. */
+export function toSelection(mirror: readonly string[] | MirrorSelection): MirrorSelection {
+  const selection = (Array.isArray(mirror) ? { topics: mirror } : mirror) as MirrorSelection;
+  const { topics, windowMs } = selection;
+  if (!Array.isArray(topics) || !topics.every((each) => typeof each === 'string'))
+    throw new RangeError('`mirror` needs a list of topic names');
+  if (windowMs === undefined || windowMs === Infinity) return { topics };
+  if (!(windowMs >= 0)) throw new RangeError('`windowMs` must be a number that is not negative');
+  return { topics, windowMs };
+}

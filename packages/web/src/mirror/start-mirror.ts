@@ -5,7 +5,6 @@
 import type { Broker } from '@odradek/broker';
 import { Mirror } from '@odradek/broker/mirror';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
-import { isPattern } from '@odradek/broker/topic-patterns';
 import type { ClusterOptions } from '@odradek/client';
 import { ClusterSource } from '@odradek/client/mirror-source';
 import type { Clock, TimerHandle } from '@odradek/ports';
@@ -14,8 +13,11 @@ import { AuthenticatedCluster } from '../credentials/authenticated-cluster.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { parseUpstream } from '../bus/upstream-address.ts';
 import { originStorage } from '../origin-storage.ts';
-import { mirrorSelector, newMirrorsChannel } from './selection.ts';
+import type { Wishes } from './all-wishes.ts';
+import { newMirrorsChannel } from './selection.ts';
 import type { MirrorOptions } from './selection.ts';
+import { unionOf } from './union.ts';
+import type { Union } from './union.ts';
 
 export interface StartedMirror {
   getSnapshot(): MirrorSnapshot;
@@ -33,29 +35,31 @@ const USED_AGAIN_MAX = 0.75;
 /**
  * @param name - the name of the bus. Its tabs receive reports, and can accept another cluster for the mirror.
  * @param credentials - for a server that requires a login
+ * @param wishes - what the tabs want in addition to `options.topics`
  */
 export function startMirror(
   broker: Broker,
   name: string,
   options: MirrorOptions,
   credentials?: Credentials,
+  wishes?: Wishes,
 ): StartedMirror {
   const { bootstrap, ...address } = parseUpstream(options.upstream);
   const host = createBrowserClientHost(address);
   const open =
     credentials && ((it: ClusterOptions) => new AuthenticatedCluster(host, { ...it, credentials }));
   const created = new BroadcastChannel(newMirrorsChannel(name));
-  const mirror = broker.attach(
-    (services) =>
-      new Mirror({
-        services,
-        source: new ClusterSource(host, { bootstrap }, open),
-        topics: options.topics.some(isPattern) ? null : options.topics,
-        isWanted: mirrorSelector(options),
-        windowMs: options.windowMs,
-        onCreated: (topic) => created.postMessage(topic),
-      }),
-  );
+  let wanted: () => Union;
+  const mirror = broker.attach((services) => {
+    wanted = () => wantedOf(options, wishes, services.image.topics.values());
+    return new Mirror({
+      services,
+      source: new ClusterSource(host, { bootstrap }, open),
+      ...wanted(),
+      onCreated: (topic) => created.postMessage(topic),
+    });
+  });
+  const unsubscribe = wishes?.subscribe(() => mirror.select(wanted()));
   const reports = new BroadcastChannel(`odradek/${name}/report`);
   let isOver = false;
   let isReporting = false;
@@ -79,6 +83,7 @@ export function startMirror(
   globalThis.addEventListener('online', reachable);
   const end = (): void => {
     isOver = true;
+    unsubscribe?.();
     unwatch();
     globalThis.removeEventListener('online', reachable);
     outbox.close();
@@ -87,6 +92,21 @@ export function startMirror(
   };
   broker.stopped.then(end, end);
   return mirror;
+}
+
+/** A tab of an earlier version does not say what it wants. While one is open, all existing copies are kept up to date. */
+function wantedOf(
+  own: MirrorOptions,
+  wishes: Wishes | undefined,
+  stored: Iterable<{ readonly name: string; readonly mirrorOf?: unknown }>,
+): Union {
+  const selections = [own, ...(wishes?.selections ?? [])];
+  const union = unionOf(selections);
+  if (wishes?.isIncomplete !== true) return union;
+  const topics = [...stored].flatMap(({ name, mirrorOf }) =>
+    mirrorOf === undefined || union.isWanted(name) ? [] : name,
+  );
+  return unionOf([...selections, { topics }]);
 }
 
 function watchSpace(clock: Clock, changed: (hasRoom: boolean) => void): () => void {

@@ -6,8 +6,8 @@
 export type ControlMessage =
   /** Sent while the worker with the lock starts its broker. The start may take longer than `SILENCE_MS_MAX`. */
   | { readonly type: 'starting' }
-  /** Sent after the election, and then as a heartbeat. */
-  | { readonly type: 'leading'; readonly epoch: number }
+  /** Sent after the election, and then as a heartbeat. Earlier versions send no `rank`, which counts as 0. */
+  | { readonly type: 'leading'; readonly epoch: number; readonly rank?: number }
   | { readonly type: 'resigned'; readonly epoch: number }
   /** Asks the leader for a `leading` message. */
   | { readonly type: 'whoLeads' }
@@ -31,6 +31,8 @@ export interface TabNames {
   /** Held by the one worker that decides whether the leader hangs. */
   readonly stealLock: string;
   readonly control: string;
+  /** The channel that tells of changed wishes for mirrors, and the beginning of the names of their locks. */
+  readonly wishes: string;
   /** The lock of a tab. When a tab or worker ends, the browser releases its lock. So the others notice the end. */
   presence(id: string): string;
   /**
@@ -44,6 +46,7 @@ export const tabNames = (name: string): TabNames => ({
   leaderLock: `odradek/${name}/leader`,
   stealLock: `odradek/${name}/steal`,
   control: `odradek/${name}`,
+  wishes: `odradek/${name}/wishes`,
   presence: (id) => `odradek/${name}/tab/${id}`,
   connection: (id) => `odradek/${name}/connection/${id}`,
 });

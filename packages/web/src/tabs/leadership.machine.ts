@@ -5,7 +5,7 @@
  *
  * The leader is the worker that holds an exclusive Web Lock, and it broadcasts heartbeats. The other workers queue for
  * the lock and listen for the heartbeats. If the leader goes silent, for example because the browser has frozen its
- * tab, another worker steals the lock.
+ * tab, another worker steals the lock. A worker also steals it from a leader that cannot mirror what the tabs want.
  */
 import { assign, fromCallback, fromPromise, setup } from 'xstate';
 
@@ -23,6 +23,8 @@ export type LeadershipEvent =
   | { readonly type: 'lock.stolen' }
   | { readonly type: 'leader.silent' }
   | { readonly type: 'leader.heard' }
+  /** The tabs need something that this worker can do and the leader cannot. */
+  | { readonly type: 'leader.outranked' }
   | { readonly type: 'host.failed'; readonly error: unknown }
   | { readonly type: 'close.requested' };
 
@@ -53,7 +55,7 @@ export const leadershipMachine = setup({
   actors: {
     /** Sends `leader.silent`. */
     listen: fromCallback<LeadershipEvent>(() => {}),
-    /** Resolves with true if this worker may take the lock away and the leader is still silent. */
+    /** Resolves with true if this worker may take the lock away and the leader is still silent or outranked. */
     suspect: fromPromise<boolean>(notProvided),
     steal: fromPromise<void>(notProvided),
     /** Resolves with the epoch. */
@@ -78,13 +80,15 @@ export const leadershipMachine = setup({
       on: {
         'lock.granted': 'starting',
         'leader.silent': 'suspecting',
+        'leader.outranked': 'suspecting',
         'close.requested': { target: 'closed', actions: ['leaveQueue'] },
       },
     },
     /**
-     * The leader has sent no heartbeats for some time. Several workers may notice this at once, so each tries to take a
-     * second Web Lock, and those that do not get it return to `waiting`. The worker that gets it asks the leader for a
-     * heartbeat. If no answer arrives within 500 ms, this worker steals the leader's lock.
+     * The leader has sent no heartbeats for some time, or it cannot mirror what the tabs want and this worker can.
+     * Several workers may notice this at once, so each tries to take a second Web Lock, and those that do not get it
+     * return to `waiting`. The worker that gets it asks the leader for a heartbeat. If no answer arrives within 500 ms,
+     * or the leader still cannot mirror, this worker steals the leader's lock.
      */
     suspecting: {
       invoke: {
@@ -104,7 +108,7 @@ export const leadershipMachine = setup({
       },
     },
     /**
-     * The leader has not answered. The worker leaves the queue and takes the lock by force, with the `steal` option of
+     * The leader has to be replaced. The worker leaves the queue and takes the lock by force, with the `steal` option of
      * the Web Locks API.
      */
     stealing: {

@@ -30,6 +30,10 @@ export interface LeadershipOptions {
   readonly clock: Clock;
   /** The highest epoch that the page of this worker has seen. */
   readonly epochSeen?: number;
+  /** How much this worker can do as the leader. The default is 0. */
+  readonly rank?: number;
+  /** Whether the tabs need the leader with the highest rank now. This worker then replaces a leader of a lower one. */
+  isRankNeeded?(): boolean;
   /**
    * Starts the broker.
    *
@@ -41,6 +45,8 @@ export interface LeadershipOptions {
 
 /** How long a leader that works may take to answer `whoLeads`. */
 const ANSWER_MS = 500;
+/** A worker whose broker has failed to start so often in a row does not interrupt a working leader again. */
+const FAILED_STARTS_MAX = 3;
 
 export class Leadership {
   readonly actor: Actor<typeof leadershipMachine>;
@@ -48,13 +54,20 @@ export class Leadership {
   readonly #clock: Clock;
   readonly #control: BroadcastChannel;
   readonly #start: LeadershipOptions['start'];
+  readonly #rank: number;
+  readonly #isRankNeeded: () => boolean;
+  /** Infinity while another worker starts its broker, because its rank is not known yet. */
+  #leaderRank = Infinity;
+  #failedStarts = 0;
   #lastHeartbeatMs: number;
   #epochSeen: number;
   #host: LedHost | undefined;
   #releaseLock: (() => void) | undefined;
   #queue: AbortController | undefined;
 
-  constructor({ name, clock, epochSeen = 0, start }: LeadershipOptions) {
+  constructor({ name, clock, epochSeen = 0, rank = 0, isRankNeeded, start }: LeadershipOptions) {
+    this.#rank = rank;
+    this.#isRankNeeded = isRankNeeded ?? (() => false);
     this.#epochSeen = epochSeen;
     this.#names = tabNames(name);
     this.#clock = clock;
@@ -109,10 +122,27 @@ export class Leadership {
     if (status !== 'active') return;
     if (message.type === 'leading' || message.type === 'starting')
       this.#lastHeartbeatMs = this.#clock.monotonicMs();
-    if (message.type === 'leading') this.#epochSeen = Math.max(this.#epochSeen, message.epoch);
+    if (message.type === 'starting') this.#leaderRank = Infinity;
+    if (message.type === 'leading' && message.epoch >= this.#epochSeen) {
+      this.#epochSeen = message.epoch;
+      this.#leaderRank = message.rank ?? 0;
+      if (this.#outranksLeader()) this.#send({ type: 'leader.outranked' });
+    }
     if (context.epoch === undefined) return;
-    if (message.type === 'whoLeads') this.#broadcast({ type: 'leading', epoch: context.epoch });
+    if (message.type === 'whoLeads') this.#announce(context.epoch);
     if (message.type === 'connect' && message.epoch === context.epoch) this.#accept(message);
+  }
+
+  #announce(epoch: number): void {
+    this.#broadcast({ type: 'leading', epoch, rank: this.#rank });
+  }
+
+  #outranksLeader(): boolean {
+    return (
+      this.#rank > this.#leaderRank &&
+      this.#failedStarts < FAILED_STARTS_MAX &&
+      this.#isRankNeeded()
+    );
   }
 
   #accept({ to, connection: id, presence }: Extract<ControlMessage, { type: 'connect' }>): void {
@@ -176,8 +206,9 @@ export class Leadership {
   }
 
   /**
-   * Asks the leader for a heartbeat. Resolves with true if the leader does not answer. In this case, this worker may
-   * take the lock away. Only one waiting worker at a time asks the leader. For the other workers, the result is false.
+   * Asks the leader for a heartbeat. Resolves with true if the leader does not answer, or if this worker outranks it.
+   * Then this worker may take the lock away. Only one waiting worker at a time asks the leader. For the other workers,
+   * the result is false.
    */
   async #suspect(): Promise<boolean> {
     return navigator.locks.request(
@@ -188,18 +219,21 @@ export class Leadership {
         const beforeMs = this.#lastHeartbeatMs;
         this.#broadcast({ type: 'whoLeads' });
         await new Promise<void>((resolve) => void this.#clock.setTimeout(resolve, ANSWER_MS));
-        return this.#lastHeartbeatMs === beforeMs;
+        return this.#lastHeartbeatMs === beforeMs || this.#outranksLeader();
       },
     );
   }
 
   async #startHost(left: AbortSignal): Promise<number> {
     const endBeat = this.#beat();
+    this.#leaderRank = Infinity;
+    this.#failedStarts += 1;
     left.addEventListener('abort', endBeat);
     const host = await this.#start(
       (error) => this.#send({ type: 'host.failed', error }),
       this.#epochSeen,
     ).finally(endBeat);
+    this.#failedStarts = 0;
     // While the broker started, the lock was taken away or this worker was closed. Nothing else stops this broker.
     if (left.aborted) {
       await host.stop();
@@ -215,7 +249,7 @@ export class Leadership {
     let timer: TimerHandle;
     const beat = (): void => {
       const { epoch } = this.actor.getSnapshot().context;
-      if (epoch !== undefined) this.#broadcast({ type: 'leading', epoch });
+      if (epoch !== undefined) this.#announce(epoch);
       else if (this.#clock.monotonicMs() - sinceMs < START_MS_MAX)
         this.#broadcast({ type: 'starting' });
       timer = this.#clock.setTimeout(beat, HEARTBEAT_MS);

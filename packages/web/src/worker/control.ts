@@ -11,7 +11,14 @@ import type { HostBrokerOptions, HostStatus, HostedBroker } from './host-broker.
 
 export interface StartOptions extends Omit<
   HostBrokerOptions,
-  'logger' | 'zstdWasm' | 'endpoint' | 'dialPeer' | 'onListening' | 'epochSeen' | 'credentials'
+  | 'logger'
+  | 'zstdWasm'
+  | 'endpoint'
+  | 'dialPeer'
+  | 'onListening'
+  | 'epochSeen'
+  | 'credentials'
+  | 'wishes'
 > {
   readonly zstdWasm?: string;
 }

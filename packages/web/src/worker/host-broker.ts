@@ -21,8 +21,9 @@ import { createLazyCompression } from '../compression.ts';
 import { createBrowserCrc32c } from '../crc32c.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
+import type { Wishes } from '../mirror/all-wishes.ts';
 import { LateMirror } from '../mirror/late-mirror.ts';
-import { mirrorSelector } from '../mirror/selection.ts';
+import { isWantedBy } from '../mirror/selection.ts';
 import type { MirrorOptions } from '../mirror/selection.ts';
 import { placeOfData, type StorageKind } from './data-place.ts';
 import { ClusterUnreachableError, createServersDial } from './dial-servers.ts';
@@ -82,6 +83,8 @@ export interface HostBrokerOptions {
    * Copies topics of a server. All clients of this broker can read the copies. Not available to members of a cluster.
    */
   readonly mirror?: MirrorOptions;
+  /** The topics that other tabs want, in addition to those of `mirror`. They come from the server of `mirror`. */
+  readonly wishes?: Wishes;
   /**
    * Returns a token for the server of `mirror`, if that requires a login, or for the servers of the cluster that this
    * broker joins over TLS. It is called again when the token ends.
@@ -190,7 +193,8 @@ export async function hostBroker(options: HostBrokerOptions): Promise<HostedBrok
       logger: options.logger ?? silentLogger,
       crc32c: createBrowserCrc32c(),
       compression: createLazyCompression(options.zstdWasm),
-      ...(options.mirror && { isMirrored: mirrorSelector(options.mirror) }),
+      isMirrored: (topic) =>
+        isWantedBy([options.mirror ?? [], options.wishes?.selections ?? []].flat(), topic),
       ...(servers
         ? {
             dialPeer: servers.dial,
@@ -207,8 +211,7 @@ export async function hostBroker(options: HostBrokerOptions): Promise<HostedBrok
       broker.recover(listeners),
     ]);
     await broker.open(listeners);
-    const mirror =
-      options.mirror && new LateMirror(broker, options.name, options.mirror, options.credentials);
+    const mirror = options.mirror && new LateMirror(broker, { ...options, mirror: options.mirror });
     return hosted(broker, entryPoints, volume, hostEpoch, mirror);
   } catch (error) {
     // The broker may have stopped or failed already.
@@ -270,12 +273,13 @@ function hosted(
     get status() {
       const problems = [...broker.problems()];
       if (isLost) problems.push(LOST);
+      const mirrored = mirror?.getSnapshot();
       return {
         state: broker.state,
         location: volume.traits.location,
         durability: volume.traits.durability,
         problems,
-        ...(mirror && { mirror: mirror.getSnapshot() }),
+        ...(mirrored && { mirror: mirrored }),
       };
     },
     async stop() {

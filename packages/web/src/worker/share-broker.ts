@@ -8,6 +8,8 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import { proxy, wrap, type Remote } from 'comlink';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
+import type { MirrorSelection } from '../mirror/selection.ts';
+import { OwnWishes } from '../mirror/wishes.ts';
 import { LeaderDial } from '../tabs/leader-dial.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import type { StartOptions, TabControl, TabStatus } from './control.ts';
@@ -43,6 +45,13 @@ export interface SharedBroker {
    * Calls `listener` when another tab leads, or when there is no leader. Returns a function that removes the listener.
    */
   subscribe(listener: () => void): () => void;
+  /** What this tab wants mirrored: the option `mirror`, and the selections of `want`. */
+  readonly wanted: readonly MirrorSelection[];
+  /**
+   * Mirrors further topics from the server of `mirror`, until the returned function is called or this tab ends. The
+   * broker copies what any tab wants.
+   */
+  want(selection: MirrorSelection): () => void;
   /** Returns the status of this tab's worker. */
   status(): Promise<TabStatus>;
   /** Ends the worker of this tab. If it led, another tab leads. */
@@ -79,6 +88,7 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
     );
   const { secure } = start;
   const clientHost = createBrowserClientHost(secure === undefined ? {} : { secure });
+  const wishes = new OwnWishes(options.name, start.mirror);
   const leader = new LeaderDial({ name: options.name, clock: clientHost.clock });
   const begin = (): Running => {
     const worker = makeWorker();
@@ -124,9 +134,10 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
     },
   });
   const unwatchCache = watchPageCache({
-    // A suspended worker keeps its locks in WebKit, so the next page would have to wait until it may take them away.
+    // A suspended worker keeps its locks and its files. No other tab could delete these files when the user signs out.
     stored: () => running.worker.terminate(),
     restored() {
+      wishes.publish();
       leader.rejoin();
       watched.replace();
     },
@@ -144,6 +155,10 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
       return leader.isStarting;
     },
     subscribe: (listener) => leader.subscribe(listener),
+    get wanted() {
+      return wishes.selections;
+    },
+    want: (selection) => wishes.add(selection),
     status() {
       const { begun, control, broken } = running;
       return Promise.race([begun.then(() => control.status()), broken]);
@@ -151,6 +166,7 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
     async close() {
       unwatchCache();
       leader.close();
+      wishes.close();
       // A worker that does not answer is not waited for.
       const hung = new Promise<void>((resolve) => (reportHung = resolve));
       await Promise.race([running.control.close(), running.broken, hung]);

@@ -6,7 +6,9 @@ import { VolumeError } from '@odradek/ports';
 import { expose } from 'comlink';
 import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock } from '../host.ts';
+import { AllWishes } from '../mirror/all-wishes.ts';
 import { Leadership } from '../tabs/leadership.ts';
+import type { LedHost } from '../tabs/leadership.ts';
 import { failureOf, statusOf, type StartOptions, type TabControl } from './control.ts';
 import { hostBroker, type HostedBroker } from './host-broker.ts';
 
@@ -15,19 +17,22 @@ let host: HostedBroker | undefined;
 
 /**
  * Starts the broker. `takeOver` is safe, because only the holder of the leader's lock calls this function: a previous
- * holder has ended, or hangs and has not answered for seconds.
+ * holder has ended, or has lost the lock and can acknowledge nothing after the takeover.
  */
 async function lead(
   options: StartOptions,
   failed: (error: unknown) => void,
   epochSeen: number,
   credentials: Credentials | undefined,
-): Promise<HostedBroker> {
+  wishes: AllWishes,
+): Promise<LedHost> {
+  await wishes.refresh();
   const started = await hostBroker({
     ...options,
     ...(credentials && { credentials }),
     takeOver: true,
     epochSeen,
+    wishes,
   });
   host = started;
   const forget = (): void => {
@@ -41,17 +46,34 @@ async function lead(
     if (isOver && started.status.location.startsWith('opfs:')) globalThis.close();
     failed(error);
   });
-  return started;
+  return {
+    epoch: started.epoch,
+    accept(connection) {
+      // A tab of an earlier version does not announce itself in any other way.
+      void wishes.refresh();
+      started.accept(connection);
+    },
+    stop: () => started.stop(),
+  };
 }
+
+/** A worker can mirror only with the address of the server, and from some servers only with a login. */
+const rankOf = ({ mirror }: StartOptions, credentials: Credentials | undefined): number =>
+  mirror === undefined ? 0 : credentials === undefined ? 1 : 2;
 
 const control: TabControl = {
   ping() {},
   start(options, epochSeen, credentials) {
-    leadership ??= new Leadership({
+    if (leadership !== undefined) return;
+    const wishes = new AllWishes(options.name);
+    void wishes.refresh();
+    leadership = new Leadership({
       name: options.name,
       clock: createBrowserClock(),
       epochSeen,
-      start: (failed, highest) => lead(options, failed, highest, credentials),
+      rank: rankOf(options, credentials),
+      isRankNeeded: () => wishes.selections.some(({ topics }) => topics.length > 0),
+      start: (failed, highest) => lead(options, failed, highest, credentials, wishes),
     });
   },
   async status() {

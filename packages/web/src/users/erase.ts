@@ -1,0 +1,77 @@
+/**
+ * Erases the data of users who have signed out. The register lists a store before its data is touched, and marks it as
+ * erased afterwards. So any bus of the origin can finish a sign-out that was interrupted.
+ */
+import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-indexeddb';
+import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
+import { allRegisters, decideOn } from './register-database.ts';
+import { markErased } from './register.ts';
+
+/** How long the other tabs get to close the bus, and the browser to release the files of their workers. */
+const WAIT_MS = 2_000;
+const RETRY_MS = 50;
+const PAUSE_MS = 5_000;
+const PAUSE_MS_MAX = 640_000;
+
+/** Erases a store that the register lists as signed out. Resolves with false if some of its data is left. */
+export async function eraseStore(name: string, storageName: string): Promise<boolean> {
+  const isUnused = await eventually(async () => !(await isInUse(storageName)));
+  const [isFolderGone, ...databases] = await Promise.all([
+    eventually(() => eraseOpfsVolume(storageName)),
+    eraseIndexedDbVolume(`odradek/${storageName}`),
+    // Format 1 of the broker's database.
+    eraseIndexedDbVolume(storageName),
+    // The snapshots of collections and views.
+    eraseDatabase(`odradek.state/${storageName}`),
+  ]);
+  // A tab that still has the bus open, for example a frozen one, can create the storage again when it continues.
+  if (isUnused && isFolderGone && databases.every((each) => each === 'deleted'))
+    await decideOn(name, (register) => [markErased(register, storageName), undefined]);
+  return isFolderGone && !databases.includes('kept');
+}
+
+/**
+ * Finishes the sign-outs of all buses of the origin. While data is left, it tries again after growing pauses, for about
+ * twenty minutes. Returns a function that stops it.
+ */
+export function finishSignOuts(report: (hasLeftovers: boolean) => void): () => void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let isStopped = false;
+  const attempt = async (pauseMs: number): Promise<void> => {
+    // Without the register nobody can have signed out.
+    const isErased = await eraseAll().catch(() => true);
+    if (isStopped) return;
+    report(!isErased);
+    if (!isErased && pauseMs <= PAUSE_MS_MAX)
+      timer = setTimeout(() => void attempt(2 * pauseMs), pauseMs);
+  };
+  void attempt(PAUSE_MS);
+  return () => {
+    isStopped = true;
+    clearTimeout(timer);
+  };
+}
+
+async function eraseAll(): Promise<boolean> {
+  const erasing = [...(await allRegisters())].flatMap(([name, { signedOut }]) =>
+    signedOut.flatMap(({ storageName, isErased }) =>
+      isErased ? [] : eraseStore(name, storageName).catch(() => false),
+    ),
+  );
+  return !(await Promise.all(erasing)).includes(false);
+}
+
+/** Every tab and worker that uses a store holds a lock with this prefix (tabs/control.ts). */
+async function isInUse(storageName: string): Promise<boolean> {
+  const { held = [] } = await navigator.locks.query();
+  return held.some(({ name }) => name?.startsWith(`odradek/${storageName}/`));
+}
+
+async function eventually(attempt: () => Promise<boolean>): Promise<boolean> {
+  const endMs = performance.now() + WAIT_MS;
+  while (!(await attempt())) {
+    if (performance.now() > endMs) return false;
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  }
+  return true;
+}

@@ -1,0 +1,82 @@
+/** Finds out who opens a bus, and so which storage the bus uses. */
+import { AuthenticationFailed, ConnectionLost } from '@odradek/client/errors';
+import { subjectOf } from '../credentials/token-claims.ts';
+import type { Credentials } from '../credentials/token-source.ts';
+import { decideOn, hasRegisters } from './register-database.ts';
+import { chooseStore, hasUsers } from './register.ts';
+import type { Decision, Store } from './register.ts';
+
+/** The options of `openBus` that tell who the user is. */
+export interface UserOptions {
+  /** The name of the bus. */
+  readonly name: string;
+  readonly user: string | undefined;
+  readonly credentials: Credentials | undefined;
+  readonly userOfToken: ((token: string) => string | undefined) | undefined;
+}
+
+export interface OpenedStore {
+  readonly store: Store;
+  /** The register's `turn` when the store was chosen. */
+  readonly turn: number;
+  /** Whether the store was chosen for the user of a token. */
+  readonly isProven: boolean;
+}
+
+/** How long a page waits for `credentials` before it acts as if it were offline. A browser often does not know. */
+export const TOKEN_WAIT_MS = 3_000;
+/** The wait of a page that cannot do without the answer. */
+const TOKEN_WAIT_MS_MAX = 30_000;
+
+export async function openStore(options: UserOptions): Promise<OpenedStore> {
+  const { name, user: named, credentials } = options;
+  const visitor = { isNamed: named !== undefined, hasCredentials: credentials !== undefined };
+  const unusedName = `${name}~${crypto.randomUUID()}`;
+  const choose = async (user: string | undefined): Promise<OpenedStore | undefined> => {
+    const [{ turn }, store] = await decideOn(name, (register) =>
+      chooseStore(register, { ...visitor, user }, unusedName),
+    );
+    return store && { store, turn, isProven: user !== named };
+  };
+  if (named !== undefined) return (await choose(named))!;
+  if (credentials === undefined)
+    return (await choose(undefined).catch(async (error: unknown) => {
+      if (await within(TOKEN_WAIT_MS, hasRegisters()).catch(() => true)) throw error;
+      // A bus without users may keep its data in OPFS, and then works without IndexedDB.
+      return { store: { storageName: name }, turn: 0, isProven: false };
+    }))!;
+
+  const [{ turn }, unowned] = await decideOn(name, (register): Decision<Store | undefined> =>
+    hasUsers(register)
+      ? [register, undefined]
+      : chooseStore(register, { ...visitor, user: undefined }, unusedName),
+  );
+  // No user has data here that the token could close or open.
+  if (unowned !== undefined) return { store: unowned, turn, isProven: false };
+  const asked = askUser(options);
+  const opened =
+    (await choose(await within(TOKEN_WAIT_MS, asked).catch(() => undefined))) ??
+    (await choose(await within(TOKEN_WAIT_MS_MAX, asked)));
+  if (opened !== undefined) return opened;
+  throw new AuthenticationFailed(
+    'the token names no user, so the bus cannot tell whose data to open: pass `user` or `userOfToken`',
+  );
+}
+
+/** Undefined if the token does not tell. */
+export const userOf = (
+  token: unknown,
+  { userOfToken = subjectOf }: UserOptions,
+): string | undefined => (typeof token === 'string' && userOfToken(token)) || undefined;
+
+export const askUser = async (options: UserOptions): Promise<string | undefined> =>
+  userOf(await options.credentials?.(), options);
+
+/** Rejects if `credentials` takes longer. */
+export function within<T>(limitMs: number, asked: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const message = `the function \`credentials\` has returned no token for ${limitMs / 1000} s`;
+    const timer = setTimeout(() => reject(new ConnectionLost(message)), limitMs);
+    void asked.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,0 +1,43 @@
+/** The options, the result and the error of `TabBus.signOut`. */
+import { ClientError } from '@odradek/client/errors';
+
+/** The options of `TabBus.signOut`. */
+export interface SignOutOptions {
+  /**
+   * How many records that the server does not have may be deleted. Pass the number that the user has agreed to, or true
+   * for any number.
+   *
+   * @defaultValue 0
+   */
+  readonly discardUnsent?: number | boolean;
+}
+
+/** The result of `TabBus.signOut`. */
+export interface SignedOut {
+  /**
+   * False if the browser has kept some of the data, because a tab that hangs has it open. No bus opens this data again.
+   * It is deleted when that tab continues, or by the next `openBus` after the tab was closed.
+   */
+  readonly isErased: boolean;
+}
+
+/** `signOut` has changed nothing, because it would delete records that the server does not have. */
+export class UnsentRecords extends ClientError {
+  override readonly name = 'UnsentRecords';
+  readonly retriable = false;
+  /** The number of records that wait for the server. */
+  readonly pending: number;
+  /** The number of records that the server has refused, and that were neither sent again nor discarded. */
+  readonly refused: number;
+  /** The sum of `pending` and `refused`. */
+  readonly count: number;
+
+  constructor({ pending, refused }: { readonly pending: number; readonly refused: number }) {
+    super(
+      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused): wait for \`flush\`, or pass \`discardUnsent\``,
+    );
+    this.pending = pending;
+    this.refused = refused;
+    this.count = pending + refused;
+  }
+}

@@ -1,0 +1,191 @@
+/**
+ * Watches for the moment at which a tab may no longer use its user's data: the user has signed out, or another user has
+ * come. Every token passes the guard before it reaches the server. So records are sent, and topics are copied, only
+ * under the login of the user who owns the storage.
+ */
+import { AuthenticationFailed } from '@odradek/client/errors';
+import type { Credentials } from '../credentials/token-source.ts';
+import { TOKEN_WAIT_MS, askUser, userOf, within } from './open-store.ts';
+import type { OpenedStore, UserOptions } from './open-store.ts';
+import { markOwner } from './owner-marks.ts';
+import { decideOn } from './register-database.ts';
+import { confirmStore, signOut } from './register.ts';
+import type { ClosedReason, Register, Store } from './register.ts';
+
+export interface Lockout {
+  readonly reason: ClosedReason;
+  readonly message: string;
+}
+
+/** Tells all buses of the origin, whatever their names, that `user` is here now. Undefined after a sign-out. */
+interface UserMessage {
+  readonly user: string | undefined;
+}
+
+const CHANNEL = 'odradek.users';
+/** While a page is hidden or suspended, the user can change in a page that has no bus. Messages can get lost, too. */
+const PAGE_EVENTS = ['visibilitychange', 'pageshow', 'resume', 'online'];
+const SIGNED_OUT: Lockout = { reason: 'signedOut', message: 'the user has signed out' };
+const REPLACED: Lockout = { reason: 'otherUser', message: 'another user has signed in' };
+
+export class UserGuard {
+  readonly #options: UserOptions;
+  readonly #channel = new BroadcastChannel(CHANNEL);
+  readonly #listeners = new Set<() => void>();
+  readonly #closing = new AbortController();
+  #store: Store;
+  /** The last `turn` of the register in which this tab's user was known to be here. */
+  #turn: number;
+  #lockout: Lockout | undefined;
+  #isChecking = false;
+  #isCheckDue = false;
+
+  constructor(options: UserOptions, { store, turn, isProven }: OpenedStore) {
+    this.#options = options;
+    this.#store = store;
+    this.#turn = turn;
+    this.#channel.addEventListener('message', ({ data }) => {
+      const { user } = data as UserMessage;
+      if (user === undefined || user !== this.user) this.check();
+    });
+    const onPageEvent = ({ type, target }: Event): void => {
+      if (type !== 'visibilitychange' || !(target as { hidden?: boolean }).hidden) this.check();
+    };
+    const { signal } = this.#closing;
+    for (const type of PAGE_EVENTS)
+      globalThis.addEventListener(type, onPageEvent, { capture: true, signal });
+    if (store.user !== undefined) this.#announce(store.user);
+    // The register may have changed before the channel was open.
+    if (isProven) this.checkRegister();
+    else this.check();
+  }
+
+  get storageName(): string {
+    return this.#store.storageName;
+  }
+
+  get user(): string | undefined {
+    return this.#store.user;
+  }
+
+  /** Set for good when the tab may no longer use the data. */
+  get lockout(): Lockout | undefined {
+    return this.#lockout;
+  }
+
+  /** Calls `listener` when `user` or `lockout` has changed. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** The application's `credentials`, but it rejects instead of returning the token of another user. */
+  readonly credentials: Credentials = async () => {
+    const token = await this.#options.credentials!();
+    await this.#confirm(userOf(token, this.#options));
+    if (this.#lockout !== undefined) throw new AuthenticationFailed(this.#lockout.message);
+    return token;
+  };
+
+  /** Looks at the register and at a new token. */
+  check(): void {
+    this.checkRegister();
+    this.#isCheckDue = true;
+    if (!this.#isChecking) void this.#checkTokens();
+  }
+
+  /** Notices a sign-out, and lists the store again if the browser's storage was cleared. */
+  checkRegister(): void {
+    // If the register cannot be read, no token is used. The status shows that as an error of `credentials`.
+    this.#confirm(undefined).catch(() => {});
+  }
+
+  /** From the commit on, no tab opens the store again. */
+  async signOut(): Promise<void> {
+    await decideOn(this.#options.name, (register) => {
+      const listed = register.stores.find((each) => each.storageName === this.storageName);
+      return [signOut(register, listed ?? this.#store), undefined];
+    });
+    this.#announce(undefined);
+    this.#lockOut(SIGNED_OUT);
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#channel.close();
+  }
+
+  async #checkTokens(): Promise<void> {
+    this.#isChecking = true;
+    while (this.#isCheckDue && this.#lockout === undefined && !this.#closing.signal.aborted) {
+      this.#isCheckDue = false;
+      await this.#checkToken().catch(() => {});
+    }
+    this.#isChecking = false;
+  }
+
+  /**
+   * After another user has opened the bus, this tab stays open only if its token proves that its own user is still here.
+   * That is so in an application whose tabs have a login each.
+   */
+  async #checkToken(): Promise<void> {
+    const asked = askUser(this.#options);
+    // A late token still counts when it arrives.
+    const proof = asked.then((user) => this.#confirm(user)).catch(() => {});
+    await within(TOKEN_WAIT_MS, asked).then(
+      () => proof,
+      () => {},
+    );
+    const register = await this.#confirm(undefined);
+    if (register === undefined || this.user === undefined || this.#isCheckDue) return;
+    if (register.turn > this.#turn) this.#lockOut(REPLACED);
+  }
+
+  /** Resolves with undefined if the tab is locked out. */
+  async #confirm(tokenUser: string | undefined): Promise<Register | undefined> {
+    if (this.#lockout !== undefined) return undefined;
+    const { name, user: named } = this.#options;
+    const visitor = { user: tokenUser, isNamed: named !== undefined };
+    const [register, verdict] = await decideOn(name, (it) =>
+      confirmStore(it, this.#store, visitor),
+    );
+    if (typeof verdict === 'string') {
+      if (verdict === 'otherUser' && tokenUser !== undefined) this.#announce(tokenUser);
+      const isMismatch = named !== undefined && tokenUser !== undefined && tokenUser !== named;
+      const other = isMismatch ? mismatch(named, tokenUser) : REPLACED;
+      this.#lockOut(verdict === 'signedOut' ? SIGNED_OUT : other);
+      return undefined;
+    }
+    if (tokenUser !== undefined || register.latest?.user === verdict.user)
+      this.#turn = register.turn;
+    if (this.user === undefined && verdict.user !== undefined) {
+      this.#store = verdict;
+      if (tokenUser !== undefined) this.#announce(tokenUser);
+      this.#changed();
+    }
+    await markOwner(verdict);
+    return register;
+  }
+
+  #lockOut(lockout: Lockout): void {
+    if (this.#lockout !== undefined) return;
+    this.#lockout = lockout;
+    this.#changed();
+  }
+
+  /** A bus that is closed can still sign out. It needs a new channel for that. */
+  #announce(user: string | undefined): void {
+    const channel = this.#closing.signal.aborted ? new BroadcastChannel(CHANNEL) : this.#channel;
+    channel.postMessage({ user } satisfies UserMessage);
+    if (channel !== this.#channel) channel.close();
+  }
+
+  #changed(): void {
+    for (const listener of [...this.#listeners]) listener();
+  }
+}
+
+const mismatch = (named: string, tokenUser: string): Lockout => ({
+  reason: 'otherUser',
+  message: `the bus was opened for the user ${JSON.stringify(named)}, but \`credentials\` has returned a token of ${JSON.stringify(tokenUser)}`,
+});
