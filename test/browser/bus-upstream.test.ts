@@ -78,6 +78,18 @@ it('records of two tabs arrive on the server once and in order, also after the s
     );
 });
 
+it('a handler can still publish while its bus is closing', async () => {
+  const bus = await openBus(optionsFor(server));
+  await bus.send('local', { value: 'a' });
+  let state: string | undefined;
+  await bus.consume('local', { from: 'earliest' }).each(async () => {
+    void bus.close({ timeoutMs: Infinity });
+    ({ state } = await (await bus.publish('farewells', { value: 'bye' })).settled());
+  });
+  await bus.close();
+  expect(state).toBe('sent');
+});
+
 it('another tab sends when the sending tab is frozen', async () => {
   const options = optionsFor(server);
   let thaw!: () => void;

@@ -133,6 +133,13 @@ describe('odradek group, for share groups', () => {
     );
     stop.abort();
     await working;
+    // Now the start offset has passed the rejected records.
+    expect((await odradek(['group', 'describe', 'strugglers'])).err).toContain(
+      'has given up 2 records: 0 at the delivery limit, 2 rejected',
+    );
+    expect((await odradek(['group', 'describe', 'strugglers', '--given-up'])).out).toMatch(
+      /^strugglers +difficult +0 +1 +2 +rejected +1 +\d{4}-/m,
+    );
   });
 
   it('resets and deletes their offsets, and deletes them', async () => {

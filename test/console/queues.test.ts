@@ -64,11 +64,15 @@ describe('queues in the console', () => {
       await partition.getByText(/^(ada, bob|bob, ada)$/).waitFor();
       await partition.getByText('15', { exact: true }).waitFor();
       await page.getByRole('row', { name: 'given up' }).scrollIntoViewIfNeeded();
+      await page.getByRole('region', { name: 'Given up' }).getByText('rejected').waitFor();
       await console.expectNoProblems(`queue-${picture}`);
     }
     await using console = await browser.open(broker.webSocket);
     await console.goTo('/groups/senders');
-    await console.page.getByRole('link', { name: '3', exact: true }).click();
+    await console.page
+      .getByRole('region', { name: 'Given up' })
+      .getByRole('link', { name: '3' })
+      .click();
     await console.page.getByRole('heading', { name: 'Offset 3 of' }).waitFor();
     stop.abort();
     await Promise.all(working);

@@ -51,6 +51,18 @@ const OTHER_KEYS =
 const isCompared = (it: unknown): boolean =>
   typeof it !== 'object' || it === null || !('name' in it) || !OTHER_KEYS.test(String(it.name));
 
+/** Odradek's tagged fields, with the values that they have when they are not sent. Kafka's clients must not get them. */
+const UNSENT: ReadonlyMap<string, string> = new Map([
+  ['startRule', '0'],
+  ['givenUp', '[]'],
+  ['archivingCount', '0'],
+  ['deadLetterTopic', 'null'],
+  ['deadLetterProblem', '""'],
+]);
+
+const isUnsent = (key: string, value: unknown): boolean =>
+  UNSENT.has(key) && UNSENT.get(key) === JSON.stringify(value);
+
 /** These epochs count the assignments of a group. Their number depends on the time between requests. */
 const EPOCHS = /^(group|assignment|member)Epoch$/;
 const isEpochOfGroup = (key: string, of: object): boolean =>
@@ -91,7 +103,7 @@ export const comparable = (value: unknown, memberId?: string): unknown => {
   if ('leaderId' in value && value.leaderId === 0) return { leaderId: -1, leaderEpoch: -1 };
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key]) => !IGNORED.has(key) && !isEpochOfGroup(key, value))
+      .filter(([key, it]) => !IGNORED.has(key) && !isUnsent(key, it) && !isEpochOfGroup(key, value))
       // Kafka sometimes returns the log start offset for a rejected produce.
       .filter(([key]) => key !== 'logStartOffset' || !('baseOffset' in value))
       // If a partition cannot be read, one broker returns null here and the other one an empty list.

@@ -19,6 +19,8 @@ export interface CrewOptions {
   readonly members: number;
   /** A member crashes after this number of requests on average. 0: no member crashes. */
   readonly requestsPerCrash: number;
+  /** Whether the members are like Odradek's client. Otherwise they are like Kafka's: each delivery is an attempt. */
+  readonly reportsStarts?: boolean;
   readonly random: Random;
   readonly ledger: QueueLedger;
 }
@@ -35,11 +37,6 @@ export interface CrewResult {
 const MOST = 0.95;
 /** A member crashes at a random moment up to this time after it has sent a request. */
 const CRASH_DELAY_MS_MAX = 5;
-/**
- * The crashes end when a record has been delivered this often. Otherwise a record could reach the delivery limit,
- * and the group would discard it before a member has accepted it.
- */
-const DELIVERIES_MAX = 6;
 
 /** Starts the members, and waits until the group has no unfinished record. */
 export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
@@ -51,17 +48,14 @@ export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
     crew.failIfBroken();
     return done() > 0 && done() >= records * share;
   };
+  const client = await WireClient.connect(endpoint);
+  const isEmpty = async (): Promise<boolean> => (await lagOf(client, groupId, topic)) === 0;
   await until(isDone(0));
   const [startedAt, before] = [performance.now(), done()];
-  await until(isDone(MOST), 300_000);
+  // The broker may give up so many records that the members never accept most of them.
+  await until(async () => isDone(MOST)() || (await isEmpty()), 300_000);
   const recordsPerSecond = Math.round((done() - before) / ((performance.now() - startedAt) / 1000));
-  const client = await WireClient.connect(endpoint);
-  await until(isDone(1)).catch(async (cause: unknown) => {
-    // With a lag of 0, the broker has discarded the missing records. Otherwise it no longer delivers them.
-    const state = { lag: await lagOf(client, groupId, topic), ...ledger.summary() };
-    throw new Error(`some records were not accepted: ${JSON.stringify(state)}`, { cause });
-  });
-  await until(async () => (await lagOf(client, groupId, topic)) === 0);
+  await until(isEmpty);
   client.close();
   crew.stop();
   await working;
@@ -71,7 +65,6 @@ export const emptyQueue = async (options: CrewOptions): Promise<CrewResult> => {
 class Crew {
   readonly #options: CrewOptions;
   #isOver = false;
-  #mayCrash = true;
   #failure: unknown;
   crashes = 0;
 
@@ -111,10 +104,7 @@ class Crew {
     let acquired: readonly Acquired[] = [];
     while (!this.#isOver || acquired.length > 0) {
       const crashes =
-        requestsPerCrash > 0 &&
-        this.#mayCrash &&
-        !this.#isOver &&
-        random.uint32() % requestsPerCrash === 0;
+        requestsPerCrash > 0 && !this.#isOver && random.uint32() % requestsPerCrash === 0;
       if (crashes) this.crashes += 1;
       // Half of the members crash before they have acknowledged their records, the others while they do it.
       if (crashes && random.uint32() % 2 === 0) return member.crash();
@@ -129,7 +119,6 @@ class Crew {
       ledger.accept(fetched.confirmed);
       ledger.deliver(fetched.acquired);
       acquired = fetched.acquired;
-      if (acquired.some((it) => it.deliveryCount >= DELIVERIES_MAX)) this.#mayCrash = false;
     }
     await member.leave();
   }

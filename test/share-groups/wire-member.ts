@@ -55,6 +55,7 @@ export interface WireMemberOptions {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly memberId: string;
+  readonly reportsStarts?: boolean;
 }
 
 type Heartbeat = Body<typeof shareGroupHeartbeatResponse>;
@@ -106,6 +107,7 @@ export class WireShareMember {
       maxBytes: 50 * 2 ** 20,
       maxRecords: RECORDS_MAX,
       batchSize: RECORDS_MAX,
+      reportsStarts: this.#options.reportsStarts,
       topics: this.#topicsOf(acknowledged, isNew ? assigned : without(assigned, this.#fetched)),
       forgottenTopicsData: isNew ? [] : this.#forgotten(without(this.#fetched, assigned)),
     });

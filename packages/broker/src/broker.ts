@@ -198,6 +198,7 @@ export class Broker {
       quorum,
       fetchSessions: parts?.services.fetchSessions,
       quotas: parts?.services.quotas,
+      shareStates: parts?.services.shareStates,
     });
   }
 

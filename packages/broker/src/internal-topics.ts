@@ -129,6 +129,20 @@ export class InternalTopics {
     });
   }
 
+  /** Creates the dead-letter topic of a share group, with the broker's defaults. */
+  createDeadLetterTopic(name: string): Promise<ErrorCode> {
+    return this.#create({
+      name,
+      numPartitions: -1,
+      replicationFactor: -1,
+      assignments: [],
+      configs: [
+        { name: 'errors.deadletterqueue.group.enable', value: 'true' },
+        { name: 'cleanup.policy', value: 'delete' },
+      ],
+    });
+  }
+
   #ensure(
     name: string,
     request: Pick<TopicRequest, 'numPartitions' | 'replicationFactor' | 'configs'>,

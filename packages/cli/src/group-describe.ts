@@ -11,6 +11,7 @@ import { withCluster } from './connect.ts';
 import { bareHost } from './group-state.ts';
 import { plural, printMessage } from './messages.ts';
 import { printDeliveries } from './share-deliveries.ts';
+import { printGivenUp, printGivenUpSummary } from './share-given-up.ts';
 import { printQueueLag } from './share-offsets.ts';
 import { writeJson, writeRows, writeTable } from './table.ts';
 import { EXIT_OK, UsageError } from './world.ts';
@@ -21,6 +22,7 @@ export interface DescribeOptions extends ClientOptions {
   readonly members?: boolean;
   readonly state?: boolean;
   readonly deliveries?: boolean;
+  readonly givenUp?: boolean;
 }
 
 const LAG_COLUMNS = [
@@ -51,8 +53,13 @@ export function describe(
       if (index > 0 && !options.json) await world.stdout.write('\n');
       if (options.state) await printState(world, cluster, group, options);
       else if (options.deliveries) await printDeliveries(world, cluster, group, options.json);
+      else if (options.givenUp) await printGivenUp(world, admin, group, options.json);
       else if (options.members) await printMembers(world, group, options);
       else await printLag(world, group, await admin.groupLag(name), options);
+      const showsRecords =
+        !options.state && (options.deliveries || !(options.givenUp || options.members));
+      if (group.type === 'share' && showsRecords && !options.json)
+        await printGivenUpSummary(world, name, await admin.listGivenUp(name));
     }
     return EXIT_OK;
   });

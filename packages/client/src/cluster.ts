@@ -22,6 +22,7 @@ import {
 import type { ClientHost } from './host.ts';
 import { LeadersSeen } from './leaders-seen.ts';
 import type { PartitionLeader, TopicMetadata } from './leaders-seen.ts';
+import { notifyAll, reportAsUnhandled } from './report.ts';
 import { RETRY_DEFAULT, withRetries } from './retry.ts';
 import type { RetryPolicy } from './retry.ts';
 import type { SaslOptions } from './sasl/options.ts';
@@ -63,6 +64,11 @@ export interface ClusterOptions {
    * ```
    */
   readonly sasl?: SaslOptions;
+  /**
+   * Receives errors that no call can reject with, such as the error of a listener, or `HandlersAbandoned`. By default
+   * they are written to the console.
+   */
+  readonly onError?: (error: unknown) => void;
 }
 
 /** What to ask for with Metadata. */
@@ -124,6 +130,8 @@ export class Cluster {
   describedTopics?: TopicCreator;
   /** Whether a topic is a mirror: a local copy of a topic of another server. Only the broker may create such a copy. */
   readonly isMirrored?: (topic: string) => boolean;
+  /** Passes an error to `onError`. Never throws. */
+  readonly report: (error: unknown) => void;
   readonly #bootstrap: readonly Endpoint[];
   readonly #connections: ConnectionPool;
   #brokers: ReadonlyMap<number, Endpoint> = new Map();
@@ -145,6 +153,8 @@ export class Cluster {
     this.retry = { ...RETRY_DEFAULT, ...options.retry };
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     this.#bootstrap = options.bootstrap;
+    const show = host.reportError ?? reportAsUnhandled;
+    this.report = (error) => notifyAll([options.onError ?? show], error, show);
     this.#connections = new ConnectionPool(host, {
       clientId: options.clientId ?? 'odradek',
       requestTimeoutMs: this.requestTimeoutMs,
@@ -152,6 +162,7 @@ export class Cluster {
     });
     this.leadersSeen = new LeadersSeen(this.retry.timeoutMs);
     this.status = this.#connections.status;
+    this.#connections.status.report = this.report;
   }
 
   /** Whether `close` was called. */

@@ -231,6 +231,15 @@ export class LockLost extends ClientError {
   readonly retriable = false;
 }
 
+/**
+ * `Bus.close` has stopped waiting for handlers that were still running. Their messages are delivered again, perhaps
+ * while the handlers still run. No call rejects with this error: it is passed to `onError` of `connect`.
+ */
+export class HandlersAbandoned extends ClientError {
+  override readonly name = 'HandlersAbandoned';
+  readonly retriable = false;
+}
+
 /** It is not known whether a transaction was committed. Either all of its records take effect, or none. */
 export class OutcomeUnknown extends ClientError {
   override readonly name = 'OutcomeUnknown';

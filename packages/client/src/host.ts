@@ -17,4 +17,9 @@ export interface ClientHost {
    * `crypto.subtle`, which SCRAM needs. Browsers have it only in pages that were loaded over https or from localhost.
    */
   readonly subtleCrypto?: SubtleCryptoLike;
+  /**
+   * Shows an error for which the application has set no `onError`. Without this function, such an error becomes a
+   * rejected promise that nobody handles.
+   */
+  readonly reportError?: (error: unknown) => void;
 }

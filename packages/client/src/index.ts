@@ -17,6 +17,7 @@ export type {
   OngoingReassignment,
   Reassignment,
 } from './admin/replicas.ts';
+export type { GivenUp, GivenUpCounts, GivenUpMessages, GivenUpReason } from './admin/given-up.ts';
 export type { ShareGroupOffset } from './admin/share-groups.ts';
 export type { TopicDifference } from './admin/topic-differences.ts';
 export type { PartitionOffset } from './admin/offsets.ts';
@@ -41,6 +42,7 @@ export {
   CommitFailed,
   ConnectionLost,
   DeliveryTimedOut,
+  HandlersAbandoned,
   LockLost,
   LogTruncated,
   NoBrokerReachable,
@@ -85,7 +87,7 @@ export type { StartingAt } from './consumer/partition-state.ts';
 export type { TopicPartition } from './consumer/topic-partition.ts';
 export type { QueueMessage } from './queue/queue-message.ts';
 export { Bus, connect, parseBrokers } from './bus/bus.ts';
-export type { ConnectOptions, ConsumeOptions } from './bus/bus.ts';
+export type { CloseOptions, ConnectOptions, ConsumeOptions } from './bus/bus.ts';
 export type { Consumption, ConsumptionOptions, MessageBatch } from './bus/consumption.ts';
 export type { Message } from './bus/message.ts';
 export { toRecord } from './bus/outgoing.ts';

@@ -33,6 +33,8 @@ export type {
 } from './transactions/metadata.ts';
 export type { AcknowledgementBatch } from './share-partitions/acknowledge.ts';
 export type { AcquireRequest, AcquiredRecords, BatchSpan } from './share-partitions/acquire.ts';
+export type { DeadLetters } from './share-partitions/archiver.ts';
+export type { GivenUpRecords } from './share-partitions/given-up.ts';
 export { MemoryPersister } from './share-partitions/memory-persister.ts';
 export { DeliveryState } from './share-partitions/persister.ts';
 export type {
@@ -50,6 +52,7 @@ export type { DeliverySettings } from './share-partitions/share-partition.ts';
 export type { ShareGroupConfig, ShareGroupHost } from './share-groups/services.ts';
 export type { AppendedRecords, ShareStateConfig, ShareStateHost } from './share-state/host.ts';
 export { ShareStateCoordinator } from './share-state/share-state-coordinator.ts';
+export { archivingCountOf } from './share-state/share-state.ts';
 export { ShareStateClient } from './share-state/state-client.ts';
 export type { ShareStateApi, ShareStateSummary } from './share-state/state-client.ts';
 export { parseSharePartitionKey } from './share-state/state-partition.ts';

@@ -30,6 +30,8 @@ export function createClientHost({ tls = false }: ClientHostOptions = {}): Clien
     random: createNodeRandom(),
     compression: createNodeCompression(),
     crc32c: createNodeCrc32c(),
+    // oxlint-disable-next-line no-console -- the application has named no other place
+    reportError: (error) => console.error(error),
     // A getter, because Node loads WebCrypto when a program first reads it.
     get subtleCrypto() {
       return crypto.subtle;

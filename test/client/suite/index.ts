@@ -2,7 +2,9 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { adminTests } from './admin.ts';
 import { errorTests } from './errors.ts';
+import { beginningTests } from './beginning.ts';
 import { busTests } from './bus.ts';
+import { closingTests } from './closing.ts';
 import { consumerProtocolTests } from './consumer-protocol.ts';
 import { consumerTests } from './consumer.ts';
 import { coordinationTests } from './coordination.ts';
@@ -34,6 +36,8 @@ export function clientSuite(environment: TestEnvironment, { isWhole = true } = {
       queueTests,
       adminTests,
       busTests,
+      beginningTests,
+      closingTests,
       coordinationTests,
       errorTests,
     ])

@@ -92,6 +92,22 @@ export function queueTests(context: SuiteContext): void {
       await other.stop();
     });
 
+    it('loses no attempt to members that stop after three messages each', async () => {
+      const topic = await context.newTopic();
+      await fill(topic, 24);
+      const seen: string[] = [];
+      while (seen.length < 24) {
+        const stop = new AbortController();
+        const options = { group: `g-${topic}`, from: 'earliest', maxWaitMs: 20 } as const;
+        await using bus = context.bus();
+        await bus.queue(topic, { ...options, signal: stop.signal }).each((message) => {
+          if (seen.push(`${String(message.value)}/${message.deliveryCount}`) % 3 === 0)
+            stop.abort();
+        });
+        expect(seen).toEqual(numbered(seen.length).map((each) => `${each}/1`));
+      }
+    });
+
     it('describes the group, and sets its offsets while it has no members', async () => {
       const topic = await context.newTopic();
       const group = `g-${topic}`;

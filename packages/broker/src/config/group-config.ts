@@ -1,4 +1,5 @@
 /** Computes the effective configuration of a group: the group's own settings override the broker's defaults. */
+import { topicNameProblem } from '../controller/topic-name.ts';
 import type { BrokerConfig } from './broker-keys.ts';
 import { groupConfigKeys, groupRow, isGroupKey } from './group-keys.ts';
 import type { GroupKey, GroupSettings } from './group-keys.ts';
@@ -25,6 +26,9 @@ export function groupConfigProblem(
     const row = groupRow(key);
     const parsed = parseValue(row.key, value);
     if (!parsed.ok) return `${key}=${value}: ${parsed.reason}`;
+    const problem =
+      key === 'errors.deadletterqueue.topic.name' ? deadLetterNameProblem(broker, value) : null;
+    if (problem !== null) return `${key}=${value}: ${problem}`;
     if (row.bounds === undefined) continue;
     const [lowest, highest] = row.bounds;
     if (parsed.value < broker[lowest]!)
@@ -61,6 +65,16 @@ export function effectiveGroupConfig(
     }
   }
   return config as GroupSettings;
+}
+
+/** Why a dead-letter topic cannot have this name, or null. The empty name means that there is no such topic. */
+export function deadLetterNameProblem(broker: BrokerConfig, name: string): string | null {
+  const prefix = broker['errors.deadletterqueue.topic.name.prefix'];
+  if (name === '') return null;
+  if (name.startsWith('__')) return 'the name must not begin with "__"';
+  if (!name.startsWith(prefix))
+    return `the name must begin with "${prefix}" (errors.deadletterqueue.topic.name.prefix)`;
+  return topicNameProblem(name);
 }
 
 function explainUnknownKey(name: string): string {

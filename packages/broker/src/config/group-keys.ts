@@ -102,6 +102,16 @@ export const groupConfigKeys = {
       doc: 'Whether members of a share group may extend the time for which they hold a record.',
     }),
   ),
+  'errors.deadletterqueue.topic.name': ofGroupsOnly(
+    string('', {
+      doc: 'Topic to which the broker writes a record for each record that a share group gives up (KIP-1191). The topic must have errors.deadletterqueue.group.enable=true. Empty for none.',
+    }),
+  ),
+  'errors.deadletterqueue.copy.record.enable': ofGroupsOnly(
+    boolean(false, {
+      doc: 'Whether a record in the dead-letter topic contains the key, the value and the headers of the original. Otherwise it only says where the original is.',
+    }),
+  ),
 } as const;
 
 export type GroupKey = keyof typeof groupConfigKeys;

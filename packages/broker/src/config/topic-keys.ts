@@ -98,6 +98,12 @@ export const topicKeys = {
       doc: 'In Apache Kafka, creates segment files at their full size.',
     }),
   ),
+  'errors.deadletterqueue.group.enable': ofTopicsOnly(
+    boolean(false, {
+      updateMode: 'cluster-wide',
+      doc: 'Whether share groups may use the topic as their dead-letter topic (KIP-1191). The broker writes to such a topic regardless of ACLs.',
+    }),
+  ),
   'odradek.paused': ofTopicsOnly(
     boolean(false, {
       updateMode: 'cluster-wide',

@@ -197,6 +197,7 @@ export class Gateway {
       quotas: this.#services.quotas,
       replicas: undefined,
       quorum: undefined,
+      shareStates: undefined,
     });
   }
 

@@ -54,6 +54,7 @@ export const shareFetch = handler({
       await new Promise<void>((resolve) => void clock.setTimeout(resolve, waitMs));
     }
     if (typeof session === 'number') return refusal(session);
+    session.reportsStarts ||= request.reportsStarts;
     return answer(broker, request, session, context);
   },
 });
@@ -111,6 +112,7 @@ const answer = async (
       memberId,
       typeMax: hasRenewal ? AcknowledgeType.RENEW : AcknowledgeType.REJECT,
       isRenewAck: hasRenewal && request.isRenewAck,
+      reportsStarts: session.reportsStarts,
       isReadable,
     },
     acknowledgementsIn(request),
@@ -154,6 +156,7 @@ const poll = async (
       maxRecords: request.maxRecords,
       batchSize: request.batchSize,
       isExact: request.shareAcquireMode === EXACT_MODE,
+      reportsStarts: request.reportsStarts,
       maxBytes,
       minBytes: Math.min(request.minBytes, maxBytes),
       maxWaitMs: budget.mayWait ? Math.min(request.maxWaitMs, REQUEST_TIMEOUT_MS_MAX) : 0,

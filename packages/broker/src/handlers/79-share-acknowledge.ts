@@ -48,6 +48,7 @@ export const shareAcknowledge = handler({
         memberId,
         typeMax: hasRenewal ? AcknowledgeType.RENEW : AcknowledgeType.REJECT,
         isRenewAck: hasRenewal && request.isRenewAck,
+        reportsStarts: session.reportsStarts,
         isReadable: broker.access.readableTopics(context, 'ShareAcknowledge'),
       },
       acknowledgementsIn(request),

@@ -6,10 +6,18 @@ import {
   ZERO_UUID,
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
+  type Input,
 } from '@odradek/protocol';
 import { Operation } from '../security/acl.ts';
 import { handler } from './handler.ts';
 import { TOPIC_REFUSAL, byAccess } from './topic-access.ts';
+
+type Topic = Input<typeof describeShareGroupOffsetsResponse>['groups'][number]['topics'][number];
+
+const asInKafka = (topic: Topic): Topic => ({
+  ...topic,
+  partitions: topic.partitions.map((it) => ({ ...it, givenUp: [], archivingCount: 0 })),
+});
 
 export const describeShareGroupOffsets = handler({
   name: 'DescribeShareGroupOffsets',
@@ -44,7 +52,12 @@ export const describeShareGroupOffsets = handler({
             ...TOPIC_REFUSAL,
           })),
         }));
-        return { ...group, topics: [...visible, ...refused] };
+        if (!request.includeGivenUp)
+          return { ...group, topics: [...visible.map(asInKafka), ...refused] };
+        const { deadLetterTopics } = broker.shares;
+        const deadLetterTopic = deadLetterTopics.nameFor(group.groupId);
+        const deadLetterProblem = deadLetterTopics.problemOf(deadLetterTopic) ?? '';
+        return { ...group, topics: [...visible, ...refused], deadLetterTopic, deadLetterProblem };
       }),
     };
   },

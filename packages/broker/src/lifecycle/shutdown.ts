@@ -40,6 +40,7 @@ const finishRequests = async ({ options, parts }: BrokerState): Promise<void> =>
 const closeCoordinators = (parts: BrokerParts | undefined): void => {
   parts?.groups.close();
   parts?.transactions.close();
+  parts?.services.shares.partitions.closeAll();
   parts?.services.sharePersister.close();
   parts?.services.shareStates.close();
 };

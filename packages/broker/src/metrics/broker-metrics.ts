@@ -2,12 +2,14 @@
  * Collects metrics from the broker's components each time the metrics are requested. All metric names begin with
  * `kafka_`, but they differ from the names of Kafka's JMX metrics.
  */
+import type { ShareStateCoordinator } from '@odradek/coordinator';
 import type { QuorumMember } from '@odradek/quorum';
 import type { Connections } from '../connection/connections.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import type { ReplicaManager } from '../replica-manager.ts';
+import { queueFamilies } from './queue-metrics.ts';
 import { LATENCY_BUCKETS_MS, type RequestMetrics } from './request-metrics.ts';
 import type { MetricFamily, ScalarSample } from './types.ts';
 
@@ -19,12 +21,14 @@ export interface MetricSources {
   readonly quorum: QuorumMember | undefined;
   readonly fetchSessions: FetchSessions | undefined;
   readonly quotas: ClientQuotas | undefined;
+  readonly shareStates: ShareStateCoordinator | undefined;
 }
 
 export const brokerMetrics = (sources: MetricSources): readonly MetricFamily[] => [
   ...networkFamilies(sources),
   ...requestFamilies(sources.requests),
   ...partitionFamilies(sources),
+  ...queueFamilies(sources.shareStates, sources.image, sources.replicas),
   gauge('kafka_controller_active', 'Whether this broker is the active controller', [
     one(sources.quorum?.snapshot.role === 'leader' ? 1 : 0),
   ]),

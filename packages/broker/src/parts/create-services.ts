@@ -25,6 +25,7 @@ import type { ReplicaManager } from '../replica-manager.ts';
 import { AccessControl } from '../security/access/access-control.ts';
 import type { BrokerServices } from '../services.ts';
 import type { Settings } from '../settings.ts';
+import { DeadLetterTopics } from '../shares/dead-letters/dead-letter-topics.ts';
 import { Shares } from '../shares/shares.ts';
 import { CoordinatorProxy } from '../transactions/coordinator-proxy.ts';
 import { TransactionGate } from '../transactions/transaction-gate.ts';
@@ -45,15 +46,16 @@ export const createServices = (broker: BrokerState, parts: ServiceParts): Broker
   const { clock, random, volume } = options;
   const { quorum, controller, replicas, coordinators } = parts;
   const { groups, transactions, markers, producerIds, sendToPeer } = coordinators;
-  const shares = new Shares({
+  const internalTopics = new InternalTopics({
+    controller: parts.controllerApi,
     image,
     replicas,
-    persister: coordinators.sharePersister,
     settings,
-    sessionsMax: () => settings.broker['group.share.max.share.sessions'],
-    clock,
     logger,
+    isMirrored: (topic) =>
+      options.isMirrored?.(topic) === true || isCopiedByLink(topic, image.links),
   });
+  const shares = createShares(broker, parts, internalTopics);
   return {
     access: new AccessControl({ image, settings, clock, logger }),
     quotas: new ClientQuotas({ image, settings, clock }),
@@ -85,15 +87,7 @@ export const createServices = (broker: BrokerState, parts: ServiceParts): Broker
     transactionGate: new TransactionGate(
       new CoordinatorProxy({ nodeId, image, coordinator: transactions, sendToPeer }),
     ),
-    internalTopics: new InternalTopics({
-      controller: parts.controllerApi,
-      image,
-      replicas,
-      settings,
-      logger,
-      isMirrored: (topic) =>
-        options.isMirrored?.(topic) === true || isCopiedByLink(topic, image.links),
-    }),
+    internalTopics,
     fetchSessions: new FetchSessions(
       settings.broker['max.incremental.fetch.session.cache.slots'],
       clock,
@@ -127,6 +121,28 @@ export const createServices = (broker: BrokerState, parts: ServiceParts): Broker
       ...(cluster && { peerLink: () => cluster.linkActors() }),
     },
   };
+};
+
+const createShares = (
+  { options, nodeId, image, settings, logger }: BrokerState,
+  { replicas, coordinators }: ServiceParts,
+  internalTopics: InternalTopics,
+): Shares => {
+  const { clock, crc32c, compression } = options;
+  const common = { image, replicas, settings, clock, logger };
+  return new Shares({
+    ...common,
+    persister: coordinators.sharePersister,
+    sessionsMax: () => settings.broker['group.share.max.share.sessions'],
+    deadLetterTopics: new DeadLetterTopics({
+      ...common,
+      nodeId,
+      internalTopics,
+      sendToPeer: coordinators.sendToPeer,
+      crc32c,
+      compression,
+    }),
+  });
 };
 
 export const createRequestBudget = (settings: Settings): RequestBudget =>

@@ -45,6 +45,8 @@ export interface Acknowledger {
   readonly typeMax: number;
   /** The request says that it renews locks. Without this no acknowledgement may do so. */
   readonly isRenewAck: boolean;
+  /** Whether the member may use the types START and RETURN. */
+  readonly reportsStarts: boolean;
   /** Whether the client may read a topic. Undefined if it may read all. */
   readonly isReadable: ((topicName: string) => boolean) | undefined;
 }
@@ -81,14 +83,17 @@ const acknowledge = (
 
 const areValid = (
   batches: readonly AcknowledgementBatch[],
-  { typeMax, isRenewAck }: Acknowledger,
+  { typeMax, isRenewAck, reportsStarts }: Acknowledger,
 ): boolean => {
+  const isKnown = (type: number): boolean =>
+    (type >= AcknowledgeType.GAP && type <= typeMax) ||
+    (reportsStarts && (type === AcknowledgeType.START || type === AcknowledgeType.RETURN));
   let previousLast = -1;
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     const size = lastOffset - firstOffset + 1;
     if (size <= 0 || firstOffset <= previousLast) return false;
     if (types.length !== 1 && types.length !== size) return false;
-    if (types.some((it) => it < AcknowledgeType.GAP || it > typeMax)) return false;
+    if (!types.every(isKnown)) return false;
     if (!isRenewAck && types.includes(AcknowledgeType.RENEW)) return false;
     previousLast = lastOffset;
   }

@@ -42,6 +42,7 @@ const serve = async (
         leaderEpoch: 0,
         clock,
         persister: new MemoryPersister(),
+        deadLetters: { isSet: () => false, write: async () => 0 },
         actors: new SharePartitionActors(clock),
         settings: () => ({
           lockDurationMs: 1000,

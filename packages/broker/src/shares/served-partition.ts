@@ -37,6 +37,9 @@ export interface WaitingFetch {
 /** Reads of the log in one turn of the event loop. Records that were released one by one need a read for each. */
 const READS_PER_TURN_MAX = 64;
 
+/** About a minute. After that the dead letters wait for the group's next member. */
+const FAILURES_WITHOUT_MEMBERS_MAX = 10;
+
 export interface ServedPartitionOptions {
   readonly replica: PartitionReplica;
   readonly clock: Clock;
@@ -54,6 +57,8 @@ export class ServedPartition {
   /** A read from disk is in progress. Another one would read the same records. */
   #isReading = false;
   #isServing = false;
+  /** The group has no members here. The partition ends when its dead letters are written. */
+  #isDeserted = false;
   #errorCode: ErrorCode = ErrorCode.NONE;
 
   constructor(options: ServedPartitionOptions) {
@@ -83,6 +88,19 @@ export class ServedPartition {
 
   stopWaiting(fetch: WaitingFetch): void {
     this.#waiting.delete(fetch);
+  }
+
+  /** The last member has left. Its crash may have been the last attempt of a record. */
+  desert(): void {
+    this.#isDeserted = true;
+    this.#noteChange();
+  }
+
+  /** A member uses the partition. After a long time without members, the group's offsets may have been changed. */
+  attend(): void {
+    if (this.#isDeserted && (this.share.unsettled?.failures ?? 0) > 0)
+      this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    this.#isDeserted = false;
   }
 
   end(errorCode: ErrorCode): void {
@@ -185,9 +203,9 @@ export class ServedPartition {
       bytesMax: request.maxBytes - taken.sizeBytes,
       atLeastOneBatch: request.atLeastOneBatch && taken.count === 0,
     });
-    const { memberId, isExact, batchSize } = request;
+    const { memberId, isExact, batchSize, reportsStarts } = request;
     const { records, count, isComplete } = this.share.acquire(
-      { memberId, maxRecords, isExact, batchSize },
+      { memberId, maxRecords, isExact, batchSize, reportsStarts },
       { fetchOffset, batches },
     );
     if (count > 0) {
@@ -210,6 +228,11 @@ export class ServedPartition {
     if (error !== ErrorCode.NONE) this.end(error);
     else if (!isSameEpoch) this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     else if (share.errorCode !== ErrorCode.NONE) this.end(share.errorCode);
+    else if (
+      this.#isDeserted &&
+      (share.unsettled?.failures ?? Infinity) >= FAILURES_WITHOUT_MEMBERS_MAX
+    )
+      this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     else if (this.#waiting.size > 0 && !this.#isServing) {
       this.#isServing = true;
       void Promise.resolve().then(() => this.#serve());

@@ -6,6 +6,7 @@
 import {
   SharePartition,
   SharePartitionActors,
+  type DeadLetters,
   type DeliverySettings,
   type SharePersister,
 } from '@odradek/coordinator';
@@ -24,6 +25,7 @@ export interface SharePartitionsOptions {
   readonly image: MetadataImage;
   readonly replicas: Pick<ReplicaManager, 'get'>;
   readonly persister: SharePersister;
+  readonly deadLettersOf: (groupId: string, source: PartitionReplica) => DeadLetters;
   readonly settings: Pick<Settings, 'group'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -67,7 +69,8 @@ export class SharePartitions {
   /** Returns an error code if this broker does not lead the partition. */
   open(groupId: string, id: PartitionId): ServedPartition | ErrorCode {
     const known = this.find(groupId, id);
-    if (known !== undefined) return known;
+    known?.attend();
+    if (known?.hasEnded === false) return known;
     const replica = this.leaderOf(id);
     return typeof replica === 'number' ? replica : this.#create(groupId, id, replica);
   }
@@ -89,16 +92,16 @@ export class SharePartitions {
 
   /** The group has no members on this broker any more. Its offsets may be changed now. */
   close(groupId: string): void {
-    for (const served of [...(this.#byGroup.get(groupId)?.values() ?? [])])
-      served.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    for (const served of [...(this.#byGroup.get(groupId)?.values() ?? [])]) served.desert();
   }
 
   closeAll(): void {
-    for (const groupId of [...this.#byGroup.keys()]) this.close(groupId);
+    for (const ofGroup of [...this.#byGroup.values()])
+      for (const served of [...ofGroup.values()]) served.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   #create(groupId: string, id: PartitionId, replica: PartitionReplica): ServedPartition {
-    const { clock, persister, settings, logger } = this.#options;
+    const { clock, persister, deadLettersOf, settings, logger } = this.#options;
     const key = partitionKey(id);
     const { topicId, partition } = id;
     const served = new ServedPartition({
@@ -111,6 +114,7 @@ export class SharePartitions {
           leaderEpoch: replica.assignment!.leaderEpoch,
           clock,
           persister,
+          deadLetters: deadLettersOf(groupId, replica),
           actors: this.#actors,
           settings: () => deliverySettings(settings.group(groupId)),
           log: () => replica.log!,

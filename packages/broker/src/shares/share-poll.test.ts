@@ -6,7 +6,7 @@ import { SharePoll } from './share-poll.ts';
 
 const taken = (firstOffset: number): TakenRecords => ({
   errorCode: ErrorCode.NONE,
-  acquired: [{ firstOffset, lastOffset: firstOffset, deliveryCount: 1 }],
+  acquired: [{ firstOffset, lastOffset: firstOffset, deliveryCount: 1, startRule: 0 }],
   records: [],
   count: 1,
   sizeBytes: 10,

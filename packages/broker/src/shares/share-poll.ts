@@ -139,7 +139,7 @@ export class SharePoll implements WaitingFetch {
   }
 
   #take(isEnough: boolean): void {
-    const { memberId, isExact, batchSize, isolation } = this.#request;
+    const { memberId, isExact, batchSize, reportsStarts, isolation } = this.#request;
     while (isEnough && this.#recordsLeft > 0 && (this.#bytesLeft > 0 || !this.#hasRecords)) {
       const polled = this.#next();
       if (polled === undefined) break;
@@ -148,6 +148,7 @@ export class SharePoll implements WaitingFetch {
         memberId,
         isExact,
         batchSize,
+        reportsStarts,
         isolation,
         maxRecords: this.#recordsLeft,
         maxBytes: Math.min(this.#bytesLeft, reserved),

@@ -14,6 +14,8 @@ export class ShareSession {
   readonly memberId: string;
   /** The epoch of the next request. */
   nextEpoch = 1;
+  /** Whether the member has asked that only the records that it starts use up an attempt. */
+  reportsStarts = false;
   /** In the order in which they are read. Partitions that returned records move to the end. */
   readonly partitions = new Map<string, PartitionId>();
   /** The share partitions from which the member has got records. */

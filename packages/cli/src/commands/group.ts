@@ -16,6 +16,7 @@ const EXAMPLES = [
   'odradek group describe billing --members',
   'odradek group describe --all-groups --state',
   'odradek group describe senders --deliveries',
+  'odradek group describe senders --given-up',
   'odradek group offsets billing --delete orders:0,2',
   'odradek group reset billing --to earliest --all-topics',
   'odradek group reset billing --to 2h --topic orders --execute',
@@ -36,6 +37,8 @@ The lag of a queue (a share group) is the number of records that it has yet to a
 
 --deliveries leaves out the records before the group's start offset, and those that members hold at the
 moment. If the brokers enforce ACLs, this option requires permission for the operation ClusterAction.
+
+--given-up lists the last 20 entries for each partition and reason. Its totals count all records.
 `;
 
 const RESET_HELP = `
@@ -79,7 +82,11 @@ export function addGroupCommands(program: Command, world: World, action: Action)
     .option('--state', 'show the state, the coordinator and the assignor instead')
     .option(
       '--deliveries',
-      'instead of offsets, show the delivery state of records in a queue: available (will be delivered again), acknowledged, or archived (no more attempts)',
+      'instead of offsets, show the delivery state of records in a queue: available (will be delivered again), acknowledged, archiving (waits for the dead-letter topic), or archived (no more attempts)',
+    )
+    .option(
+      '--given-up',
+      'instead of offsets, show the records that a queue has given up: at the delivery limit, rejected, or deleted before they were processed',
     )
     .action((names: readonly string[], options: DescribeOptions) =>
       action(async () => (await import('../group-describe.ts')).describe(world, names, options)),

@@ -13,6 +13,7 @@ export {
   listGroups,
   setGroupOffsets,
 } from './groups.ts';
+export { listGivenUp } from './given-up.ts';
 export { addVoter, describeQuorum, removeVoter } from './quorum.ts';
 export {
   alterReassignments,

@@ -23,6 +23,7 @@ import type {
   OngoingReassignment,
   Reassignment,
 } from './replicas.ts';
+import type { GivenUp } from './given-up.ts';
 import type { ShareGroupOffset } from './share-groups.ts';
 import type { TopicDifference } from './topic-differences.ts';
 import type { NewTopic } from './topics.ts';
@@ -340,6 +341,18 @@ export class Admin {
    */
   listShareGroupOffsets(groupId: string): Promise<readonly ShareGroupOffset[]> {
     return this.#call((functions, cluster) => functions.listShareGroupOffsets(cluster, groupId));
+  }
+
+  /**
+   * Lists what a share group has given up: messages whose last attempt has failed, that a member has rejected, or that
+   * were deleted before a member had processed them.
+   */
+  listGivenUp(groupId: string): Promise<GivenUp> {
+    return this.#call((functions, cluster) =>
+      functions.listGivenUp(cluster, groupId, (partitions, at) =>
+        this.listPartitionOffsets(partitions, at),
+      ),
+    );
   }
 
   /**

@@ -25,9 +25,10 @@ export interface StoredDeliveries extends TopicPartition {
   /**
    * - 'available': they will be delivered again.
    * - 'acknowledged': a member has accepted them.
+   * - 'archiving': they are given up, and wait until they are written to the dead-letter topic.
    * - 'archived': they were rejected, or given up after the last delivery.
    */
-  readonly state: 'available' | 'acknowledged' | 'archived';
+  readonly state: 'available' | 'acknowledged' | 'archiving' | 'archived';
   /** How often they were delivered. */
   readonly deliveryCount: number;
 }
@@ -46,8 +47,11 @@ const readShareGroupStateApi = /*@__PURE__*/ api(
 const SHARE_KEY = 2;
 /** With this epoch, reading changes nothing. */
 const NO_EPOCH = -1;
-const ACKNOWLEDGED = 2;
-const ARCHIVED = 4;
+const STATES: Readonly<Record<number, StoredDeliveries['state']>> = {
+  2: 'acknowledged',
+  3: 'archiving',
+  4: 'archived',
+};
 
 /**
  * Returns the list sorted by topic, partition and offset. For each partition, the list begins at the group's start
@@ -120,15 +124,8 @@ async function readState(
         topic,
         partition,
         ...batch,
-        state: stateOf(deliveryState),
+        state: STATES[deliveryState] ?? 'available',
       }));
     });
   });
 }
-
-const stateOf = (deliveryState: number): StoredDeliveries['state'] =>
-  deliveryState === ACKNOWLEDGED
-    ? 'acknowledged'
-    : deliveryState === ARCHIVED
-      ? 'archived'
-      : 'available';

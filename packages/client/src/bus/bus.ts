@@ -21,12 +21,15 @@ import type { ProducerOptions } from '../producer/producer-options.ts';
 import type { RecordMetadata } from '../producer/sinks.ts';
 import { abortable, throwIfAborted } from '../retry.ts';
 import type { WaitOptions } from '../retry.ts';
+import type { Activity } from './activity.ts';
 import { Consumption } from './consumption.ts';
 import type { ConsumptionOptions } from './consumption.ts';
 import { asTopic, toRecord } from './outgoing.ts';
 import type { OutgoingMessage } from './outgoing.ts';
 import { Queue } from './queue.ts';
 import type { QueueOptions } from './queue.ts';
+import { checkCloseTimeout, runningWorkOf } from './running-work.ts';
+import type { RunningWork } from './running-work.ts';
 import { BusStatus } from './status.ts';
 import type { Topic } from './topic.ts';
 
@@ -49,6 +52,18 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'bootstrap'> {
   readonly producer?: ProducerOptions;
   /** Stops the attempt to connect. If the signal is aborted later, the bus is closed. */
   readonly signal?: AbortSignalLike;
+  /**
+   * How long `close` waits for running handlers, in milliseconds. `Infinity` means no limit.
+   *
+   * @defaultValue 30000
+   */
+  readonly closeTimeoutMs?: number;
+}
+
+/** The options of `Bus.close`. */
+export interface CloseOptions {
+  /** How long to wait for running handlers, in milliseconds. The default is `closeTimeoutMs` of `connect`. */
+  readonly timeoutMs?: number;
 }
 
 /** What `Bus.consume` reads, and how. All options of `Consumer` are accepted. */
@@ -92,8 +107,10 @@ export async function connect({
   brokers,
   producer,
   signal,
+  closeTimeoutMs,
   ...options
 }: ConnectOptions): Promise<Bus> {
+  checkCloseTimeout(closeTimeoutMs);
   throwIfAborted(signal);
   const cluster = new Cluster(host, { ...options, bootstrap: parseBrokers(brokers) });
   try {
@@ -102,7 +119,7 @@ export async function connect({
     cluster.close();
     throw error;
   }
-  return new Bus(cluster, producer, signal);
+  return new Bus(cluster, producer, signal, closeTimeoutMs);
 }
 
 /**
@@ -124,10 +141,19 @@ export class Bus {
   readonly #queues = new Set<{ close(): Promise<void> }>();
   readonly #coordinations: Coordination[] = [];
   readonly #signal: AbortSignalLike | undefined;
+  readonly #work: RunningWork;
+  readonly #closeTimeoutMs: number | undefined;
   #closing: Promise<void> | undefined;
 
   /** `connect` creates a bus for you. `close` also closes `cluster`. */
-  constructor(cluster: Cluster, options: ProducerOptions = {}, signal?: AbortSignalLike) {
+  constructor(
+    cluster: Cluster,
+    options: ProducerOptions = {},
+    signal?: AbortSignalLike,
+    closeTimeoutMs?: number,
+  ) {
+    this.#work = runningWorkOf(cluster);
+    this.#closeTimeoutMs = closeTimeoutMs;
     this.cluster = cluster;
     this.admin = new Admin(cluster);
     this.producer = new Producer(cluster, options);
@@ -194,7 +220,8 @@ export class Bus {
    * partitions, and stores nothing.
    *
    * `options.from` sets where a consumer begins if it has no group, or if the group has no committed offset. By default
-   * ('latest'), it reads only messages that are sent from now on.
+   * ('latest'), it reads only messages that are sent from now on. It can also begin at the oldest message ('earliest'),
+   * at an offset (`49950`), with the last messages (`{ last: 50 }`), or at a time (`{ timestampMs }`).
    *
    * @param from - the topic to read (unrelated to `options.from`): a result of `topic()`, or a name. With a name, keys
    * are strings and values are JSON.
@@ -218,12 +245,11 @@ export class Bus {
     options: ConsumeOptions = {},
   ): Consumption<K, V> {
     const topic = asTopic<K, V>(from as Topic<K, V>) as unknown as Topic<never, never, K, V>;
-    const { group, signal, partitions, rebalance } = options;
-    const waiting = signal === undefined ? {} : { signal };
+    const { group, partitions, rebalance } = options;
     const mayCreate = options.mayCreateTopics ?? false;
     noteSettings(this.cluster, topic);
-    const open = async (): Promise<Consumer> => {
-      if (this.#closing !== undefined) throw new ClientClosed('the bus is closed');
+    const open = async (signal: AbortSignalLike): Promise<Consumer> => {
+      const waiting = { signal };
       const consumer = new Consumer(this.cluster, { ...options, ...rebalance });
       this.#consumers.add(consumer);
       consumer.onClosed(() => {
@@ -250,7 +276,7 @@ export class Bus {
       this.status.added(consumer, group);
       return consumer;
     };
-    return new Consumption(topic, open, () => this.#closing !== undefined, options);
+    return new Consumption(topic, open, this.#work, options);
   }
 
   /**
@@ -286,8 +312,9 @@ export class Bus {
    *
    * - **Each message is processed at least once.** The member holds a lock on the message while it processes the
    *   message. If the member crashes or loses its connection, another member gets the message.
-   * - **A message that fails is delivered again.** By default, the group delivers a message at most five times
-   *   (`group.share.delivery.count.limit`). `deliveryCount` is the number of deliveries so far.
+   * - **A message that fails is delivered again.** By default, the group gives a message up after five attempts
+   *   (`share.delivery.count.limit`). `deliveryCount` is the number of this attempt. `admin.listGivenUp` shows what
+   *   was given up, and the broker can copy it to a dead-letter topic.
    * - **There is no order.** Use `consume` if messages with the same key must be processed one after the other.
    * - **A new group begins with the messages that are sent from now on**, unless you set `from: 'earliest'`.
    *
@@ -316,24 +343,21 @@ export class Bus {
   queue<K, V>(from: Topic<never, never, K, V> | string, options: QueueOptions): Queue<K, V> {
     const topic = asTopic<K, V>(from as Topic<K, V>) as unknown as Topic<never, never, K, V>;
     const { signal, concurrency = 1 } = options;
-    const isGivenUp = (): boolean => signal?.aborted === true;
     noteSettings(this.cluster, topic);
-    return new Queue(async () => {
-      if (!(concurrency >= 1)) throw new RangeError('concurrency must be at least 1');
-      if (isGivenUp()) return undefined;
+    const open = async (activity: Activity) => {
       const part = await import('../queue/queue-reader.ts').catch((cause: unknown) => {
         throw new ConnectionLost('the code for queues cannot be loaded: check the network', {
           cause,
         });
       });
-      if (this.#closing !== undefined) throw new ClientClosed('the bus is closed');
+      throwIfAborted(activity.signal);
       const reader = new part.QueueReader(
         this.cluster,
         this.admin,
         { Fetched, LeaderSearch, prepareCodecs },
         topic,
         options,
-        () => this.#closing !== undefined,
+        activity,
         () => {
           this.#queues.delete(reader);
           this.status.removed(reader.consumer);
@@ -341,14 +365,25 @@ export class Bus {
       );
       this.#queues.add(reader);
       try {
-        await abortable(reader.start(), signal);
+        await abortable(reader.start(), activity.signal);
       } catch (error) {
         await reader.close();
-        if (isGivenUp()) return undefined;
         throw error;
       }
       this.status.added(reader.consumer, options.group);
       return reader;
+    };
+    return new Queue(async (loop) => {
+      if (!(concurrency >= 1)) throw new RangeError('concurrency must be at least 1');
+      if (signal?.aborted === true) return undefined;
+      if (this.#work.isStopping) throw new ClientClosed('the bus is closed');
+      const activity = this.#work.open(`the queue ${topic.name}`, signal);
+      activity.loopPlace = loop?.place;
+      return open(activity).catch((error: unknown) => {
+        activity.dispose();
+        if (activity.signal.aborted) return undefined;
+        throw error;
+      });
     });
   }
 
@@ -371,16 +406,31 @@ export class Bus {
   }
 
   /**
-   * Sends all messages that were passed to `send`, commits the offsets of processed messages, leaves the groups and
-   * closes all connections. Loops over `consume` end. `close` does not wait for messages that are still being
-   * processed, so you can call it while you process a message. The group delivers every unfinished message again.
+   * Closes the bus in two steps.
+   *
+   * 1. Loops over `consume` and `queue` start no further message. `close` waits for the handlers and loop bodies that
+   *    are running, and for `run` and `each` of `Transactions`. They keep their locks and partitions, and can still
+   *    send. After `timeoutMs`, `close` stops waiting and passes `HandlersAbandoned` to `onError`. Their messages are
+   *    then delivered again. A later call with a shorter limit shortens the wait.
+   * 2. It sends all messages that were passed to `send`, commits the offsets of processed messages, leaves the groups
+   *    and closes all connections. If no broker can be reached, this takes until the producer gives up the unsent
+   *    messages (`deliveryTimeoutMs`).
+   *
+   * A handler may call `close`. If it awaits the result, the bus closes without waiting for this handler, so its
+   * message is delivered again. To finish the message first, do not await the result in the handler. Firefox and Safari
+   * do not reveal who has called. There `close` waits for one second, unless you set a limit.
    *
    * Closes the producer and the consumers of the bus, but not consumers that `newConsumer` has returned.
    *
-   * If no broker can be reached, `close` waits until the producer gives up the unsent messages (`deliveryTimeoutMs`).
+   * @throws RangeError when `timeoutMs` is negative or no number
    */
-  close(): Promise<void> {
-    return (this.#closing ??= this.#close());
+  close(options?: CloseOptions): Promise<void> {
+    // `close` may be passed as a listener, and then gets other arguments.
+    const timeoutMs = options?.timeoutMs ?? this.#closeTimeoutMs;
+    checkCloseTimeout(timeoutMs);
+    this.#signal?.removeEventListener('abort', this.#abort);
+    this.#closing ??= new Promise((resolve) => this.#work.onOver(() => resolve(this.closeParts())));
+    return this.#work.stop(timeoutMs, this.#closing);
   }
 
   /** For `await using`: the same as `close`. */
@@ -392,14 +442,16 @@ export class Bus {
     void this.close();
   };
 
-  async #close(): Promise<void> {
-    this.#signal?.removeEventListener('abort', this.#abort);
-    await Promise.allSettled([
+  /** The second step of `close`. A subclass closes its own parts here, so that running handlers can still use them. */
+  protected async closeParts(): Promise<void> {
+    const outcomes = await Promise.allSettled([
       this.producer.close(),
       ...[...this.#consumers].map((consumer) => consumer.close({ abandon: true })),
       ...[...this.#queues].map((queue) => queue.close()),
       ...this.#coordinations.map((coordination) => coordination.close()),
     ]);
+    for (const outcome of outcomes)
+      if (outcome.status === 'rejected') this.cluster.report(outcome.reason);
     this.cluster.close();
   }
 }

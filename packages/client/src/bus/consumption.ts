@@ -5,10 +5,13 @@
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
-import { SchemaMismatch } from '../errors.ts';
+import { ClientClosed, SchemaMismatch } from '../errors.ts';
+import type { Activity } from './activity.ts';
+import { callers, type Caller } from './callers.ts';
 import { KeyedQueues } from './keyed-queues.ts';
 import { decodeMessage } from './message.ts';
 import type { Message } from './message.ts';
+import type { RunningWork } from './running-work.ts';
 import type { Topic } from './topic.ts';
 
 /** How the messages of a topic are processed. */
@@ -69,37 +72,43 @@ const BATCH_RECORDS_MAX = 500;
  */
 export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
   readonly #topic: Topic<never, never, K, V>;
-  readonly #open: () => Promise<Consumer>;
-  readonly #isOver: () => boolean;
+  readonly #open: (signal: AbortSignalLike) => Promise<Consumer>;
+  readonly #work: RunningWork;
   readonly #options: ConsumptionOptions;
 
   /** `open` creates a consumer for each reader. */
   constructor(
     topic: Topic<never, never, K, V>,
-    open: () => Promise<Consumer>,
-    isOver: () => boolean,
+    open: (signal: AbortSignalLike) => Promise<Consumer>,
+    work: RunningWork,
     options: ConsumptionOptions,
   ) {
     this.#topic = topic;
     this.#open = open;
-    this.#isOver = isOver;
+    this.#work = work;
     this.#options = options;
   }
 
   /** For `for await`: one message after the other. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Message<K, V>, void, undefined> {
-    const consumer = await this.#start();
-    if (consumer === undefined) return;
+    const reading = await this.#start(callers()?.[1]);
+    if (reading === undefined) return;
+    const { consumer, activity } = reading;
     try {
       for (;;) {
-        const record = await this.#next(consumer);
+        const record = await this.#next(reading);
         if (record === undefined) return;
         const message = await this.#decode(record);
-        if (message !== undefined) yield message;
+        if (message !== undefined) {
+          if (activity.signal.aborted) return;
+          activity.begin();
+          yield message;
+        }
         consumer.finished(record);
+        if (message !== undefined) activity.end();
       }
     } finally {
-      await consumer.close({ abandon: true });
+      await close(reading);
     }
   }
 
@@ -122,12 +131,16 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
    * ```
    */
   async *batches(): AsyncGenerator<MessageBatch<K, V>, void, undefined> {
-    const { signal, batchRecordsMax: maxRecords = BATCH_RECORDS_MAX } = this.#options;
-    const consumer = await this.#start();
-    if (consumer === undefined) return;
+    const { batchRecordsMax: maxRecords = BATCH_RECORDS_MAX } = this.#options;
+    const reading = await this.#start(callers()?.[1]);
+    if (reading === undefined) return;
+    const { consumer, activity } = reading;
+    const { signal } = activity;
     try {
-      while (signal?.aborted !== true) {
-        const batch = await consumer.poll(signal, { maxRecords }).catch(this.#endOrThrow);
+      while (!signal.aborted) {
+        const batch = await consumer
+          .poll(signal, { maxRecords })
+          .catch((error: unknown) => endOrThrow(activity, error));
         if (batch === undefined) return;
         const { topic, partition, records, highWatermark } = batch;
         const messages: Message<K, V>[] = [];
@@ -135,11 +148,14 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
           const message = await this.#decode(record);
           if (message !== undefined) messages.push(message);
         }
+        if (signal.aborted) return;
+        activity.begin();
         if (messages.length > 0) yield { topic, partition, highWatermark, messages };
         for (const record of records) consumer.finished(record);
+        activity.end();
       }
     } finally {
-      await consumer.close({ abandon: true });
+      await close(reading);
     }
   }
 
@@ -148,9 +164,9 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
    * its handler has returned, or when the promise that it returned has resolved. Messages with the same key are
    * processed one after the other.
    *
-   * Resolves when the signal is aborted or the bus is closed. If a handler throws, `each` calls no further handlers,
-   * waits for those that are still running, and rejects with the error. The group continues later at the first message
-   * that was not processed.
+   * Resolves when the signal is aborted or the bus is closed, and the running handlers have ended. If a handler throws,
+   * `each` calls no further handlers, waits for those that are still running, and rejects with the error. The group
+   * continues later at the first message that was not processed.
    *
    * @throws RangeError when `concurrency` is less than 1
    *
@@ -170,12 +186,33 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
   async each(handler: (message: Message<K, V>) => void | Promise<void>): Promise<void> {
     const { concurrency = 1 } = this.#options;
     if (!(concurrency >= 1)) throw new RangeError('concurrency must be at least 1');
-    const consumer = await this.#start();
-    if (consumer === undefined) return;
-    const queues = new KeyedQueues(concurrency);
+    const reading = await this.#start();
+    if (reading === undefined) return;
+    const { consumer, activity } = reading;
+    const { signal, abandoned } = activity;
+    const queues = new KeyedQueues(concurrency, undefined, activity);
+    /** By partition. */
+    const lastStarted: number[] = [];
+    const work = activity.marked(async (record: ConsumerRecord): Promise<void> => {
+      const { partition, offset } = record;
+      // At the end, a record that waits for its key is still processed if a later one has started. Otherwise the later
+      // one could not be committed.
+      if (offset > (lastStarted[partition] ?? -1)) {
+        if (signal.aborted) return;
+        lastStarted[partition] = offset;
+      } else if (abandoned.aborted) return;
+      try {
+        const message = await this.#decode(record);
+        if (message !== undefined) await handler(message);
+        consumer.finished(record);
+      } catch (error) {
+        activity.throwOrReport(error);
+      }
+    });
+    signal.addEventListener('abort', () => queues.notify());
     let waiting: Promise<void> | undefined;
     try {
-      while (queues.failure === undefined && this.#options.signal?.aborted !== true) {
+      while (queues.failure === undefined && !signal.aborted) {
         if (queues.isFull) {
           await queues.changed();
           continue;
@@ -183,59 +220,53 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
         const record = consumer.take();
         if (record === undefined) {
           // Waits in the background: a handler that fails while there are no records must end the loop at once.
-          waiting ??= consumer.wait(this.#options.signal).then(() => {
+          waiting ??= consumer.wait(signal).then(() => {
             waiting = undefined;
             queues.notify();
           });
           await queues.changed();
           continue;
         }
-        queues.add(queueKeyOf(record), async () => {
-          const message = await this.#decode(record);
-          if (message !== undefined) await handler(message);
-          consumer.finished(record);
-        });
+        queues.add(queueKeyOf(record), () => work(record));
       }
-      await queues.idle();
     } catch (error) {
-      this.#endOrThrow(error);
+      endOrThrow(activity, error);
     } finally {
-      await consumer.close({ abandon: true });
+      signal.abort(undefined);
+      await queues.idle(abandoned);
+      await close(reading);
     }
     if (queues.failure !== undefined) throw queues.failure.error;
   }
 
-  /** Undefined if the signal is aborted before the consumer has started. */
-  async #start(): Promise<Consumer | undefined> {
-    const isGivenUp = (): boolean => this.#options.signal?.aborted === true;
-    if (isGivenUp()) return undefined;
+  /** Undefined if reading ends before the consumer has started. `loop` is the function that contains the loop. */
+  async #start(loop?: Caller): Promise<Reading | undefined> {
+    const { signal } = this.#options;
+    if (signal?.aborted === true) return undefined;
+    if (this.#work.isStopping) throw new ClientClosed('the bus is closed');
+    const activity = this.#work.open(`the consumer of ${this.#topic.name}`, signal);
+    activity.loopPlace = loop?.place;
     try {
-      return await this.#open();
+      return { consumer: await this.#open(activity.signal), activity };
     } catch (error) {
-      if (isGivenUp()) return undefined;
-      throw error;
+      activity.dispose();
+      return endOrThrow(activity, error);
     }
   }
 
   /** Undefined when reading has ended. */
-  async #next(consumer: Consumer): Promise<ConsumerRecord | undefined> {
-    const { signal } = this.#options;
+  async #next({ consumer, activity }: Reading): Promise<ConsumerRecord | undefined> {
     try {
-      while (signal?.aborted !== true) {
+      while (!activity.signal.aborted) {
         const record = consumer.take();
         if (record !== undefined) return record;
-        await consumer.wait(signal);
+        await consumer.wait(activity.signal);
       }
       return undefined;
     } catch (error) {
-      return this.#endOrThrow(error);
+      return endOrThrow(activity, error);
     }
   }
-
-  readonly #endOrThrow = (error: unknown): undefined => {
-    if (this.#isOver() || this.#options.signal?.aborted === true) return undefined;
-    throw error;
-  };
 
   /** Undefined for a record that is skipped. */
   async #decode(record: ConsumerRecord): Promise<Message<K, V> | undefined> {
@@ -248,6 +279,22 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
       return undefined;
     }
   }
+}
+
+interface Reading {
+  readonly consumer: Consumer;
+  readonly activity: Activity;
+}
+
+function close({ consumer, activity }: Reading): Promise<void> {
+  const closing = consumer.close({ abandon: true });
+  activity.dispose();
+  return closing;
+}
+
+function endOrThrow({ signal }: Activity, error: unknown): undefined {
+  if (signal.aborted) return undefined;
+  throw error;
 }
 
 /** Records of a partition with the same key (by its bytes) share a queue. Records without a key need no order. */

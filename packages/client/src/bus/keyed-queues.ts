@@ -2,9 +2,13 @@
  * Runs asynchronous tasks in parallel, up to the limit `concurrency`. A task can have a key, and tasks with the same
  * key run one at a time, in the order in which they were added. Once a task has failed, no more tasks are started.
  */
+import type { AbortSignalLike } from '@odradek/ports';
+import type { Activity } from './activity.ts';
+
 export class KeyedQueues {
   readonly #concurrency: number;
   readonly #waitingMax: number;
+  readonly #activity: Pick<Activity, 'begin' | 'end'> | undefined;
   /** The tasks of each key; the first one is running or ready to run. */
   readonly #queues = new Map<string, (() => Promise<void>)[]>();
   /** The keys whose first task waits because `concurrency` tasks are running. */
@@ -14,7 +18,13 @@ export class KeyedQueues {
   #failure: { readonly error: unknown } | undefined;
   #listeners: (() => void)[] = [];
 
-  constructor(concurrency: number, waitingMax = concurrency * 8) {
+  /** `activity` counts the running tasks. Between a task and the one that it makes room for, it never counts 0. */
+  constructor(
+    concurrency: number,
+    waitingMax = concurrency * 8,
+    activity?: Pick<Activity, 'begin' | 'end'>,
+  ) {
+    this.#activity = activity;
     this.#concurrency = concurrency;
     this.#waitingMax = waitingMax;
   }
@@ -48,10 +58,14 @@ export class KeyedQueues {
     return new Promise((resolve) => this.#listeners.push(resolve));
   }
 
-  /** Resolves when no task is running. If none has failed, all accepted tasks have run by then. */
-  async idle(): Promise<void> {
-    while (this.#running > 0 || (this.#failure === undefined && this.#accepted > 0))
-      await this.changed();
+  /** Resolves when no task is running, or at the signal. If none has failed, all accepted tasks have run by then. */
+  async idle(signal?: AbortSignalLike): Promise<void> {
+    const wake = (): void => this.notify();
+    const isBusy = (): boolean =>
+      this.#running > 0 || (this.#failure === undefined && this.#accepted > 0);
+    signal?.addEventListener('abort', wake);
+    while (isBusy() && signal?.aborted !== true) await this.changed();
+    signal?.removeEventListener('abort', wake);
   }
 
   #start(): void {
@@ -59,6 +73,7 @@ export class KeyedQueues {
       const queueKey = this.#ready.shift();
       if (queueKey === undefined) return;
       this.#running += 1;
+      this.#activity?.begin();
       void this.#work(queueKey);
     }
   }
@@ -76,6 +91,7 @@ export class KeyedQueues {
     if (queue.length > 0) this.#ready.push(queueKey);
     else this.#queues.delete(queueKey);
     this.#start();
+    this.#activity?.end();
     this.notify();
   }
 

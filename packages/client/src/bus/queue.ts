@@ -6,6 +6,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import type { QueueMessage } from '../queue/queue-message.ts';
 import type { QueueConsumerOptions } from '../queue/queue-options.ts';
+import { callers, type Caller } from './callers.ts';
 
 /** Which queue to read, and how. */
 export interface QueueOptions extends QueueConsumerOptions {
@@ -55,19 +56,19 @@ interface Reader<K, V> {
  * are accepted, released or rejected, and leaves the group.
  */
 export class Queue<K, V> implements AsyncIterable<QueueMessage<K, V>> {
-  readonly #open: () => Promise<Reader<K, V> | undefined>;
+  readonly #open: (loop?: Caller) => Promise<Reader<K, V> | undefined>;
 
   /**
    * `open` joins the group. It resolves with undefined if the signal is already aborted. It also imports the code for
    * share groups, so that code is not loaded until a program first reads from a queue.
    */
-  constructor(open: () => Promise<Reader<K, V> | undefined>) {
+  constructor(open: (loop?: Caller) => Promise<Reader<K, V> | undefined>) {
     this.#open = open;
   }
 
   /** For `for await`: one message after the other. */
   async *[Symbol.asyncIterator](): AsyncGenerator<QueueMessage<K, V>, void, undefined> {
-    const reader = await this.#open();
+    const reader = await this.#open(callers()?.[1]);
     if (reader === undefined) return;
     try {
       yield* reader.messages();
@@ -81,7 +82,7 @@ export class Queue<K, V> implements AsyncIterable<QueueMessage<K, V>> {
    * handler has returned, or when the promise of the handler has resolved. If the handler throws, the message is
    * released, and `each` continues. After several failures in a row, `each` pauses between messages.
    *
-   * Resolves when the signal is aborted or the bus is closed.
+   * Resolves when the signal is aborted or the bus is closed, and the running handlers have ended.
    *
    * @throws RangeError when `concurrency` is less than 1
    */

@@ -224,7 +224,15 @@ export class ConsumerGroup {
     await this.#consumerState.settled(states, settings.rebalanceTimeoutMs);
     const stillOurs = states.filter(({ isAssigned }) => isAssigned);
     if (stillOurs.length === 0) return;
-    await settings.onRevoked?.(stillOurs.map(toTopicPartition));
+    try {
+      await settings.onRevoked?.(stillOurs.map(toTopicPartition));
+    } catch (error) {
+      if (!this.#isUnheard) throw error;
+      this.#consumerState.cluster.report(error);
+      // The function may have failed to store what was processed, so nothing is committed.
+      for (const state of stillOurs) this.#consumerState.drop(state);
+      return;
+    }
     if (settings.autoCommit && this.#consumerState.failure === undefined) {
       await this.commit(this.finishedOffsets(stillOurs)).catch((error: unknown) => {
         // The next owners of the partitions read the uncommitted records again.
@@ -250,6 +258,7 @@ export class ConsumerGroup {
     } catch (error) {
       // The assignment is repeated, but only for partitions that the consumer does not have. So remove them.
       for (const state of states) this.#consumerState.drop(state);
+      if (this.#isUnheard || signal.aborted) this.#consumerState.cluster.report(error);
       throw error;
     }
     if (signal.aborted) return;
@@ -271,8 +280,14 @@ export class ConsumerGroup {
     try {
       await this.#consumerState.settings.onLost?.(partitions);
     } catch (error) {
+      if (this.#isUnheard) this.#consumerState.cluster.report(error);
       this.#consumerState.fail(error);
     }
+  }
+
+  /** Whether no `poll` would throw a further error. */
+  get #isUnheard(): boolean {
+    return this.#consumerState.isClosing || this.#consumerState.isOver;
   }
 
   async #autoCommit(): Promise<void> {

@@ -1,6 +1,7 @@
 /** The options of a consumer. Most defaults are those of Kafka's Java client. */
 import { withDefaults } from '../with-defaults.ts';
 import type { Assignor } from './assignors/assignor.ts';
+import { checkFrom } from './beginning.ts';
 import type { StartingAt } from './partition-state.ts';
 import type { TopicPartition } from './topic-partition.ts';
 
@@ -65,13 +66,22 @@ export interface ConsumerOptions extends RebalanceListener {
    */
   readonly groupInstanceId?: string;
   /**
-   * Where to begin when no offset is committed, or when the offset is not in the log any more. 'none' makes the
-   * consumer fail instead. A function can choose for each topic. Partitions that are added to a subscribed topic later
+   * Where to begin in each partition when no offset is committed, or when the offset is not in the log any more:
+   *
+   * - 'earliest' or 'latest': at the oldest record, or with the records that are sent from now on.
+   * - A number: at this offset. Beyond the end of the log, the consumer fails with `NoOffset`. If the offset is
+   *   deleted, the consumer begins at the oldest record, and tells `onError` (except for offset 0).
+   * - `{ last: 50 }`: with the last 50 records of each partition. Offsets without a record do not count.
+   * - `{ timestampMs }`: at the first record of this time or later.
+   * - 'none': the consumer fails with `NoOffset`.
+   *
+   * An offset and `last` apply only to the beginning. If a later position is not in the log, the consumer continues at
+   * the oldest record. A function can choose for each partition. Partitions that are added to a subscribed topic later
    * are read from their start.
    *
    * @defaultValue 'latest'
    */
-  readonly from?: ResetPolicy | ((topic: string) => ResetPolicy);
+  readonly from?: ResetPolicy | ((topic: string, partition: number) => ResetPolicy);
   /**
    * Whether to return records of transactions that are not committed.
    *
@@ -166,10 +176,10 @@ export interface PassedOver extends TopicPartition {
 }
 
 /** Where a consumer begins if no offset is committed. With 'none', it fails with `NoOffset`. */
-export type ResetPolicy = StartingAt | 'none';
+export type ResetPolicy = StartingAt | number | { readonly last: number } | 'none';
 
 const DEFAULTS = {
-  from: 'latest' as ResetPolicy | ((topic: string) => ResetPolicy),
+  from: 'latest' as NonNullable<ConsumerOptions['from']>,
   isolation: 'read_committed' as 'read_committed' | 'read_uncommitted',
   rackId: '',
   rebalanceTimeoutMs: 300_000,
@@ -187,6 +197,7 @@ export type ConsumerSettings = Omit<ConsumerOptions, keyof typeof DEFAULTS> & ty
 
 export function settingsOf(options: ConsumerOptions): ConsumerSettings {
   const settings: ConsumerSettings = withDefaults(DEFAULTS, options);
+  if (typeof settings.from !== 'function') checkFrom(settings.from);
   if (new Set(settings.assignors?.map(isCooperative)).size > 1)
     throw new RangeError('cooperative assignors cannot be mixed with eager ones');
   return settings;

@@ -6,6 +6,7 @@
 import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, LogTruncated, NoOffset, UnsupportedApi, isRetriable } from '../errors.ts';
 import { backoffMs, pause } from '../retry.ts';
+import { checkFrom, findBeginnings, isCounted } from './beginning.ts';
 import type { ResetPolicy } from './consumer-options.ts';
 import type { CommittedOffset } from './group-coordinator.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
@@ -37,9 +38,10 @@ export class Positions {
   /** Applies the reset policy, because the position cannot be used. 'none' ends the consumer with an error. */
   reset(state: PartitionState, why: string): void {
     const { topic, partition } = state;
-    const from = this.#policy(topic);
+    const from = this.#policy(state);
     if (from !== 'none') {
-      state.forgetPosition(from);
+      // An offset or `last` says where to begin. To apply it again later could skip records.
+      state.forgetPosition(isCounted(from) && state.position !== undefined ? 'earliest' : from);
       return;
     }
     this.#consumerState.fail(
@@ -50,9 +52,14 @@ export class Positions {
     );
   }
 
-  #policy(topic: string): ResetPolicy {
+  #policy({ topic, partition }: PartitionState): ResetPolicy {
     const { from } = this.#consumerState.settings;
-    return typeof from === 'function' ? from(topic) : from;
+    try {
+      return typeof from === 'function' ? checkFrom(from(topic, partition)) : from;
+    } catch (error) {
+      this.#consumerState.fail(error);
+      return 'none';
+    }
   }
 
   /**
@@ -122,14 +129,25 @@ export class Positions {
         versions.set(state, state.version);
       }
     }
+    const { cluster, settings, failure } = this.#consumerState;
+    if (failure !== undefined) return;
+    const isReadCommitted = settings.isolation === 'read_committed';
+    const counted = states.flatMap((state) =>
+      isCounted(state.resetTo) && isCurrent(state)
+        ? [{ ...toTopicPartition(state), state, from: state.resetTo }]
+        : [],
+    );
+    if (counted.length > 0) {
+      const offsets = await findBeginnings(cluster, counted, isReadCommitted);
+      for (const [at, { state }] of counted.entries())
+        if (isCurrent(state)) state.moveTo(offsets[at]!);
+    }
     const wanted = states.flatMap((state) =>
-      state.resetTo === undefined || !isCurrent(state)
+      state.resetTo === undefined || isCounted(state.resetTo) || !isCurrent(state)
         ? []
         : [{ ...toTopicPartition(state), state, timestamp: timestampOf(state.resetTo) }],
     );
-    if (wanted.length === 0 || this.#consumerState.failure !== undefined) return;
-    const { cluster, settings } = this.#consumerState;
-    const isReadCommitted = settings.isolation === 'read_committed';
+    if (wanted.length === 0) return;
     const found = await lookUpOffsets(cluster, wanted, isReadCommitted);
     const late = wanted.filter((each) => (found.get(keyOf(each))?.offset ?? -1) < 0);
     // No record is that recent: start with the next one that is written.
@@ -196,7 +214,7 @@ export class Positions {
         const error = new LogTruncated(
           `${topic}-${partition}: the log was truncated to offset ${end.endOffset}, and the consumer is at ${position}`,
         );
-        if (this.#policy(topic) === 'none') this.#consumerState.fail(error);
+        if (this.#policy(state) === 'none') this.#consumerState.fail(error);
         else state.moveTo(end.endOffset, end.leaderEpoch);
       }
     }

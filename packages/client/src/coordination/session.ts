@@ -17,6 +17,7 @@ import {
   openTreeSessionApi,
   renewTreeSessionApi,
 } from './coordination-api.ts';
+import { notifyAll } from '../report.ts';
 import { FailoverConnection } from './failover-connection.ts';
 import { sessionMachine } from './session.machine.ts';
 import type { Lease } from './session.machine.ts';
@@ -231,7 +232,7 @@ export class Session {
     const { status, sessionId, reason } = this.#snapshot;
     if (next.status === status && next.sessionId === sessionId && next.reason === reason) return;
     this.#snapshot = next;
-    for (const listener of [...this.#listeners]) listener(next);
+    notifyAll(this.#listeners, next, this.#cluster.report);
   }
 
   #readActor(): SessionSnapshot {

@@ -64,6 +64,7 @@ export class Producer {
       wake,
       failEverything: (reason) => this.#accumulator.failEverything(reason),
     });
+    this.#lifecycle.status.report = cluster.report;
     this.#sender = new Sender(cluster, settings, this.#accumulator, this.#lifecycle, wake);
   }
 

@@ -7,6 +7,7 @@
  */
 import { Admin } from '../admin/admin.ts';
 import type { QueueOptions } from '../bus/queue.ts';
+import { runningWorkOf } from '../bus/running-work.ts';
 import type { Topic } from '../bus/topic.ts';
 import type { Cluster } from '../cluster.ts';
 import { prepareCodecs } from '../codecs.ts';
@@ -17,6 +18,7 @@ import { QueueConsumer } from './queue-consumer.ts';
 import { queueSettingsOf, type QueueConsumerOptions } from './queue-options.ts';
 import { QueueReader } from './queue-reader.ts';
 
+export type { PrefetchPolicy, Slots } from './prefetch.ts';
 export type { QueueRecord } from './delivery.ts';
 export type { QueueConsumer };
 export type { QueueMessage } from './queue-message.ts';
@@ -36,7 +38,7 @@ export const openQueue = <K, V>(
     PARTS,
     topic,
     options,
-    () => cluster.isClosed,
+    runningWorkOf(cluster).open(`the queue ${topic.name}`, options.signal),
     () => {},
   );
 

@@ -48,9 +48,29 @@ export class Deliveries {
   /** Returns false if the record was finished before. */
   finished(delivery: Delivery, offset: number): boolean {
     if (!delivery.started.delete(offset)) return false;
+    if (delivery.unannounced.size > 0) delivery.unannounced.delete(offset);
     this.started -= 1;
     this.#forgetIfDone(delivery);
     return true;
+  }
+
+  /** The deliveries whose locks have not ended. */
+  held(nowMs: number): readonly Delivery[] {
+    return [...this.#links.keys()].filter(({ lockEndsMs }) => lockEndsMs > nowMs);
+  }
+
+  /** Gives up the records of a delivery that the program has not taken. */
+  dropWaiting(delivery: Delivery): void {
+    this.waiting -= delivery.waiting;
+    delivery.drop();
+    this.#forgetIfDone(delivery);
+  }
+
+  /** See `Delivery.needsLeader`. */
+  needs(link: LeaderLink): boolean {
+    for (const [delivery, from] of this.#links)
+      if (from === link && delivery.needsLeader) return true;
+    return false;
   }
 
   /** The leader has released records of this member, and gives them to others. */

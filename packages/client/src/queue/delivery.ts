@@ -2,6 +2,7 @@
  * A delivery contains the records that a member of a share group has received from one partition in one response. The
  * member holds a lock on these records until it has acknowledged them or the lock expires.
  */
+import { StartRule } from '@odradek/protocol';
 import { ProtocolViolation } from '../errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { ConsumerRecord, Fetched } from '../consumer/fetched.ts';
@@ -12,6 +13,8 @@ export interface AcquiredRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
+  /** StartRule. */
+  readonly startRule: number;
 }
 
 export interface OffsetRange {
@@ -27,6 +30,10 @@ export interface QueueRecord {
   readonly delivery: Delivery;
   /** When the program received the record. */
   readonly takenAtMs: number;
+  /** The program may start the record only after `QueueConsumer.begin`. */
+  readonly mustAnnounce: boolean;
+  /** The record may have crashed earlier members, and this is its last attempt: process no other at the same time. */
+  readonly mustRunAlone: boolean;
 }
 
 /** Receives acquired offsets at which there is no record. */
@@ -42,6 +49,11 @@ export class Delivery implements TopicPartition {
   isLost = false;
   /** The offsets of records that the program has received and not finished. */
   readonly started = new Set<number>();
+  /** Those of them whose start the leader has yet to confirm. */
+  readonly unannounced = new Set<number>();
+  /** Whether the leader has counted this delivery as an attempt, even for records that are never started. */
+  readonly isCounted: boolean;
+  readonly #hasRecordsToAnnounce: boolean;
   /** How many acquired offsets were neither returned nor skipped. */
   waiting: number;
   readonly #host: ClientHost;
@@ -70,6 +82,8 @@ export class Delivery implements TopicPartition {
     this.#host = host;
     this.#fetched = fetched;
     this.#ranges = acquired;
+    this.isCounted = acquired[0]?.startRule === StartRule.COUNTED;
+    this.#hasRecordsToAnnounce = acquired.some((each) => each.startRule >= StartRule.ANNOUNCED);
     this.#position = acquired[0]?.firstOffset ?? 0;
     this.waiting = acquired.reduce((sum, each) => sum + each.lastOffset - each.firstOffset + 1, 0);
   }
@@ -103,7 +117,11 @@ export class Delivery implements TopicPartition {
       this.#position = record.offset + 1;
       this.waiting -= 1;
       this.started.add(record.offset);
-      return { record, deliveryCount: range.deliveryCount, delivery: this, takenAtMs };
+      const { deliveryCount, startRule } = range;
+      const mustAnnounce = startRule >= StartRule.ANNOUNCED;
+      if (mustAnnounce) this.unannounced.add(record.offset);
+      const mustRunAlone = startRule === StartRule.ALONE;
+      return { record, deliveryCount, delivery: this, takenAtMs, mustAnnounce, mustRunAlone };
     }
   }
 
@@ -113,14 +131,23 @@ export class Delivery implements TopicPartition {
       firstOffset: offset,
       lastOffset: offset,
     }));
-    const waiting = this.#ranges
+    return [...started, ...this.unstarted];
+  }
+
+  /** Whether the leader will be asked to confirm a start. A fetch that waits for records would delay this. */
+  get needsLeader(): boolean {
+    return this.#hasRecordsToAnnounce && this.waiting + this.unannounced.size > 0;
+  }
+
+  /** The offsets that were not returned yet. */
+  get unstarted(): readonly OffsetRange[] {
+    return this.#ranges
       .slice(this.#rangeAt)
       .map(({ firstOffset, lastOffset }) => ({
         firstOffset: Math.max(firstOffset, this.#position),
         lastOffset,
       }))
       .filter(({ firstOffset, lastOffset }) => firstOffset <= lastOffset);
-    return [...started, ...waiting];
   }
 
   /** Gives up the records that were not returned yet. */

@@ -11,6 +11,7 @@ import { BrokerError, check, isRetriable } from '../errors.ts';
 import { backoffMs } from '../retry.ts';
 import { Acknowledgements, halvesOf } from './acknowledgements.ts';
 import type { OutcomeGroup } from './acknowledgements.ts';
+import { Confirmations } from './confirmations.ts';
 import type { Delivery, OffsetRange } from './delivery.ts';
 import type { ClientParts } from './client-parts.ts';
 import { RENEWING_VERSION, shareAcknowledgeApi, shareFetchApi } from './queue-api.ts';
@@ -25,6 +26,7 @@ export interface FetchPlan {
   readonly isByBatch: boolean;
   /** The member holds no records and has no outcomes to report. So `close` need not wait for the response. */
   readonly isIdle?: boolean;
+  readonly reportsStarts: boolean;
 }
 
 /** The member, as requests name it. */
@@ -63,11 +65,16 @@ export class LeaderLink {
   acknowledgedAtMs: number | undefined;
   /** Whether there are outcomes that the next fetch would not contain. */
   mustFlush = false;
+  /** Whether the leader counts every delivery as an attempt, as Apache Kafka does. Its first records show this. */
+  countsEveryDelivery: boolean | undefined;
+  /** Whether the response to the last fetch had records. */
+  hadRecords = false;
   readonly #cluster: Cluster;
   readonly #member: ShareMember;
   readonly #parts: ClientParts;
   readonly #connectionName: string;
   readonly #session = new ShareSession();
+  readonly #confirmations = new Confirmations();
   readonly #pending = new Map<string, Pending>();
   /** Called when the leader has released all records of this member. */
   readonly #onLost: (link: LeaderLink) => void;
@@ -100,6 +107,11 @@ export class LeaderLink {
   ): void {
     this.#pendingOf({ topicId, partition }).add(firstOffset, lastOffset, type);
     this.acknowledgedAtMs ??= this.#nowMs;
+  }
+
+  /** Resolves with whether the leader has accepted the acknowledgement that was just added for this offset. */
+  confirmation(partition: SharePartition, offset: number): Promise<boolean> {
+    return this.#confirmations.of(shareKeyOf(partition), offset);
   }
 
   #pendingOf(partition: SharePartition): Acknowledgements {
@@ -135,6 +147,7 @@ export class LeaderLink {
           maxRecords: plan.maxRecords,
           batchSize: plan.maxRecords,
           shareAcquireMode: plan.isByBatch ? BY_BATCH : BY_LIMIT,
+          reportsStarts: plan.reportsStarts,
           topics: topicsOf(added, sent),
           forgottenTopicsData: byTopic(removed, ({ partition }) => partition),
         },
@@ -152,7 +165,7 @@ export class LeaderLink {
   async flush({ isLast = false } = {}): Promise<void> {
     await this.#request(async () => {
       if (!this.#session.isOpen) {
-        this.#forget();
+        this.forget();
         return;
       }
       const sent = this.#take(() => true);
@@ -218,8 +231,14 @@ export class LeaderLink {
     this.#isAborted = this.#isIdleFetch;
     if (this.#isAborted) this.#cluster.closeLane(this.#connectionName);
     while (this.isBusy) await this.#current;
-    // If the leader cannot be reached, it releases the records when their locks end.
-    if (this.#session.isOpen) await this.flush({ isLast: true }).catch(() => {});
+    try {
+      // The last request cannot be repeated in halves if the leader refuses it.
+      while (this.#pending.size > 0 && this.notBeforeMs <= this.#nowMs) await this.flush();
+      if (this.#session.isOpen) await this.flush({ isLast: true });
+    } catch {
+      // If the leader cannot be reached, it releases the records when their locks end.
+    }
+    this.forget();
     this.#cluster.closeLane(this.#connectionName);
   }
 
@@ -249,7 +268,8 @@ export class LeaderLink {
       this.#failures += 1;
       this.#cluster.closeLane(this.#connectionName);
       this.#session.reset();
-      this.#forget();
+      this.countsEveryDelivery = undefined;
+      this.forget();
       this.#onLost(this);
       if (isClosed || this.#isAborted || isRetriable(error)) return undefined;
       throw error;
@@ -264,8 +284,10 @@ export class LeaderLink {
     if (lockMs > 0) this.lockMs = lockMs;
   }
 
-  #forget(): void {
+  /** Drops the outcomes that were not sent. */
+  forget(): void {
     this.#pending.clear();
+    this.#confirmations.refuseAll();
     this.#noteRest();
   }
 
@@ -294,21 +316,23 @@ export class LeaderLink {
     codeOf: (partition: T) => number,
   ): void {
     if (sent.size === 0) return;
+    const codes = new Map<string, number>();
     for (const { topicId, partitions } of responses)
-      for (const each of partitions) {
-        const key = shareKeyOf({ topicId, partition: each.partitionIndex });
-        const found = sent.get(key);
-        const code = codeOf(each);
-        if (found === undefined || code === ErrorCode.NONE) continue;
-        const { partition, group } = found;
-        if (this.#nowMs >= group.untilMs) continue;
-        const isRefused = code === ErrorCode.INVALID_RECORD_STATE;
-        const again = isRefused ? halvesOf(group) : mayStoreLater(code) ? [group] : [];
-        if (again.length === 0) continue;
-        this.#pendingOf(partition).repeat(again);
-        this.mustFlush = true;
-        if (!isRefused) this.notBeforeMs = this.#nowMs + this.#cluster.retry.backoffMs;
+      for (const each of partitions)
+        codes.set(shareKeyOf({ topicId, partition: each.partitionIndex }), codeOf(each));
+    for (const [key, { partition, group }] of sent) {
+      const code = codes.get(key);
+      const isRefused = code === ErrorCode.INVALID_RECORD_STATE;
+      const isOver = code === undefined || code === ErrorCode.NONE || this.#nowMs >= group.untilMs;
+      const again = isOver ? [] : isRefused ? halvesOf(group) : mayStoreLater(code) ? [group] : [];
+      if (again.length === 0) {
+        this.#confirmations.settle(key, group.outcomes, code === ErrorCode.NONE);
+        continue;
       }
+      this.#pendingOf(partition).repeat(again);
+      this.mustFlush = true;
+      if (!isRefused) this.notBeforeMs = this.#nowMs + this.#cluster.retry.backoffMs;
+    }
   }
 }
 

@@ -112,7 +112,7 @@ describe('a delivery', () => {
         const acquired = places.map(({ gap, length }, at) => {
           const firstOffset = next + gap;
           next = firstOffset + length;
-          return { firstOffset, lastOffset: next - 1, deliveryCount: at + 1 };
+          return { firstOffset, lastOffset: next - 1, deliveryCount: at + 1, startRule: 0 };
         });
         const place = { topic: 't', partition: 0, topicId: '' };
         const delivery = new Delivery(

@@ -9,7 +9,20 @@ const AHEAD_MS = 200;
 /** The weight of the last message in the average. */
 const WEIGHT = 1 / 8;
 
+/** How many messages the program processes at the same time. */
+export interface Slots {
+  readonly concurrency: number;
+  /** How many of them are taken. `QueueConsumer.take` takes a slot, and `freeSlot` frees it. */
+  busy: number;
+}
+
 export interface PrefetchPolicy {
+  /**
+   * With slots, only messages that the program starts use up an attempt. The program must then call
+   * `QueueConsumer.begin` for each record with `mustAnnounce`. If the broker counts every delivery, the member
+   * fetches only for free slots, whatever `limit` says.
+   */
+  readonly slots?: Slots;
   /** A message was processed in this time. */
   processed(durationMs: number): void;
   /** How many messages the member may hold. `max` is the number that keeps all partition leaders busy. */
@@ -22,12 +35,12 @@ export interface PrefetchPolicy {
 }
 
 export class Prefetch implements PrefetchPolicy {
-  readonly #concurrency: number;
+  readonly slots: Slots;
   /** The average time that a message takes; undefined before the first one. */
   #averageMs: number | undefined;
 
   constructor(concurrency: number) {
-    this.#concurrency = concurrency;
+    this.slots = { concurrency, busy: 0 };
   }
 
   processed(durationMs: number): void {
@@ -38,8 +51,9 @@ export class Prefetch implements PrefetchPolicy {
   }
 
   limit(max: number): number {
-    if (this.#averageMs === undefined) return this.#concurrency;
-    const ahead = Math.floor((AHEAD_MS * this.#concurrency) / Math.max(this.#averageMs, 0.001));
-    return Math.max(this.#concurrency, Math.min(max, ahead));
+    const { concurrency } = this.slots;
+    if (this.#averageMs === undefined) return concurrency;
+    const ahead = Math.floor((AHEAD_MS * concurrency) / Math.max(this.#averageMs, 0.001));
+    return Math.max(concurrency, Math.min(max, ahead));
   }
 }

@@ -28,6 +28,7 @@ export class QueueConsumer {
   readonly #deliveries = new Deliveries();
   readonly #prefetch: PrefetchPolicy;
   readonly #listeners = new Set<() => void>();
+  readonly #reports = new WeakMap<QueueRecord, Promise<boolean>>();
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
@@ -76,6 +77,8 @@ export class QueueConsumer {
       throw new ClientClosed('the queue is closed');
     try {
       const found = this.#deliveries.next(this.#nowMs, this.#skipGap);
+      const { slots } = this.#prefetch;
+      if (found !== undefined && slots !== undefined) slots.busy += 1;
       if (found === undefined || this.#deliveries.waiting === 0) this.#fetcher.pump();
       return found;
     } catch (error) {
@@ -83,6 +86,60 @@ export class QueueConsumer {
       this.#fail(error);
       throw error;
     }
+  }
+
+  /**
+   * Tells the leader that the program starts a record with `mustAnnounce`. From then on the delivery counts, even if
+   * the process crashes. Resolves with false if the member no longer has the record: then do not start it.
+   */
+  async begin({ record: { offset }, delivery }: QueueRecord): Promise<boolean> {
+    const link = this.#deliveries.linkOf(delivery);
+    if (link !== undefined && this.#closing === undefined) {
+      link.acknowledge(
+        delivery,
+        { firstOffset: offset, lastOffset: offset },
+        AcknowledgeType.START,
+      );
+      const isConfirmed = await this.#fetcher.confirm(link, delivery, offset);
+      if (isConfirmed && !delivery.isLost && this.#closing === undefined) {
+        delivery.unannounced.delete(offset);
+        this.#fetcher.pump();
+        return true;
+      }
+    }
+    this.#deliveries.finished(delivery, offset);
+    this.#fetcher.pump();
+    return false;
+  }
+
+  /** Resolves when the leader has answered the outcome of a record with `mustRunAlone`, if it has one. */
+  async reported(record: QueueRecord): Promise<void> {
+    await this.#reports.get(record);
+  }
+
+  /** Gives back a record that the program has taken but not started. It loses no attempt, if the broker allows. */
+  giveBack(record: QueueRecord): void {
+    this.finish(
+      record,
+      record.delivery.isCounted ? AcknowledgeType.RELEASE : AcknowledgeType.RETURN,
+    );
+  }
+
+  /** Fetches no more, and gives back what the program has not taken. The locks of the other records are still renewed. */
+  stop(): void {
+    this.#fetcher.stop();
+    this.#notify();
+  }
+
+  /** After `stop`: whether `take` may still return records. They have used up an attempt, so they should be started. */
+  get expectsCounted(): boolean {
+    return this.#fetcher.expectsCounted;
+  }
+
+  /** With `slots` in the prefetch policy: the program has done with a record of `take`, and can start another. */
+  freeSlot(): void {
+    this.#prefetch.slots!.busy -= 1;
+    this.#fetcher.slotFreed();
   }
 
   /** Call this when the limit of the prefetch policy has grown. */
@@ -108,9 +165,14 @@ export class QueueConsumer {
   }
 
   /** Reports the outcome of a record. Only the first outcome counts. */
-  finish({ record: { offset }, delivery, takenAtMs }: QueueRecord, type: AcknowledgeType): void {
+  finish(taken: QueueRecord, type: AcknowledgeType): void {
+    const { delivery, takenAtMs } = taken;
+    const { offset } = taken.record;
     if (!delivery.started.has(offset)) return;
     this.#fetcher.acknowledge(delivery, { firstOffset: offset, lastOffset: offset }, type);
+    const link = taken.mustRunAlone ? this.#deliveries.linkOf(delivery) : undefined;
+    if (link !== undefined && this.#closing === undefined)
+      this.#reports.set(taken, this.#fetcher.confirm(link, delivery, offset));
     this.#deliveries.finished(delivery, offset);
     this.#prefetch.processed(this.#nowMs - takenAtMs);
     this.#fetcher.finished();

@@ -3,8 +3,8 @@
  * member may hold only a limited number of records at a time. Its fetches stay within this limit.
  */
 import type { TimerHandle } from '@odradek/ports';
-import { ErrorCode } from '@odradek/protocol';
-import type { AcknowledgeType, ShareFetchResponse } from '@odradek/protocol';
+import { AcknowledgeType, ErrorCode, StartRule } from '@odradek/protocol';
+import type { ShareFetchResponse } from '@odradek/protocol';
 import { addTo } from '../add-to.ts';
 import type { Cluster } from '../cluster.ts';
 import { BrokerError, isRetriable } from '../errors.ts';
@@ -12,7 +12,7 @@ import type { LeaderSearch } from '../leader-search.ts';
 import type { ClientParts } from './client-parts.ts';
 import type { Deliveries } from './deliveries.ts';
 import { Delivery } from './delivery.ts';
-import type { OffsetRange } from './delivery.ts';
+import type { AcquiredRange, OffsetRange } from './delivery.ts';
 import { LeaderLink } from './leader-link.ts';
 import type { FetchPlan, ShareMember } from './leader-link.ts';
 import type { PrefetchPolicy } from './prefetch.ts';
@@ -56,10 +56,16 @@ export class QueueFetcher {
   #isExhausted = false;
   #reportTimer: TimerHandle | undefined;
   #renewalTimer: TimerHandle | undefined;
+  /** Whether the member may hold records that it cannot start at once, because they use up no attempt. */
+  #mayFetchAhead: boolean;
+  #isReportQueued = false;
+  /** The member fetches no more. It still renews its locks and reports outcomes. */
+  #isStopped = false;
   #isClosing = false;
 
   constructor(member: FetchingMember) {
     this.#member = member;
+    this.#mayFetchAhead = member.prefetch.slots === undefined;
     this.#search = new member.parts.LeaderSearch(member.cluster, false);
   }
 
@@ -68,6 +74,7 @@ export class QueueFetcher {
     const { cluster, deliveries } = this.#member;
     if (this.#isClosing) return;
     if (cluster.isClosed) {
+      for (const link of this.#links.values()) link.forget();
       this.#member.changed();
       return;
     }
@@ -78,8 +85,44 @@ export class QueueFetcher {
       if (due !== undefined) void this.renew(due);
       else if (link.mustFlush) this.#run(link.flush());
     }
-    this.#fetch(leaders);
+    if (!this.#isStopped) this.#fetch(leaders);
+    // If the next record crashes the member, the finished ones must not lose an attempt with it.
+    if (!this.#mayFetchAhead || this.#isStopped) this.#reportNow();
     this.#reportInTime();
+  }
+
+  /** Whether records that have used up an attempt are waiting for the program, or may be on their way. */
+  get expectsCounted(): boolean {
+    return (
+      this.#member.deliveries.waiting + this.#requested > 0 &&
+      [...this.#links.values()].some((link) => link.countsEveryDelivery === true)
+    );
+  }
+
+  /** Fetches no more, and gives back the waiting records, except those that would lose an attempt. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#returnWaiting();
+    this.pump();
+  }
+
+  /** Sends the acknowledgement that was just added for a record. Resolves with whether the leader has accepted it. */
+  confirm(link: LeaderLink, delivery: Delivery, offset: number): Promise<boolean> {
+    // The program may take several records in a row. One request is enough for them.
+    if (!this.#isReportQueued)
+      void Promise.resolve().then(() => {
+        this.#isReportQueued = false;
+        for (const each of this.#links.values())
+          each.mustFlush ||= each.acknowledgedAtMs !== undefined;
+        this.pump();
+      });
+    this.#isReportQueued = true;
+    return link.confirmation(delivery, offset);
+  }
+
+  /** A slot of the program has become free. */
+  slotFreed(): void {
+    if (!this.#mayFetchAhead) this.pump();
   }
 
   /** Reports the outcome of records, with the next request to their leader. */
@@ -89,7 +132,7 @@ export class QueueFetcher {
 
   /** Called for each finished record, so it does little. */
   finished(): void {
-    if (!this.#isExhausted && this.#free > 0) this.pump();
+    if (this.#isStopped || (!this.#isExhausted && this.#free > 0)) this.pump();
     else this.#reportInTime();
   }
 
@@ -120,7 +163,33 @@ export class QueueFetcher {
     const { clock } = this.#member.cluster.host;
     for (const timer of [this.#reportTimer, this.#renewalTimer])
       if (timer !== undefined) clock.clearTimeout(timer);
+    this.#isStopped = true;
+    this.#returnWaiting();
+    const { deliveries } = this.#member;
+    for (const delivery of deliveries.held(this.#nowMs))
+      for (const offset of delivery.isCounted ? [] : [...delivery.started]) {
+        if (delivery.unannounced.has(offset)) continue;
+        // The program has had this record, so the delivery counts.
+        const range = { firstOffset: offset, lastOffset: offset };
+        this.acknowledge(delivery, range, AcknowledgeType.RELEASE);
+        deliveries.finished(delivery, offset);
+      }
     await Promise.all([...this.#links.values()].map((link) => link.close()));
+  }
+
+  #returnWaiting(): void {
+    const { deliveries } = this.#member;
+    for (const delivery of deliveries.held(this.#nowMs)) {
+      if (delivery.isCounted) continue;
+      for (const range of delivery.unstarted)
+        this.acknowledge(delivery, range, AcknowledgeType.RETURN);
+      deliveries.dropWaiting(delivery);
+    }
+  }
+
+  #reportNow(): void {
+    for (const link of this.#links.values())
+      if (this.#isReady(link) && link.acknowledgedAtMs !== undefined) this.#run(link.flush());
   }
 
   get #nowMs(): number {
@@ -135,6 +204,10 @@ export class QueueFetcher {
   /** How many more records the member may request now. */
   get #free(): number {
     const { deliveries, prefetch } = this.#member;
+    if (!this.#mayFetchAhead) {
+      const { concurrency, busy } = prefetch.slots!;
+      return concurrency - busy - deliveries.waiting - this.#requested;
+    }
     const limit = prefetch.limit(this.#most);
     const free = limit - deliveries.waiting - deliveries.started - this.#requested;
     // A request for a few records costs as much as one for many.
@@ -191,11 +264,18 @@ export class QueueFetcher {
     const { settings, prefetch, deliveries } = this.#member;
     const { maxRecords, maxWaitMs, fetchMaxBytes: maxBytes } = settings;
     const most = this.#most;
-    const limit = prefetch.limit(most);
+    const { slots } = prefetch;
+    const limit = this.#mayFetchAhead ? prefetch.limit(most) : slots!.concurrency;
     const share = Math.min(maxRecords, Math.max(1, Math.floor(limit / leaders.size)));
+    // A slot must not wait at an empty leader while another leader has records.
+    const isInHurry =
+      !this.#mayFetchAhead &&
+      leaders.size > 1 &&
+      [...leaders.keys()].some((nodeId) => this.#links.get(nodeId)!.hadRecords);
+    const waitMs = isInHurry ? 0 : Math.ceil(maxWaitMs * Math.min(1, limit / leaders.size));
     for (const [nodeId, link] of [...this.#links]) {
       const wanted = leaders.get(nodeId);
-      if (wanted === undefined || !this.#isReady(link)) continue;
+      if (wanted === undefined || !this.#isReady(link) || deliveries.needs(link)) continue;
       const free = this.#free;
       if (free < 1) return;
       this.#links.delete(nodeId);
@@ -205,23 +285,28 @@ export class QueueFetcher {
         leaders.size === 1 &&
         deliveries.waiting + deliveries.started === 0 &&
         link.acknowledgedAtMs === undefined;
-      void this.#fetchFrom(link, wanted, {
-        maxRecords: Math.min(share, free),
-        maxWaitMs: isIdle
-          ? prefetch.idleWaitMs
-          : Math.ceil(maxWaitMs * Math.min(1, limit / leaders.size)),
+      // A leader that may count every delivery gets asked for few records, until its first ones show that it does not.
+      const isAhead =
+        slots === undefined || (limit > slots.concurrency && link.countsEveryDelivery === false);
+      const plan: FetchPlan = {
+        maxRecords: Math.min(share, free, isAhead ? Infinity : slots.concurrency),
+        maxWaitMs: isIdle ? prefetch.idleWaitMs : waitMs,
         maxBytes,
-        isByBatch: limit === most,
+        isByBatch: isAhead && limit === most,
         isIdle,
-      });
+        reportsStarts: slots !== undefined,
+      };
+      void this.#fetchFrom(link, wanted, plan, limit === slots?.concurrency);
     }
     this.#isExhausted = true;
   }
 
+  /** With `announcesAll`, the records are slow enough, or the first ones, so that a request for each start costs little. */
   async #fetchFrom(
     link: LeaderLink,
     wanted: readonly SharePartition[],
     plan: FetchPlan,
+    announcesAll: boolean,
   ): Promise<void> {
     this.#requested += plan.maxRecords;
     const sentMs = this.#nowMs;
@@ -229,7 +314,8 @@ export class QueueFetcher {
       const answer = await link.fetch(wanted, plan);
       // The leader locked the records shortly before it answered.
       const lockedMs = Math.max(sentMs, this.#nowMs - this.#member.settings.maxWaitMs);
-      if (answer !== undefined) this.#received(link, answer, lockedMs + link.lockMs);
+      link.hadRecords = false;
+      if (answer !== undefined) this.#received(link, answer, lockedMs + link.lockMs, announcesAll);
     } catch (error) {
       this.#member.fail(error);
     }
@@ -241,25 +327,34 @@ export class QueueFetcher {
     link: LeaderLink,
     { responses, nodeEndpoints }: ShareFetchResponse,
     lockEndsMs: number,
+    announcesAll: boolean,
   ): void {
-    const { cluster, parts, topic, deliveries } = this.#member;
+    const { cluster, parts, topic, deliveries, prefetch } = this.#member;
     for (const { topicId, partitions } of responses)
       for (const answer of partitions) {
         const { partitionIndex: partition, records, acquiredRecords } = answer;
         if (answer.errorCode !== ErrorCode.NONE) this.#refused(link, answer, nodeEndpoints);
-        else if (acquiredRecords.length > 0)
-          deliveries.add(
-            new Delivery(
-              cluster.host,
-              { topic, partition, topicId },
-              new parts.Fetched(records, null),
-              acquiredRecords,
-              lockEndsMs,
-            ),
-            link,
+        else if (acquiredRecords.length > 0) {
+          const delivery = new Delivery(
+            cluster.host,
+            { topic, partition, topicId },
+            new parts.Fetched(records, null),
+            announcesAll ? acquiredRecords.map(announced) : acquiredRecords,
+            lockEndsMs,
           );
+          link.hadRecords = true;
+          link.countsEveryDelivery = delivery.isCounted;
+          deliveries.add(delivery, link);
+        }
       }
-    if (deliveries.waiting > 0) this.#renewInTime(link.lockMs);
+    this.#mayFetchAhead = prefetch.slots === undefined || this.#countsOnlyStarts();
+    if (this.#isStopped) this.#returnWaiting();
+    if (deliveries.waiting > 0 && !this.#isClosing) this.#renewInTime(link.lockMs);
+  }
+
+  #countsOnlyStarts(): boolean {
+    const known = [...this.#links.values()].map((link) => link.countsEveryDelivery);
+    return known.includes(false) && !known.includes(true);
   }
 
   #refused(
@@ -305,8 +400,7 @@ export class QueueFetcher {
     this.#reportTimer = clock.setTimeout(
       () => {
         this.#reportTimer = undefined;
-        for (const link of this.#links.values())
-          if (this.#isReady(link) && link.acknowledgedAtMs !== undefined) this.#run(link.flush());
+        this.#reportNow();
         this.#isExhausted = false;
         this.pump();
       },
@@ -324,3 +418,6 @@ export class QueueFetcher {
     }, lockMs * RENEWAL_LOOK);
   }
 }
+
+const announced = (range: AcquiredRange): AcquiredRange =>
+  range.startRule === StartRule.FREE ? { ...range, startRule: StartRule.ANNOUNCED } : range;

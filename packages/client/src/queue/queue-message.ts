@@ -18,7 +18,10 @@ export class QueueMessage<K = unknown, V = unknown> implements Message<K, V> {
   readonly key: K | null;
   readonly value: V;
   readonly headers: Message['headers'];
-  /** How often the message was delivered to members of the group, including this time. */
+  /**
+   * The number of this attempt: 1 for the first. An attempt that ended with a crash is not always counted, so a message
+   * with 1 may have been started before.
+   */
   readonly deliveryCount: number;
   readonly #consumer: QueueConsumer;
   readonly #record: QueueRecord;
@@ -49,7 +52,7 @@ export class QueueMessage<K = unknown, V = unknown> implements Message<K, V> {
     this.#consumer.finish(this.#record, AcknowledgeType.RELEASE);
   }
 
-  /** Gives the message up. The group never delivers it again. */
+  /** Gives the message up. The group never delivers it again, and notes it in its dead-letter topic if it has one. */
   reject(): void {
     this.#consumer.finish(this.#record, AcknowledgeType.REJECT);
   }

@@ -4,6 +4,7 @@
  */
 import { AcknowledgeType } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';
+import type { Activity } from '../bus/activity.ts';
 import { KeyedQueues } from '../bus/keyed-queues.ts';
 import { decodeMessage } from '../bus/message.ts';
 import type { QueueOptions } from '../bus/queue.ts';
@@ -12,7 +13,7 @@ import type { Cluster } from '../cluster.ts';
 import { backoffMs, pause } from '../retry.ts';
 import type { RetryPolicy } from '../retry.ts';
 import type { ClientParts } from './client-parts.ts';
-import { Prefetch } from './prefetch.ts';
+import { Prefetch, type Slots } from './prefetch.ts';
 import { QueueConsumer } from './queue-consumer.ts';
 import type { QueueRecord } from './delivery.ts';
 import { QueueMessage } from './queue-message.ts';
@@ -32,10 +33,16 @@ export class QueueReader<K, V> {
   readonly #admin: Admin;
   readonly #topic: Topic<never, never, K, V>;
   readonly #options: QueueOptions;
-  readonly #isOver: () => boolean;
+  readonly #activity: Activity;
+  readonly #slots: Slots;
   readonly #onClosed: () => void;
   /** How many messages have failed since the last one that was processed. */
   #failures = 0;
+  /**
+   * A broker that counts every delivery may have sent records before reading was stopped. They would lose an attempt,
+   * so they are still started. This is how many more may be. While it is above 0, it counts as a running handler.
+   */
+  #lateStartsLeft = 0;
 
   constructor(
     cluster: Cluster,
@@ -43,19 +50,21 @@ export class QueueReader<K, V> {
     parts: ClientParts,
     topic: Topic<never, never, K, V>,
     options: QueueOptions,
-    isOver: () => boolean,
+    activity: Activity,
     onClosed: () => void,
   ) {
     this.#cluster = cluster;
     this.#admin = admin;
     this.#topic = topic;
     this.#options = options;
-    this.#isOver = isOver;
+    this.#activity = activity;
     this.#onClosed = onClosed;
     const { concurrency = 1 } = options;
     const settings = queueSettingsOf(options);
     const prefetch = new Prefetch(concurrency);
     this.consumer = new QueueConsumer(cluster, parts, topic.name, settings, prefetch);
+    this.#slots = prefetch.slots;
+    activity.signal.addEventListener('abort', () => this.#stop());
   }
 
   /** Joins the group. A missing topic is an error, because a queue would wait for it without a word. */
@@ -73,69 +82,132 @@ export class QueueReader<K, V> {
     for (;;) {
       const record = await this.#next();
       if (record === undefined) return;
-      const message = await this.#decode(record);
-      if (message === undefined) continue;
-      yield message;
-      this.#failures = 0;
-      this.consumer.finish(record, AcknowledgeType.ACCEPT);
+      const isBegun = !record.mustAnnounce || (await this.#begin(record));
+      const message = isBegun ? await this.#decode(record) : undefined;
+      if (message !== undefined) {
+        yield message;
+        this.#accept(record);
+      }
+      if (record.mustRunAlone) await this.consumer.reported(record);
+      this.consumer.freeSlot();
+      this.#activity.end();
     }
   }
 
   async each(handler: (message: QueueMessage<K, V>) => void | Promise<void>): Promise<void> {
-    const { concurrency = 1, signal } = this.#options;
-    const running = new KeyedQueues(concurrency, 0);
-    const work = async (record: QueueRecord): Promise<void> => {
-      const message = await this.#decode(record);
-      if (message === undefined) return;
+    const activity = this.#activity;
+    const running = new KeyedQueues(this.#slots.concurrency, 0, activity);
+    const work = activity.marked(async (record: QueueRecord): Promise<void> => {
       try {
-        await handler(message);
-        this.#failures = 0;
-        this.consumer.finish(record, AcknowledgeType.ACCEPT);
+        if (record.mustAnnounce && !(await this.#begin(record))) return;
+        const message = await this.#decode(record);
+        try {
+          if (message === undefined) return;
+          await handler(message);
+          this.#accept(record);
+        } catch (error) {
+          await this.#failed(error, record);
+        }
       } catch (error) {
-        await this.#failed(error, record);
+        activity.signal.abort(error);
+        activity.throwOrReport(error);
+      } finally {
+        this.consumer.freeSlot();
       }
-    };
+    });
+    activity.signal.addEventListener('abort', () => running.notify());
     let waiting: Promise<void> | undefined;
     try {
-      while (signal?.aborted !== true && running.failure === undefined) {
+      while (this.#mayStart() && running.failure === undefined) {
         const record = running.isFull ? undefined : this.consumer.take();
-        if (record !== undefined) {
-          running.add(undefined, () => work(record));
+        if (record === undefined) {
+          waiting ??= this.consumer.wait().then(() => {
+            waiting = undefined;
+            running.notify();
+          });
+          await running.changed();
           continue;
         }
-        waiting ??= this.consumer.wait(signal).then(() => {
-          waiting = undefined;
-          running.notify();
-        });
-        await running.changed();
+        if (record.mustRunAlone) await running.idle(activity.abandoned);
+        running.add(undefined, () => work(record));
+        this.#noteStart();
+        if (!record.mustRunAlone) continue;
+        await running.idle(activity.abandoned);
+        await this.consumer.reported(record);
       }
     } catch (error) {
       this.#endOrThrow(error);
     } finally {
-      await running.idle();
+      activity.signal.abort(undefined);
+      this.#endLateStarts();
+      await running.idle(activity.abandoned);
     }
     if (running.failure !== undefined) throw running.failure.error;
   }
 
   /** Reports the outcomes of all messages, and leaves the group. */
   async close(): Promise<void> {
-    await this.consumer.close();
+    const closing = this.consumer.close();
+    this.#activity.dispose();
+    await closing;
     this.#onClosed();
   }
 
-  /** Undefined when reading has ended. */
+  /** The record has a slot, and counts as a running handler. Undefined when reading has ended. */
   async #next(): Promise<QueueRecord | undefined> {
-    const { signal } = this.#options;
     try {
-      while (signal?.aborted !== true) {
+      while (this.#mayStart()) {
         const record = this.consumer.take();
-        if (record !== undefined) return record;
-        await this.consumer.wait(signal);
+        if (record !== undefined) {
+          this.#activity.begin();
+          this.#noteStart();
+          return record;
+        }
+        await this.consumer.wait();
       }
       return undefined;
     } catch (error) {
       return this.#endOrThrow(error);
     }
+  }
+
+  #stop(): void {
+    this.consumer.stop();
+    if (!this.consumer.expectsCounted) return;
+    this.#lateStartsLeft = Math.max(0, this.#slots.concurrency - this.#slots.busy);
+    if (this.#lateStartsLeft > 0) this.#activity.begin();
+  }
+
+  #mayStart(): boolean {
+    const { signal, abandoned } = this.#activity;
+    if (!signal.aborted) return true;
+    if (abandoned.aborted || !this.consumer.expectsCounted) this.#endLateStarts();
+    return this.#lateStartsLeft > 0;
+  }
+
+  #noteStart(): void {
+    if (this.#lateStartsLeft > 1) this.#lateStartsLeft -= 1;
+    else this.#endLateStarts();
+  }
+
+  #endLateStarts(): void {
+    if (this.#lateStartsLeft === 0) return;
+    this.#lateStartsLeft = 0;
+    this.#activity.end();
+  }
+
+  /** Resolves with whether the record is to be processed. */
+  async #begin(record: QueueRecord): Promise<boolean> {
+    const { signal } = this.#activity;
+    const isStopped = (): boolean => signal.aborted;
+    if (!isStopped() && !(await this.consumer.begin(record))) return false;
+    if (isStopped()) this.consumer.giveBack(record);
+    return !isStopped();
+  }
+
+  #accept(record: QueueRecord): void {
+    this.#failures = 0;
+    this.consumer.finish(record, AcknowledgeType.ACCEPT);
   }
 
   /** Undefined for a message that does not fit the topic. It is released, like one whose handler has failed. */
@@ -150,7 +222,8 @@ export class QueueReader<K, V> {
   }
 
   async #failed(error: unknown, record: QueueRecord): Promise<void> {
-    const { onFailed, signal } = this.#options;
+    const { onFailed } = this.#options;
+    const { signal } = this.#activity;
     this.#failures += 1;
     await onFailed?.(error, record.record, record.deliveryCount);
     this.consumer.finish(record, AcknowledgeType.RELEASE);
@@ -162,7 +235,7 @@ export class QueueReader<K, V> {
   }
 
   readonly #endOrThrow = (error: unknown): undefined => {
-    if (this.#isOver() || this.#options.signal?.aborted === true) return undefined;
+    if (this.#activity.signal.aborted || this.#cluster.isClosed) return undefined;
     throw error;
   };
 }

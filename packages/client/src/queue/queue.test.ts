@@ -17,7 +17,11 @@ async function setUp(values: readonly string[] = [], partitions = 1) {
   const broker = new FakeBroker();
   const queue = broker.supportQueues();
   broker.createTopic('jobs', partitions);
-  const bus = new Bus(new Cluster(broker.host, { bootstrap: [{ host: 'fake', port: 9092 }] }));
+  const errors: unknown[] = [];
+  const onError = (error: unknown): void => void errors.push(error);
+  const bus = new Bus(
+    new Cluster(broker.host, { bootstrap: [{ host: 'fake', port: 9092 }], onError }),
+  );
   const run = <T>(promise: Promise<T>): Promise<T> => broker.clock.runUntil(promise);
   const send = async (value: string, partition = 0): Promise<void> => {
     await run(bus.send(jobs, { value, partition }));
@@ -46,7 +50,7 @@ async function setUp(values: readonly string[] = [], partitions = 1) {
       await run(working);
     };
   };
-  return { broker, queue, bus, run, send, joined, read, work };
+  return { broker, queue, bus, run, send, joined, read, work, errors, stop };
 }
 
 describe('a queue', () => {
@@ -130,6 +134,7 @@ describe('a queue', () => {
 
   it('fetches many messages at once when they take no time, with the outcomes of the last ones', async () => {
     const { broker, queue, work } = await setUp(Array.from({ length: 300 }, (_, n) => `${n}`));
+    queue.knowsStarts = true;
     let handled = 0;
     const stop = await work(() => void (handled += 1));
     while (handled < 300) await broker.clock.advance(1);
@@ -142,7 +147,8 @@ describe('a queue', () => {
       lastOffset: 0,
       acknowledgeTypes: [AcknowledgeType.ACCEPT],
     });
-    expect(queue.acknowledgements.length).toBeLessThan(3);
+    // The start of the first message, the last outcomes, and the end of the session.
+    expect(queue.acknowledgements).toHaveLength(3);
   });
 
   it('renews the lock of a message while it is processed', async () => {
@@ -260,19 +266,123 @@ describe('a queue', () => {
     const missing = bus.queue('missing', { group: 'workers' });
     await expect(run(missing.each(() => {}))).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION');
   });
+});
 
-  it('ends when the bus is closed, and releases the message that is being processed', async () => {
-    const { broker, queue, bus, run, joined, read } = await setUp(['a']);
+const numbers = (count: number): readonly string[] =>
+  Array.from({ length: count }, (_, n) => `${n}`);
+
+describe('a member that stops', () => {
+  it.each([true, false])(
+    'uses up no attempt of a message that it has not started (knowsStarts: %s)',
+    async (knowsStarts) => {
+      const { queue, run, joined, read, stop } = await setUp(numbers(8));
+      queue.knowsStarts = knowsStarts;
+      const working = read().each(({ value }) => void (value === '2' && stop.abort()));
+      await joined();
+      await run(working);
+      expect(queue.attempts('jobs')).toEqual([1, 1, 1, 0, 0, 0, 0, 0]);
+      expect(Math.max(...queue.fetches.map((it) => it.maxRecords))).toBe(knowsStarts ? 500 : 1);
+    },
+  );
+
+  it('still starts what a broker that counts every delivery has sent in the meantime', async () => {
+    const { broker, queue, run, joined, read, stop } = await setUp(numbers(20));
+    broker.slow.set('ShareFetch', 100);
+    const seen: string[] = [];
+    const working = read({ concurrency: 3 }).each(({ value }) => void seen.push(value));
+    await joined();
+    while (seen.length === 0) await broker.clock.advance(10);
+    const before = seen.length;
+    stop.abort();
+    await run(working);
+    expect(seen.length).toBeGreaterThan(before);
+    expect(queue.attempts('jobs')).toEqual(numbers(20).map((it) => Number(seen.includes(it))));
+  });
+
+  it('has fetched nothing from such a broker while its loop was still busy', async () => {
+    const { broker, queue, run, joined, read } = await setUp(numbers(3));
+    const reading = (async () => {
+      for await (const message of read()) {
+        message.accept();
+        await new Promise<void>((resolve) => broker.clock.setTimeout(resolve, 1000));
+        break;
+      }
+    })();
+    await joined();
+    await run(reading);
+    expect(queue.attempts('jobs')).toEqual([1, 0, 0]);
+  });
+});
+
+describe('closing the bus', () => {
+  it('waits for the handler, which keeps its lock and can send, and gives back the other messages at once', async () => {
+    const { broker, queue, bus, run, joined, read, errors } = await setUp(numbers(4));
+    queue.knowsStarts = true;
+    queue.lockMs = 2000;
     let end = (): void => {};
-    const working = read().each(() => new Promise<void>((resolve) => (end = resolve)));
+    const working = read().each(async ({ value }) => {
+      if (value !== '1') return;
+      await new Promise<void>((resolve) => (end = resolve));
+      await bus.send('results', { value });
+    });
     await joined();
     await broker.clock.advance(1000);
     expect(bus.status.getSnapshot().consumers).toMatchObject([
       { group: 'workers', state: 'stable', assignment: [{ topic: 'jobs', partition: 0 }] },
     ]);
-    await run(bus.close());
-    expect(queue.states('jobs')).toEqual(['available']);
+    broker.createTopic('results', 1);
+    const closing = bus.close();
+    await broker.clock.advance(10 * queue.lockMs);
+    expect(queue.states('jobs')).toEqual(['accepted', 'locked', 'available', 'available']);
+    expect(bus.cluster.isClosed).toBe(false);
     end();
+    await run(Promise.all([closing, working]));
+    expect(queue.states('jobs')).toEqual(['accepted', 'accepted', 'available', 'available']);
+    expect(broker.topics.get('results')![0]!.endOffset).toBe(1);
+    expect(errors).toEqual([]);
+  });
+
+  it('releases the message at the limit, and reports it', async () => {
+    const { broker, queue, bus, run, joined, read, errors } = await setUp(['a']);
+    const working = read().each(() => new Promise<void>(() => {}));
+    await joined();
+    await broker.clock.advance(1000);
+    const closing = bus.close({ timeoutMs: 5000 });
+    await broker.clock.advance(4999);
+    expect(errors).toEqual([]);
+    await broker.clock.advance(1);
+    expect(errors).toMatchObject([
+      { name: 'HandlersAbandoned', message: expect.stringContaining('1 of the queue jobs') },
+    ]);
+    await run(Promise.all([closing, working]));
+    expect(queue.states('jobs')).toEqual(['available']);
+  });
+
+  it.each(['each', 'loop'])('does not wait for the %s that awaits it', async (kind) => {
+    const { queue, bus, run, joined, read, errors } = await setUp(['a']);
+    const handle = async (): Promise<void> => {
+      await bus.send(jobs, { value: 'b' });
+      await bus.close().catch(() => {});
+    };
+    const loop = async (): Promise<void> => {
+      for await (const _ of read()) await handle();
+    };
+    const working = kind === 'each' ? read().each(handle) : loop();
+    await joined();
     await run(working);
+    await run(bus.close());
+    expect(errors).toEqual([]);
+    expect(queue.states('jobs')).toEqual(['available', 'available']);
+  });
+
+  it('waits for a handler that has called it without awaiting it', async () => {
+    const { queue, bus, run, joined, read } = await setUp(['a']);
+    const working = read().each(async () => {
+      void bus.close().catch(() => {});
+      await bus.send(jobs, { value: 'b' });
+    });
+    await joined();
+    await run(working);
+    expect(queue.states('jobs')).toEqual(['accepted', 'available']);
   });
 });

@@ -5,6 +5,7 @@
 import {
   AcknowledgeType,
   ErrorCode,
+  StartRule,
   findCoordinatorRequest,
   findCoordinatorResponse,
   shareAcknowledgeRequest,
@@ -54,6 +55,8 @@ export class FakeQueue {
   lockMs = 30_000;
   /** Makes fetches return the bytes of another place in the log, as a faulty broker does. */
   isShifted = false;
+  /** Whether the broker knows `reportsStarts`, as Odradek does. Otherwise it is like Apache Kafka. */
+  knowsStarts = false;
   readonly heartbeats: Body<typeof shareGroupHeartbeatRequest>[] = [];
   readonly fetches: Body<typeof shareFetchRequest>[] = [];
   readonly acknowledgements: Body<typeof shareAcknowledgeRequest>[] = [];
@@ -92,6 +95,13 @@ export class FakeQueue {
       const found = this.#delivered.get(`${topicIdOf(topic)}/${partition}/${offset}`);
       return found === undefined || !this.#isHeld(found) ? 'available' : found.state;
     });
+  }
+
+  /** How many attempts the records of a partition have used up. */
+  attempts(topic: string, partition = 0): readonly number[] {
+    return this.states(topic, partition).map(
+      (_, offset) => this.#delivered.get(`${topicIdOf(topic)}/${partition}/${offset}`)?.count ?? 0,
+    );
   }
 
   /** Releases the records of all members, as a leader does when it loses the connections. */
@@ -170,7 +180,11 @@ export class FakeQueue {
         if (!session.has(key)) return [];
         if (partition.leader !== nodeId)
           return { ...NOTHING, partitionIndex, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER };
-        const acquiredRecords = this.#acquire(key, partition.endOffset, left, memberId!);
+        const startRule =
+          this.knowsStarts && body.reportsStarts ? StartRule.FREE : StartRule.COUNTED;
+        const acquiredRecords = this.#acquire(key, partition.endOffset, left, memberId!).map(
+          (each) => ({ ...each, startRule }),
+        );
         left -= acquiredRecords.length;
         const acknowledgeErrorCode = codes.get(key) ?? ErrorCode.NONE;
         const records =
@@ -246,9 +260,12 @@ export class FakeQueue {
       found?.state === 'locked' && found.memberId === memberId && this.#isHeld(found);
     if (!settled.every(isLocked)) return ErrorCode.INVALID_RECORD_STATE;
     for (const { found, type } of settled) {
+      if (type === AcknowledgeType.START) continue;
+      if (type === AcknowledgeType.RETURN) found!.count -= 1;
       if (type === AcknowledgeType.RENEW)
         found!.lockedUntilMs = this.#broker.clock.monotonicMs() + this.lockMs;
-      else if (type === AcknowledgeType.RELEASE) found!.state = 'available';
+      else if (type === AcknowledgeType.RELEASE || type === AcknowledgeType.RETURN)
+        found!.state = 'available';
       else found!.state = type === AcknowledgeType.REJECT ? 'rejected' : 'accepted';
     }
     return ErrorCode.NONE;

@@ -1,6 +1,7 @@
 /** Runs the transactions of one transactional id, one after the other. */
 import type { CompressionName } from '@odradek/protocol';
 import type { Message } from '../bus/message.ts';
+import { runningWorkOf } from '../bus/running-work.ts';
 import type { Topic } from '../bus/topic.ts';
 import type { Cluster } from '../cluster.ts';
 import { ClientClosed, OutcomeUnknown, isRetriable } from '../errors.ts';
@@ -124,6 +125,11 @@ export class Transactions {
    * @throws ProducerFenced if another process has begun a transaction with the same id.
    */
   async run<T>(work: (transaction: Transaction) => T | Promise<T>): Promise<T> {
+    const description = `the transactions of ${this.#options.id}`;
+    return await runningWorkOf(this.#cluster).during(description, undefined, () => this.#run(work));
+  }
+
+  async #run<T>(work: (transaction: Transaction) => T | Promise<T>): Promise<T> {
     const transaction = await this.begin();
     let result: T;
     try {
@@ -147,8 +153,8 @@ export class Transactions {
    *
    * One transaction covers several messages (see `batchRecordsMax`). After a temporary failure or a rebalance, the
    * transaction is aborted, and the messages of that transaction are read again. If `handler` throws an error, the
-   * transaction is aborted, and `each` rejects with this error. Otherwise `each` runs until `signal` is aborted, and
-   * then resolves.
+   * transaction is aborted, and `each` rejects with this error. Otherwise `each` runs until `signal` is aborted or the
+   * bus is closed. Then it commits the current transaction, and resolves.
    *
    * Each process of the group needs its own transactional id.
    *
@@ -175,7 +181,16 @@ export class Transactions {
     options: EachOptions,
     handler: (message: Message<K, V>, transaction: Transaction) => void | Promise<void>,
   ): Promise<void> {
-    await readProcessWrite(this, this.#cluster, from, options, handler);
+    if (this.#cluster.isClosed) throw new ClientClosed('the client is closed');
+    const runner = {
+      timeoutMs: this.timeoutMs,
+      begin: () => this.begin(),
+      run: <T>(work: (transaction: Transaction) => T | Promise<T>) => this.#run(work),
+    };
+    const description = `the transactions of ${this.#options.id}`;
+    await runningWorkOf(this.#cluster).during(description, options.signal, (signal) =>
+      readProcessWrite(runner, this.#cluster, from, { ...options, signal }, handler),
+    );
   }
 
   async #identity(): Promise<Identity> {

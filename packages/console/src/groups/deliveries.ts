@@ -19,7 +19,8 @@ export async function gatherDeliveries(
 ): Promise<readonly StoredDeliveries[]> {
   try {
     const all = await listStoredDeliveries(cluster, groupId);
-    return all.filter(({ state }) => state !== 'acknowledged');
+    // Records that a member had only fetched ahead have had no attempt.
+    return all.filter(({ state, deliveryCount }) => state !== 'acknowledged' && deliveryCount > 0);
   } catch (error) {
     const isRefused =
       error instanceof UnsupportedApi ||
@@ -77,7 +78,10 @@ export function deliveryTable(
   </section>`;
 }
 
-const rangeOf = ({ firstOffset, lastOffset }: StoredDeliveries): string =>
+export const rangeOf = ({
+  firstOffset,
+  lastOffset,
+}: Pick<StoredDeliveries, 'firstOffset' | 'lastOffset'>): string =>
   firstOffset === lastOffset
     ? formatCount(firstOffset)
     : `${formatCount(firstOffset)} to ${formatCount(lastOffset)}`;

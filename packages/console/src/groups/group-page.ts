@@ -4,6 +4,7 @@
  */
 import { css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
+import type { GivenUp, TopicPartition } from '@odradek/client';
 import type { StoredDeliveries } from '@odradek/client/share-state';
 import { History } from '../charts/history.ts';
 import { LineChartElement } from '../charts/line-chart.ts';
@@ -16,6 +17,7 @@ import { formatRoute } from '../routing/route.ts';
 import { Loaded } from '../shell/loaded.ts';
 import { View } from '../shell/view.ts';
 import { deliveryTable, gatherDeliveries } from './deliveries.ts';
+import { givenUpSection, totalGivenUp } from './given-up.ts';
 import { gatherGroup } from './group-facts.ts';
 import type { GroupPageFacts } from './group-facts.ts';
 import { groupState, groupType } from './group-state.ts';
@@ -26,6 +28,8 @@ const REFRESH_MS = 1000;
 
 interface PageFacts extends GroupPageFacts {
   readonly deliveries: readonly StoredDeliveries[];
+  /** Undefined for a consumer group. */
+  readonly givenUp: GivenUp | undefined;
 }
 
 export class GroupPageElement extends View {
@@ -53,6 +57,9 @@ export class GroupPageElement extends View {
       td {
         overflow-wrap: anywhere;
       }
+      .given-up > p:not(.hint) {
+        margin-bottom: 8px;
+      }
       td .hint {
         display: block;
       }
@@ -71,6 +78,7 @@ export class GroupPageElement extends View {
           padding: 7px 8px;
         }
         meter,
+        .time,
         .epoch {
           display: none;
         }
@@ -98,7 +106,10 @@ export class GroupPageElement extends View {
     for (const { topic, lag } of facts.partitions)
       if (lag !== undefined) lags.set(topic, (lags.get(topic) ?? 0) + lag);
     this.#history.add({ atMs: Date.now(), figures: lags });
-    return { ...facts, deliveries: isQueue ? await gatherDeliveries(cluster, groupId) : [] };
+    const [deliveries, givenUp] = isQueue
+      ? await Promise.all([gatherDeliveries(cluster, groupId), admin.listGivenUp(groupId)])
+      : [[], undefined];
+    return { ...facts, deliveries, givenUp };
   }
 
   override render(): TemplateResult {
@@ -120,7 +131,10 @@ export class GroupPageElement extends View {
   }
 
   #page(value: PageFacts): TemplateResult {
-    const { description, partitions, deliveries } = value;
+    const { description, partitions, deliveries, givenUp } = value;
+    const recordLink = ({ topic, partition }: TopicPartition, offset: number): string =>
+      this.link(['topics', topic, 'messages'], { record: `${partition}:${offset}` });
+    const topicLink = (name: string): string => this.link(['topics', name, 'messages']);
     const { type, epoch, members, protocol, coordinator } = description;
     const isEmpty = members.length === 0;
     const lags = partitions.flatMap((each) => each.lag ?? []);
@@ -131,6 +145,9 @@ export class GroupPageElement extends View {
           ['Members', formatCount(members.length)],
           ['Partitions', formatCount(partitions.length)],
           ['Lag', lags.length === 0 ? '—' : formatCount(lags.reduce((a, b) => a + b))],
+          ...(givenUp?.isCounted
+            ? [['Given up', formatCount(totalGivenUp(givenUp))] as const]
+            : []),
           ['Coordinator', html`broker ${coordinator}`],
           ['Assignor', protocol === '' ? '—' : protocol],
           ...(epoch === undefined ? [] : [['Epoch', formatCount(epoch)] as const]),
@@ -164,10 +181,8 @@ export class GroupPageElement extends View {
       ${partitionTable(partitions, description, ({ topic, partition }) =>
         this.link(['topics', topic, 'messages'], { partition }),
       )}
-      ${deliveryTable(deliveries, ({ topic, partition }, offset) =>
-        this.link(['topics', topic, 'messages'], { record: `${partition}:${offset}` }),
-      )}
-      ${this.#dialog(value)}
+      ${givenUp ? givenUpSection(givenUp, { record: recordLink, topic: topicLink }) : nothing}
+      ${deliveryTable(deliveries, recordLink)} ${this.#dialog(value)}
     `;
   }
 

@@ -81,6 +81,8 @@ function describePartition(
     startOffset: found?.startOffset ?? UNKNOWN,
     leaderEpoch: found?.leaderEpoch ?? 0,
     deliveryCompleteCount: found?.deliveryCompleteCount ?? UNKNOWN,
+    ...(found?.givenUp && { givenUp: found.givenUp }),
+    ...(found?.archivingCount !== undefined && { archivingCount: found.archivingCount }),
     ...SUCCESS,
   };
 }

@@ -74,7 +74,9 @@ export class ShareGroupRequests {
     return { groups: groupIds.map((groupId) => this.#describe(groupId)) };
   }
 
-  async describeOffsets({ groups }: DescribeOffsetsRequest): Promise<DescribeOffsetsReply> {
+  async describeOffsets({
+    groups,
+  }: Pick<DescribeOffsetsRequest, 'groups'>): Promise<DescribeOffsetsReply> {
     return {
       groups: await Promise.all(
         groups.map(async ({ groupId, topics }) => {

@@ -1,5 +1,5 @@
 /** Decides whether a member of a share group may acknowledge records. Also applies the member's acknowledgements. */
-import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
+import { AcknowledgeType, ErrorCode, GiveUpReason } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';
 import { STORED } from './record-range.ts';
@@ -89,7 +89,12 @@ const acknowledgeRun = (
     if (lock !== undefined) deliveries.renew(range, lock);
     else if (type === AcknowledgeType.ACCEPT) deliveries.finish(range, 'acknowledged', write);
     else if (type === AcknowledgeType.RELEASE) deliveries.free(range, deliveriesMax, write);
+    else if (type === AcknowledgeType.START) deliveries.start(range);
+    else if (type === AcknowledgeType.RETURN) deliveries.giveBack(range);
+    else if (type === AcknowledgeType.REJECT)
+      deliveries.giveUp(range, GiveUpReason.REJECTED, write);
     else deliveries.finish(range, 'archived', write);
   }
-  if (lock === undefined) changed(first, last);
+  // A delivery in progress is not stored, so the other types change nothing that is stored.
+  if (type <= AcknowledgeType.REJECT) changed(first, last);
 };

@@ -2,6 +2,7 @@
  * Selects the records that a member of a share group acquires from a partition. The member first gets records that are
  * due for redelivery, and then records that have never been delivered.
  */
+import { StartRule } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
 import type { Lock } from './locks.ts';
 import type { RecordRange } from './record-range.ts';
@@ -27,6 +28,8 @@ export interface AcquireRequest {
   readonly isExact: boolean;
   /** If `isExact` is false, each entry in the list of acquired records has about this many records. */
   readonly batchSize: number;
+  /** The delivery counts only for those records that the member starts. */
+  readonly reportsStarts?: boolean | undefined;
 }
 
 export interface AcquireLimits {
@@ -41,6 +44,7 @@ export interface AcquiredRecords {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
+  readonly startRule: StartRule;
 }
 
 export interface Acquisition {
@@ -101,6 +105,7 @@ class Taking {
     readonly firstOffset: number;
     lastOffset: number;
     readonly deliveryCount: number;
+    readonly startRule: StartRule;
   }[] = [];
   count = 0;
   left: number;
@@ -144,8 +149,9 @@ class Taking {
       }
       const to = Math.min(last, range.last, from + most - 1);
       const deliveryCount = range.deliveryCount + 1;
-      deliveries.take(range, from, to, this.#lockFor(from));
-      this.#note(from, to, deliveryCount, isBatchStart && from === first);
+      const startRule = this.#startRuleOf(range.isSuspect, deliveryCount);
+      deliveries.take(range, from, to, this.#lockFor(from), startRule === StartRule.COUNTED);
+      this.#note(from, to, deliveryCount, startRule, isBatchStart && from === first);
     }
     if (last >= deliveries.nextOffset && !this.isComplete) this.#takeNew(last, first, isBatchStart);
   }
@@ -159,9 +165,20 @@ class Taking {
     }
     const from = deliveries.nextOffset;
     const to = this.#request.isExact ? Math.min(last, from + room - 1) : last;
-    deliveries.takeNew(to, this.#lockFor(from));
-    this.#note(from, to, 1, isBatchStart && from === batchFirst);
+    const startRule = this.#startRuleOf(false, 1);
+    deliveries.takeNew(to, this.#lockFor(from), startRule === StartRule.COUNTED);
+    this.#note(from, to, 1, startRule, isBatchStart && from === batchFirst);
     this.isComplete = to < last;
+  }
+
+  /**
+   * If a member vanishes, it is not known which of its records it had started, and none of them loses an attempt. A
+   * record that crashes every member must still reach the limit, so from then on each start is announced.
+   */
+  #startRuleOf(isSuspect: boolean, deliveryCount: number): StartRule {
+    if (this.#request.reportsStarts !== true) return StartRule.COUNTED;
+    if (!isSuspect) return StartRule.FREE;
+    return deliveryCount < this.#limits.deliveriesMax ? StartRule.ANNOUNCED : StartRule.ALONE;
   }
 
   #limitFor(range: RecordRange): number {
@@ -179,7 +196,13 @@ class Taking {
     return this.#lock!;
   }
 
-  #note(first: number, last: number, deliveryCount: number, isBatchStart: boolean): void {
+  #note(
+    first: number,
+    last: number,
+    deliveryCount: number,
+    startRule: StartRule,
+    isBatchStart: boolean,
+  ): void {
     const size = last - first + 1;
     this.count += size;
     this.left -= size;
@@ -190,8 +213,8 @@ class Taking {
       isBatchStart &&
       !this.#request.isExact &&
       before.lastOffset - before.firstOffset + 1 >= this.#request.batchSize;
-    if (before?.lastOffset === first - 1 && before.deliveryCount === deliveryCount && !isFull)
-      before.lastOffset = last;
-    else this.records.push({ firstOffset: first, lastOffset: last, deliveryCount });
+    const isAlike = before?.deliveryCount === deliveryCount && before.startRule === startRule;
+    if (isAlike && before.lastOffset === first - 1 && !isFull) before.lastOffset = last;
+    else this.records.push({ firstOffset: first, lastOffset: last, deliveryCount, startRule });
   }
 }

@@ -3,6 +3,7 @@
  * records with the same state are kept as one range, and there are no gaps between the ranges. acquire.ts and
  * acknowledge.ts decide how the states change.
  */
+import { GiveUpReason } from '@odradek/protocol';
 import type { Lock, Locks } from './locks.ts';
 import { OrderedRanges } from './ordered-ranges.ts';
 import { RecordRange, STORED, isFinal, type RecordState } from './record-range.ts';
@@ -10,13 +11,16 @@ import { RecordRange, STORED, isFinal, type RecordState } from './record-range.t
 export class Deliveries {
   readonly #ranges = new OrderedRanges<RecordRange>();
   readonly #available = new OrderedRanges<RecordRange>();
+  readonly #archiving = new OrderedRanges<RecordRange>();
   readonly #locks: Pick<Locks, 'give'>;
+  readonly #hasDeadLetterTopic: () => boolean;
   #startOffset: number;
   #nextOffset: number;
   #unfinished = 0;
   #undecided = 0;
 
-  constructor(startOffset: number, locks: Pick<Locks, 'give'>) {
+  constructor(startOffset: number, locks: Pick<Locks, 'give'>, hasDeadLetterTopic: () => boolean) {
+    this.#hasDeadLetterTopic = hasDeadLetterTopic;
     this.#startOffset = startOffset;
     this.#nextOffset = startOffset;
     this.#locks = locks;
@@ -59,17 +63,23 @@ export class Deliveries {
     return this.#available.size === 0 ? undefined : this.#available.at(offset);
   }
 
+  /** The first range at or after this offset whose records wait for the dead-letter topic. */
+  archivingAt(offset: number): RecordRange | undefined {
+    return this.#archiving.size === 0 ? undefined : this.#archiving.at(offset);
+  }
+
   /** Gives available records to the owner of the lock. */
-  take(range: RecordRange, first: number, last: number, lock: Lock): void {
+  take(range: RecordRange, first: number, last: number, lock: Lock, isCounted: boolean): void {
     const part = this.carve(range, first, last);
     this.#change(part, 'acquired', STORED);
     part.deliveryCount += 1;
+    part.isCounted = isCounted;
     this.#lock(part, lock);
     this.join(part);
   }
 
   /** Gives the records that were never delivered, up to `last`, to the owner of the lock. */
-  takeNew(last: number, lock: Lock): void {
+  takeNew(last: number, lock: Lock, isCounted: boolean): void {
     const first = this.#nextOffset;
     const before = this.#ranges.last;
     lock.records += last - first + 1;
@@ -77,10 +87,15 @@ export class Deliveries {
     this.#unfinished += last - first + 1;
     this.#undecided += last - first + 1;
     this.#nextOffset = last + 1;
-    if (before?.lock === lock && before.deliveryCount === 1 && before.write === STORED) {
+    const isAlike = before?.lock === lock && before.deliveryCount === 1 && !before.isSuspect;
+    if (isAlike && before.write === STORED) {
       before.last = last;
       before.companions = before.size;
-    } else this.#add(new RecordRange(first, last, 'acquired', 1, last - first + 1, lock));
+      return;
+    }
+    const range = new RecordRange(first, last, 'acquired', 1, last - first + 1, lock);
+    range.isCounted = isCounted;
+    this.#add(range);
   }
 
   /** There are no records at these offsets that a member could get. Records that a member has are left to it. */
@@ -104,13 +119,17 @@ export class Deliveries {
   }
 
   /** Restores a range after a restart. It must begin at the next offset. */
-  restore(last: number, state: RecordState, deliveryCount: number): void {
+  restore(
+    last: number,
+    state: RecordState,
+    deliveryCount: number,
+    { isSuspect = false, reason }: Partial<Pick<RecordRange, 'isSuspect' | 'reason'>> = {},
+  ): void {
     const range = new RecordRange(this.#nextOffset, last, state, deliveryCount);
+    range.isSuspect = isSuspect;
+    range.reason = reason;
     this.#nextOffset = last + 1;
-    if (!isFinal(state)) {
-      this.#unfinished += range.size;
-      this.#undecided += range.size;
-    }
+    this.#count(range, range.size);
     this.#add(range);
     this.join(range);
   }
@@ -124,11 +143,50 @@ export class Deliveries {
     this.join(range);
   }
 
-  /** The member does not have the records any more. After `deliveriesMax` deliveries they are archived. */
+  /** The member does not have the records any more. After `deliveriesMax` deliveries they are given up. */
   free(range: RecordRange, deliveriesMax: number, write: number): void {
     this.#unlock(range);
-    if (range.deliveryCount >= deliveriesMax) this.#change(range, 'archived', write);
-    else this.#change(range, 'available', STORED);
+    if (range.deliveryCount >= deliveriesMax) {
+      this.giveUp(range, GiveUpReason.DELIVERY_LIMIT, write);
+      return;
+    }
+    this.#change(range, 'available', STORED);
+    this.join(range);
+  }
+
+  /** The lock has ended without an outcome. The delivery counts only if the member has started the records. */
+  lose(range: RecordRange, deliveriesMax: number, write: number): void {
+    if (!range.isCounted) range.deliveryCount -= 1;
+    range.isSuspect = true;
+    this.free(range, deliveriesMax, write);
+  }
+
+  /** The member starts the records, so the delivery counts. */
+  start(range: RecordRange): void {
+    range.isCounted = true;
+    this.join(range);
+  }
+
+  /** The member has not started the records. They are as they were before the delivery. */
+  giveBack(range: RecordRange): void {
+    this.#unlock(range);
+    range.deliveryCount -= 1;
+    this.#change(range, 'available', STORED);
+    this.join(range);
+  }
+
+  /** The records are never delivered again. With a dead-letter topic, they wait there for `archive`. */
+  giveUp(range: RecordRange, reason: GiveUpReason, write: number): void {
+    if (this.#hasDeadLetterTopic()) {
+      this.#unlock(range);
+      this.#change(range, 'archiving', STORED, reason);
+    } else this.#change(range, 'archived', write, reason);
+    this.join(range);
+  }
+
+  /** Records that are given up get their final state with this write. */
+  archive(range: RecordRange, write: number): void {
+    this.#change(range, 'archived', write, range.reason);
     this.join(range);
   }
 
@@ -166,17 +224,21 @@ export class Deliveries {
     this.#startOffset = this.#nextOffset;
   }
 
-  /** The log does not have records below this offset any more. */
-  dropBelow(offset: number): void {
-    for (let range = this.#ranges.first; range !== undefined; range = this.#ranges.first) {
-      if (range.first >= offset) break;
+  /**
+   * The log does not have records below this offset any more, so they are given up. Records that a member has are left
+   * to it. `changed` receives the offsets whose state must be stored.
+   */
+  giveUpBelow(offset: number, write: number, changed: (first: number, last: number) => void): void {
+    if (offset > this.#nextOffset) this.restore(offset - 1, 'available', 0);
+    for (
+      let range = this.availableAt(0);
+      range !== undefined && range.first < offset;
+      range = this.availableAt(0)
+    ) {
       const part = this.carve(range, range.first, Math.min(range.last, offset - 1));
-      this.#unlock(part);
-      this.#change(part, 'archived', STORED);
-      this.#ranges.remove(part);
+      changed(part.first, part.last);
+      this.giveUp(part, GiveUpReason.DELETED, write);
     }
-    this.#nextOffset = Math.max(this.#nextOffset, offset);
-    this.advance();
   }
 
   /** Divides a range so that these offsets have a range of their own, and returns it. */
@@ -212,17 +274,25 @@ export class Deliveries {
     }
   }
 
-  #change(range: RecordRange, state: RecordState, write: number): void {
-    if (range.state === 'available') this.#available.remove(range);
+  #change(range: RecordRange, state: RecordState, write: number, reason?: GiveUpReason): void {
+    this.#indexOf(range)?.remove(range);
     this.#count(range, -range.size);
     range.state = state;
     range.write = write;
-    if (state === 'available') this.#available.add(range);
+    range.reason = reason;
+    range.isCounted = true;
+    this.#indexOf(range)?.add(range);
     this.#count(range, range.size);
   }
 
-  #count({ state, write }: RecordRange, change: number): void {
-    if (!isFinal(state)) this.#undecided += change;
+  #indexOf({ state }: RecordRange): OrderedRanges<RecordRange> | undefined {
+    if (state === 'available') return this.#available;
+    return state === 'archiving' ? this.#archiving : undefined;
+  }
+
+  #count({ state, write, reason }: RecordRange, change: number): void {
+    // Any number of deleted records is one range, so they need not hold up the others.
+    if (!isFinal(state) && reason !== GiveUpReason.DELETED) this.#undecided += change;
     if (!isFinal(state) || write !== STORED) this.#unfinished += change;
   }
 
@@ -239,11 +309,11 @@ export class Deliveries {
 
   #add(range: RecordRange): void {
     this.#ranges.add(range);
-    if (range.state === 'available') this.#available.add(range);
+    this.#indexOf(range)?.add(range);
   }
 
   #remove(range: RecordRange): void {
     this.#ranges.remove(range);
-    if (range.state === 'available') this.#available.remove(range);
+    this.#indexOf(range)?.remove(range);
   }
 }

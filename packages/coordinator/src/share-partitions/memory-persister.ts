@@ -27,12 +27,12 @@ export class MemoryPersister implements SharePersister {
   }
 
   async write(key: SharePartitionKey, write: SharePartitionWrite): Promise<ErrorCode> {
-    const { stateEpoch, startOffset } = write;
+    const { stateEpoch, startOffset, givenUp = this.#states.get(nameOf(key))?.givenUp } = write;
     const before = this.#states.get(nameOf(key))?.batches ?? [];
     const batches = [...before.flatMap((it) => without(it, write.batches)), ...write.batches]
       .filter(({ lastOffset }) => lastOffset >= startOffset)
       .sort((a, b) => a.firstOffset - b.firstOffset);
-    this.#states.set(nameOf(key), { stateEpoch, startOffset, batches });
+    this.#states.set(nameOf(key), { stateEpoch, startOffset, batches, givenUp });
     return ErrorCode.NONE;
   }
 }

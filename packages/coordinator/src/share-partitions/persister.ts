@@ -4,6 +4,7 @@
  * interface by sending requests to the share coordinator, which may be on another broker.
  */
 import type { ErrorCode, Uuid } from '@odradek/protocol';
+import type { GivenUp } from './given-up.ts';
 
 /** Identifies a share partition: the combination of a partition and a share group. */
 export interface SharePartitionKey {
@@ -13,7 +14,7 @@ export interface SharePartitionKey {
 }
 
 /** The stored states of records. Records that a member has acquired are stored as available. */
-export const DeliveryState = { AVAILABLE: 0, ACKNOWLEDGED: 2, ARCHIVED: 4 } as const;
+export const DeliveryState = { AVAILABLE: 0, ACKNOWLEDGED: 2, ARCHIVING: 3, ARCHIVED: 4 } as const;
 export type DeliveryState = (typeof DeliveryState)[keyof typeof DeliveryState];
 
 /** Records from the first to the last offset, both included, with the same state. */
@@ -30,6 +31,7 @@ export interface SharePartitionState {
   /** Records below it are finished. -1 if the share group has not read the partition yet. */
   readonly startOffset: number;
   readonly batches: readonly StateBatch[];
+  readonly givenUp?: GivenUp | undefined;
 }
 
 export interface SharePartitionWrite {
@@ -40,6 +42,8 @@ export interface SharePartitionWrite {
   readonly deliveryCompleteCount: number;
   /** Only the batches that have changed since the last write. */
   readonly batches: readonly StateBatch[];
+  /** Replaces what is stored. Left out if it has not changed. */
+  readonly givenUp?: GivenUp;
 }
 
 export type ReadStateResult =

@@ -3,15 +3,17 @@
  * processing time depend on the number of ranges, not of records. For example, if a member of a share group acquires a
  * million records together, one range represents all of them.
  */
+import type { GiveUpReason } from '@odradek/protocol';
 import type { Lock } from './locks.ts';
 
 /**
  * - available: may be delivered.
  * - acquired: one member has it. Only this member may acknowledge it, until its lock ends.
  * - acknowledged: a member has processed it.
+ * - archiving: it is given up, and waits until it is written to the dead-letter topic.
  * - archived: it is never delivered again.
  */
-export type RecordState = 'available' | 'acquired' | 'acknowledged' | 'archived';
+export type RecordState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived';
 
 export const isFinal = (state: RecordState): boolean =>
   state === 'acknowledged' || state === 'archived';
@@ -32,6 +34,12 @@ export class RecordRange {
   lock: Lock | undefined;
   /** The number of the write that stores the final state of these records. STORED if there is none. */
   write: number;
+  /** False while a member that reports its starts holds the records, and has not started them. */
+  isCounted = true;
+  /** A member has vanished while it held the records, perhaps because of one of them. Later starts are announced. */
+  isSuspect = false;
+  /** Why the records are given up, until this is stored. */
+  reason: GiveUpReason | undefined = undefined;
 
   constructor(
     first: number,
@@ -58,7 +66,11 @@ export class RecordRange {
   /** A range with the same state and other offsets. */
   part(first: number, last: number): RecordRange {
     const { state, deliveryCount, companions, lock, write } = this;
-    return new RecordRange(first, last, state, deliveryCount, companions, lock, write);
+    const part = new RecordRange(first, last, state, deliveryCount, companions, lock, write);
+    part.isCounted = this.isCounted;
+    part.isSuspect = this.isSuspect;
+    part.reason = this.reason;
+    return part;
   }
 
   /** Whether a neighbour can become a part of this range. */
@@ -68,7 +80,10 @@ export class RecordRange {
     return (
       this.lock === other.lock &&
       this.deliveryCount === other.deliveryCount &&
-      this.companions === other.companions
+      this.companions === other.companions &&
+      this.isCounted === other.isCounted &&
+      this.isSuspect === other.isSuspect &&
+      this.reason === other.reason
     );
   }
 }

@@ -7,6 +7,7 @@
  * - The delivery count of a record never exceeds the limit. While the leader stays the same, each delivery increases
  *   the count by one.
  * - In the end every record was accepted or rejected, or was delivered as often as allowed.
+ * - With a dead-letter topic, which can fail, the topic has every record that was delivered that often in vain.
  */
 import assert from 'node:assert/strict';
 import { runs, seededRandom } from '@odradek/ports/testing';
@@ -44,6 +45,7 @@ class Model {
   readonly #answers: Promise<void>[] = [];
 
   constructor(seed: number) {
+    if (seed % 2 === 0) this.queue.deadLetters.state = 'writable';
     const random = seededRandom(seed);
     this.#random = () => random.uint32() / 2 ** 32;
   }
@@ -127,6 +129,8 @@ class Model {
     const { persister, clock } = queue;
     const member = `m${this.below(MEMBERS)}`;
     const choice = this.below(100);
+    const { deadLetters } = queue;
+    if (deadLetters.isSet() && choice < 3) deadLetters.state = choice < 1 ? 'failing' : 'writable';
     if (choice < 15) this.append();
     else if (choice < 45) this.take(member, 1 + this.below(20), this.below(2) === 0);
     else if (choice < 75) this.acknowledge(member);
@@ -145,13 +149,15 @@ class Model {
   async finish(): Promise<void> {
     const { queue } = this;
     queue.persister.holdsWrites = false;
+    if (queue.deadLetters.isSet()) queue.deadLetters.state = 'writable';
     queue.persister.settle();
     await queue.clock.settle();
     // The last writes may have failed.
     await queue.clock.advance(2 * 60_000);
     for (let round = 0; round < 10_000; round++) {
       const count = this.take('last', 100, false);
-      if (count === 0) break;
+      await queue.clock.settle();
+      if (count === 0 && queue.share.progress!.unfinished === 0) break;
       // Not all records are accepted, so some of them use up their deliveries.
       const held = [...this.#holders].filter(([, it]) => it.member === 'last');
       for (const [offset] of held) {
@@ -162,12 +168,18 @@ class Model {
       }
     }
     await Promise.all(this.#answers);
+    await queue.clock.settle();
+    const letters = new Set(queue.deadLetters.letters.map((it) => it.firstOffset));
     assert.deepEqual(queue.share.progress!.unfinished, 0);
     assert.equal(queue.share.progress!.rangeCount, 0);
     for (const offset of this.#deliverable) {
       const isGone = this.#finished.has(offset) || this.#uncertain.has(offset);
       const count = this.#deliveries.get(offset)?.count;
       assert(isGone || count === DELIVERIES_MAX, `${offset} was lost after ${count} deliveries`);
+      assert(
+        isGone || !queue.deadLetters.isSet() || letters.has(offset),
+        `${offset} has no letter`,
+      );
     }
   }
 }

@@ -184,8 +184,8 @@ describe('records that nobody may get', () => {
     queue.take('a', 10);
     queue.logStartOffset = 15;
     queue.share.logStartMoved(15);
-    expect(queue.share.progress).toMatchObject({ startOffset: 15, nextOffset: 15, unfinished: 0 });
     expect(await queue.acknowledge('a', 0, 9)).toBe(ErrorCode.NONE);
+    expect(queue.share.progress).toMatchObject({ startOffset: 15, nextOffset: 15, unfinished: 0 });
     expect(queue.take('a', 1)).toBe('15-19*1');
   });
 });

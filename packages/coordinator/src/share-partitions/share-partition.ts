@@ -8,7 +8,9 @@ import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import { acknowledge, refusalOf, type AcknowledgementBatch } from './acknowledge.ts';
 import { acquire, type AcquireRequest, type Acquisition, type LogRead } from './acquire.ts';
+import { Archiver, type DeadLetters } from './archiver.ts';
 import { Deliveries } from './deliveries.ts';
+import type { GivenUp } from './given-up.ts';
 import { Locks, type Lock } from './locks.ts';
 import { errorForMembers, isFencing } from './persister-errors.ts';
 import type { SharePartitionKey, SharePersister } from './persister.ts';
@@ -35,6 +37,7 @@ export interface SharePartitionOptions {
   readonly leaderEpoch: number;
   readonly clock: Clock;
   readonly persister: SharePersister;
+  readonly deadLetters: DeadLetters;
   readonly actors: SharePartitionActors;
   /** Read again for each use, so they may change at any time. */
   readonly settings: () => DeliverySettings;
@@ -53,6 +56,7 @@ interface ActiveState {
   readonly deliveries: Deliveries;
   readonly locks: Locks;
   readonly writer: StateWriter;
+  readonly archiver: Archiver;
 }
 
 const NOTHING: Acquisition = { records: [], count: 0, isComplete: true };
@@ -93,6 +97,17 @@ export class SharePartition {
     return locks.memberCount === 0 && writer.isIdle;
   }
 
+  /**
+   * Undefined unless records that were given up still have to be written to the dead-letter topic, or changes have to
+   * be stored. `failures` is how many attempts to write the dead letters have failed in a row.
+   */
+  get unsettled(): { readonly failures: number } | undefined {
+    if (this.#active === undefined) return undefined;
+    const { deliveries, writer, archiver } = this.#active;
+    const isStoring = !writer.isIdle && !writer.isFailing;
+    return isStoring || deliveries.archivingAt(0) !== undefined ? archiver : undefined;
+  }
+
   /** The progress of the group. Undefined unless the share partition is active. */
   get progress(): Progress | undefined {
     if (this.#active === undefined) return undefined;
@@ -120,11 +135,18 @@ export class SharePartition {
    */
   acquire(request: AcquireRequest, read: LogRead): Acquisition {
     if (this.#active === undefined) return NOTHING;
-    const { deliveries, locks } = this.#active;
+    const { deliveries, locks, writer } = this.#active;
     const settings = this.#options.settings();
     const createLock = (first: number): Lock =>
       locks.create(request.memberId, first, settings.lockDurationMs);
-    return acquire(deliveries, createLock, settings, request, read);
+    const { startOffset } = deliveries;
+    const acquisition = acquire(deliveries, createLock, settings, request, read);
+    // Only offsets without a record were passed. If retention deletes them, they must not look like lost records.
+    if (acquisition.count === 0 && deliveries.startOffset > startOffset) {
+      writer.changed(startOffset, deliveries.startOffset - 1);
+      writer.storeLater();
+    }
+    return acquisition;
   }
 
   /** Resolves when the outcome is stored. Either all acknowledgements apply or none. */
@@ -136,7 +158,7 @@ export class SharePartition {
       const { errorCode } = this;
       return errorCode === ErrorCode.NONE ? ErrorCode.INVALID_RECORD_STATE : errorCode;
     }
-    const { deliveries, locks, writer } = this.#active;
+    const { deliveries, locks, writer, archiver } = this.#active;
     const { isRenewEnabled, deliveriesMax, lockDurationMs } = this.#options.settings();
     const refusal = refusalOf(deliveries, memberId, batches, isRenewEnabled);
     if (refusal !== ErrorCode.NONE) return refusal;
@@ -147,6 +169,7 @@ export class SharePartition {
       changed: writer.changed,
     });
     const stored = writer.store();
+    archiver.proceed();
     // Released records may be delivered again at once.
     if (deliveries.availableAt(0) !== undefined) this.#options.onChanged();
     return stored.then(errorForMembers);
@@ -163,8 +186,10 @@ export class SharePartition {
   /** The log does not have records below this offset any more. */
   logStartMoved(logStartOffset: number): void {
     if (this.#active === undefined) return;
-    const { deliveries } = this.#active;
-    if (logStartOffset > deliveries.startOffset) deliveries.dropBelow(logStartOffset);
+    const { deliveries, writer, archiver } = this.#active;
+    deliveries.giveUpBelow(logStartOffset, writer.nextWrite, writer.changed);
+    writer.storeLater();
+    archiver.proceed();
   }
 
   /** Ends the share partition. Members get this error. */
@@ -175,7 +200,7 @@ export class SharePartition {
   }
 
   async #load(): Promise<void> {
-    const { key, leaderEpoch, persister, initialOffset, log } = this.#options;
+    const { key, leaderEpoch, persister, initialOffset, log, settings } = this.#options;
     try {
       const { errorCode, state } = await persister.read(key, leaderEpoch);
       if (state === undefined) {
@@ -192,11 +217,14 @@ export class SharePartition {
         ? await write({ startOffset, deliveryCompleteCount: 0, batches: [] })
         : ErrorCode.NONE;
       if (stored === ErrorCode.NONE && this.phase === 'loading') {
-        const active = this.#activate(Math.min(startOffset, logEndOffset), write);
-        restore(active.deliveries, state.batches, logEndOffset);
-        if (logStartOffset > active.deliveries.startOffset)
-          active.deliveries.dropBelow(logStartOffset);
+        const active = this.#activate(
+          Math.min(startOffset, logEndOffset),
+          state.givenUp ?? [],
+          write,
+        );
+        restore(active.deliveries, state.batches, logEndOffset, settings().deliveriesMax);
         this.#active = active;
+        this.logStartMoved(logStartOffset);
       }
       this.#loaded(stored);
     } catch {
@@ -215,30 +243,37 @@ export class SharePartition {
     this.#options.onChanged();
   }
 
-  #activate(startOffset: number, write: (change: StoredChange) => Promise<ErrorCode>): ActiveState {
-    const { clock, settings, onChanged } = this.#options;
+  #activate(
+    startOffset: number,
+    givenUp: GivenUp,
+    write: (change: StoredChange) => Promise<ErrorCode>,
+  ): ActiveState {
+    const { clock, settings, deadLetters, onChanged } = this.#options;
     const locks = new Locks(clock, (expired) => {
       this.#free(expired);
       this.#active?.writer.storeLater();
     });
-    const deliveries = new Deliveries(startOffset, locks);
+    const deliveries = new Deliveries(startOffset, locks, () => deadLetters.isSet());
     const writer = new StateWriter({
       deliveries,
       clock,
       write,
+      givenUp,
       deliveriesMax: () => settings().deliveriesMax,
       onWritten: (errorCode) => {
+        this.#active?.archiver.proceed();
         if (isFencing(errorCode)) this.fence(errorForMembers(errorCode));
         else onChanged();
       },
     });
-    return { deliveries, locks, writer };
+    const archiver = new Archiver({ deliveries, writer, deadLetters, clock, onChanged });
+    return { deliveries, locks, writer, archiver };
   }
 
   /** The records of these locks may be delivered again, except those whose final state is being stored. */
   #free(ended: readonly Lock[]): void {
     if (this.#active === undefined || ended.length === 0) return;
-    const { deliveries, writer } = this.#active;
+    const { deliveries, writer, archiver } = this.#active;
     const { deliveriesMax } = this.#options.settings();
     for (const lock of ended) {
       for (
@@ -247,19 +282,21 @@ export class SharePartition {
       ) {
         const { first, last } = range;
         if (range.lock === lock && range.write === STORED) {
-          deliveries.free(range, deliveriesMax, writer.nextWrite);
+          deliveries.lose(range, deliveriesMax, writer.nextWrite);
           writer.changed(first, last);
         }
         range = deliveries.at(last + 1);
       }
     }
+    archiver.proceed();
     this.#options.onChanged();
   }
 
   #drop(errorCode: ErrorCode): void {
     if (this.#active === undefined) return;
-    const { locks, writer } = this.#active;
+    const { locks, writer, archiver } = this.#active;
     this.#active = undefined;
+    archiver.close();
     locks.close();
     writer.close(errorCode);
   }

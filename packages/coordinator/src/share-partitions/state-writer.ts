@@ -7,8 +7,9 @@
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
+import { withGivenUp, type GivenUp } from './given-up.ts';
 import { addInterval, united, type Interval } from './offset-intervals.ts';
-import { changeOf, forEachRange, type StoredChange } from './stored-state.ts';
+import { changeOf, forEachRange, givenUpBy, type StoredChange } from './stored-state.ts';
 
 /**
  * After a failed write, the writer waits before it tries again. The pause gets longer with each failure. A new
@@ -22,6 +23,8 @@ export interface StateWriterOptions {
   readonly clock: Clock;
   readonly write: (change: StoredChange) => Promise<ErrorCode>;
   readonly deliveriesMax: () => number;
+  /** As it is stored at the beginning. */
+  readonly givenUp: GivenUp;
   /** Called after each write, when the deliveries show its outcome. */
   readonly onWritten: (errorCode: ErrorCode) => void;
 }
@@ -35,10 +38,14 @@ export class StateWriter {
   #retry: ReturnType<Clock['setTimeout']> | undefined;
   /** The callers that wait for the outcome of the next write. */
   #waiting: ((errorCode: ErrorCode) => void)[] = [];
+  #givenUp: GivenUp;
+  /** A failed write may have stored another value. */
+  #isGivenUpInDoubt = false;
   #isClosed = false;
 
   constructor(options: StateWriterOptions) {
     this.#options = options;
+    this.#givenUp = options.givenUp;
   }
 
   /** The number of the write that stores the changes that are made now. */
@@ -48,6 +55,11 @@ export class StateWriter {
 
   get isIdle(): boolean {
     return !this.#isWriting && this.#changed.length === 0;
+  }
+
+  /** Whether the last write has failed. */
+  get isFailing(): boolean {
+    return this.#failures > 0;
   }
 
   readonly changed = (first: number, last: number): void => {
@@ -85,8 +97,16 @@ export class StateWriter {
     const waiting = this.#waiting;
     this.#changed = [];
     this.#waiting = [];
-    const change = changeOf(this.#options.deliveries, write, changed);
-    void this.#options.write(change).then((errorCode) => {
+    const { deliveries, clock } = this.#options;
+    const change = changeOf(deliveries, write, changed);
+    const added = givenUpBy(deliveries, write, changed);
+    const givenUp =
+      added.length > 0 || this.#isGivenUpInDoubt
+        ? withGivenUp(this.#givenUp, added, clock.wallTimeMs())
+        : undefined;
+    void this.#options.write(givenUp ? { ...change, givenUp } : change).then((errorCode) => {
+      this.#isGivenUpInDoubt = givenUp !== undefined && errorCode !== ErrorCode.NONE;
+      if (errorCode === ErrorCode.NONE) this.#givenUp = givenUp ?? this.#givenUp;
       this.#isWriting = false;
       this.#failures = errorCode === ErrorCode.NONE ? 0 : this.#failures + 1;
       if (!this.#isClosed) {
@@ -133,8 +153,8 @@ export class StateWriter {
     const { deliveries, deliveriesMax } = this.#options;
     forEachRange(deliveries, changed, (range) => {
       if (range.write !== write) return;
-      if (range.lock === undefined || range.lock.hasEnded)
-        deliveries.free(range, deliveriesMax(), this.#nextWrite);
+      if (range.lock === undefined) deliveries.archive(range, this.#nextWrite);
+      else if (range.lock.hasEnded) deliveries.lose(range, deliveriesMax(), this.#nextWrite);
       else deliveries.takeBack(range);
     });
     for (const [first, last] of changed) this.changed(first, last);

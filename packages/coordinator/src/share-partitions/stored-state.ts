@@ -3,7 +3,9 @@
  * converts those states to their stored form and back. A record that a consumer has acquired but not yet acknowledged
  * is stored as available, so that it is delivered again after a leader failover.
  */
+import { GiveUpReason } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
+import type { GivenUpRecords } from './given-up.ts';
 import type { Interval } from './offset-intervals.ts';
 import { DeliveryState, type SharePartitionWrite, type StateBatch } from './persister.ts';
 import { STORED, isFinal, type RecordRange } from './record-range.ts';
@@ -13,7 +15,7 @@ const COUNT_MAX = 0x7fffffff;
 
 export type StoredChange = Pick<
   SharePartitionWrite,
-  'startOffset' | 'deliveryCompleteCount' | 'batches'
+  'startOffset' | 'deliveryCompleteCount' | 'batches' | 'givenUp'
 >;
 
 /** The change that a write stores: the states at these offsets, and the start offset after the write. */
@@ -43,6 +45,21 @@ export const changeOf = (
   return { startOffset, deliveryCompleteCount: Math.min(finished, COUNT_MAX), batches };
 };
 
+/** The records at these offsets that the write gives up. */
+export const givenUpBy = (
+  deliveries: Deliveries,
+  write: number,
+  changed: readonly Interval[],
+): readonly GivenUpRecords[] => {
+  const found: GivenUpRecords[] = [];
+  forEachRange(deliveries, changed, (range, firstOffset, lastOffset) => {
+    const { reason, deliveryCount } = range;
+    if (range.write === write && reason !== undefined)
+      found.push({ firstOffset, lastOffset, deliveryCount, reason });
+  });
+  return found;
+};
+
 /** Calls `action` for each part of a range that is in the intervals. The action may change the range. */
 export const forEachRange = (
   deliveries: Deliveries,
@@ -59,11 +76,15 @@ export const forEachRange = (
   }
 };
 
-/** Restores the deliveries. Records between the stored batches were delivered and never finished. */
+/**
+ * Restores the deliveries. Records between the stored batches were delivered and never finished. Available records in a
+ * batch have come back from a member. It is not stored how, so they are all suspect.
+ */
 export const restore = (
   deliveries: Deliveries,
   batches: readonly StateBatch[],
   logEndOffset: number,
+  deliveriesMax: number,
 ): void => {
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches.toSorted(
     (a, b) => a.firstOffset - b.firstOffset,
@@ -72,7 +93,11 @@ export const restore = (
     const last = Math.min(lastOffset, logEndOffset - 1);
     if (last < Math.max(firstOffset, deliveries.nextOffset)) continue;
     if (firstOffset > deliveries.nextOffset) deliveries.restore(firstOffset - 1, 'available', 0);
-    deliveries.restore(last, STATES[deliveryState] ?? 'available', deliveryCount);
+    const state = STATES[deliveryState] ?? 'available';
+    const reason =
+      deliveryCount >= deliveriesMax ? GiveUpReason.DELIVERY_LIMIT : GiveUpReason.REJECTED;
+    const details = state === 'archiving' ? { reason } : { isSuspect: true };
+    deliveries.restore(last, state, deliveryCount, details);
   }
   deliveries.advance();
 };
@@ -80,13 +105,24 @@ export const restore = (
 const STATES: Readonly<Record<number, RecordRange['state']>> = {
   [DeliveryState.AVAILABLE]: 'available',
   [DeliveryState.ACKNOWLEDGED]: 'acknowledged',
+  [DeliveryState.ARCHIVING]: 'archiving',
   [DeliveryState.ARCHIVED]: 'archived',
 };
 
 /** A delivery in progress is not stored: if this broker fails, another one repeats it with the same number. */
-const storedStateOf = ({ state, deliveryCount }: RecordRange): readonly [DeliveryState, number] => {
+const storedStateOf = ({
+  state,
+  deliveryCount,
+  reason,
+}: RecordRange): readonly [DeliveryState, number] => {
   if (state === 'acquired') return [DeliveryState.AVAILABLE, Math.max(deliveryCount - 1, 0)];
   if (state === 'available') return [DeliveryState.AVAILABLE, deliveryCount];
+  if (state === 'archiving')
+    // The next leader finds out by itself that records are deleted.
+    return [
+      reason === GiveUpReason.DELETED ? DeliveryState.AVAILABLE : DeliveryState.ARCHIVING,
+      deliveryCount,
+    ];
   return [
     state === 'acknowledged' ? DeliveryState.ACKNOWLEDGED : DeliveryState.ARCHIVED,
     deliveryCount,

@@ -3,9 +3,10 @@
  * a decision: refuse the request, write a record, or change nothing.
  */
 import { ErrorCode } from '@odradek/protocol';
+import type { GivenUp } from '../share-partitions/given-up.ts';
 import type { SharePartitionKey } from '../share-partitions/persister.ts';
 import { isStateBatch } from './records.ts';
-import { UNKNOWN, updated } from './share-state.ts';
+import { UNKNOWN, ifAny, updated } from './share-state.ts';
 import type { KnownShareState, ShareState, ShareStateRecord, ShareUpdate } from './share-state.ts';
 
 export type Decision =
@@ -36,6 +37,7 @@ export interface RequestedWrite {
     readonly deliveryState: number;
     readonly deliveryCount: number;
   }[];
+  readonly givenUp?: GivenUp;
 }
 
 const KEEP: Decision = { type: 'keep' };
@@ -96,6 +98,7 @@ export function decideWrite(context: DecisionContext, write: RequestedWrite): De
     startOffset: write.startOffset === UNKNOWN ? state.startOffset : write.startOffset,
     deliveryCompleteCount: write.deliveryCompleteCount,
     batches: stateBatches,
+    ...ifAny(write.givenUp),
   });
 }
 

@@ -2,11 +2,12 @@
  * Encodes and decodes the records of __share_group_state. The records use Kafka's schema, so that kafka-dump-log
  * --share-group-state-decoder can read them.
  */
-import { decode, MalformedFrame, Reader } from '@odradek/protocol';
+import { decode, givenUpField, MalformedFrame, Reader } from '@odradek/protocol';
 import { array, int8, int16, int32, int64, message, string, uuid } from '@odradek/protocol/schema';
 import type { RecordBytes, UnknownRecord } from '../records/record-bytes.ts';
 import { isVersionOf, versioned } from '../records/versioned.ts';
 import type { DeliveryState, StateBatch } from '../share-partitions/persister.ts';
+import { ifAny } from './share-state.ts';
 import type { ShareState, ShareStateRecord, ShareUpdate } from './share-state.ts';
 
 const SNAPSHOT_KEY = 0;
@@ -39,6 +40,7 @@ const snapshotValue = /*@__PURE__*/ message(
     createTimestamp: int64(),
     writeTimestamp: int64(),
     stateBatches: stateBatches(),
+    givenUp: givenUpField(),
   }),
 );
 
@@ -50,6 +52,7 @@ const updateValue = /*@__PURE__*/ message(
     startOffset: int64(),
     deliveryCompleteCount: int32({ tag: 0, default: -1 }),
     stateBatches: stateBatches(),
+    givenUp: givenUpField(),
   }),
 );
 
@@ -104,6 +107,7 @@ function snapshotOf(reader: Reader): ShareState {
     createTimestamp,
     writeTimestamp,
     stateBatches: batches,
+    givenUp,
     ...value
   } = decode(snapshotValue, VALUE_VERSION, reader);
   return {
@@ -111,12 +115,13 @@ function snapshotOf(reader: Reader): ShareState {
     createTimestampMs: createTimestamp,
     writeTimestampMs: writeTimestamp,
     batches: checked(batches),
+    ...ifAny(givenUp),
   };
 }
 
 function updateOf(reader: Reader): ShareUpdate {
-  const { stateBatches: batches, ...value } = decode(updateValue, VALUE_VERSION, reader);
-  return { ...value, batches: checked(batches) };
+  const { stateBatches: batches, givenUp, ...value } = decode(updateValue, VALUE_VERSION, reader);
+  return { ...value, batches: checked(batches), ...ifAny(givenUp) };
 }
 
 interface DecodedBatch extends Omit<StateBatch, 'deliveryState'> {
@@ -140,4 +145,4 @@ export function isStateBatch(batch: DecodedBatch): batch is StateBatch {
 }
 
 const isDeliveryState = (state: number): state is DeliveryState =>
-  state === 0 || state === 2 || state === 4;
+  state === 0 || state === 2 || state === 3 || state === 4;

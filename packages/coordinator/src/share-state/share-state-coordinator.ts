@@ -35,9 +35,10 @@ import type {
 } from './messages.ts';
 import { decodeShareState } from './records.ts';
 import { statePartitionFor } from './state-partition.ts';
-import { UNKNOWN } from './share-state.ts';
+import { UNKNOWN, archivingCountOf, ifAny } from './share-state.ts';
 import { StateShard } from './state-shard.ts';
 import type { Outcome } from './state-shard.ts';
+import type { StateEntry } from './state-table.ts';
 
 interface RequestedPartitions<Part> {
   readonly groupId: string;
@@ -123,7 +124,13 @@ export class ShareStateCoordinator {
     return answerEach(request, async (key, { leaderEpoch }) => {
       const outcome = await this.#change(key, (context) => decideRead(context, leaderEpoch));
       const { stateEpoch = 0, startOffset = 0, batches = [] } = outcome.state ?? {};
-      return { ...resultOf(outcome), stateEpoch, startOffset, stateBatches: batches };
+      return {
+        ...resultOf(outcome),
+        stateEpoch,
+        startOffset,
+        stateBatches: batches,
+        ...ifAny(outcome.state?.givenUp),
+      };
     });
   }
 
@@ -150,8 +157,19 @@ export class ShareStateCoordinator {
         deliveryCompleteCount = UNKNOWN,
       } = outcome.state ?? {};
       const offsets = { startOffset, deliveryCompleteCount };
-      return { ...resultOf(outcome), stateEpoch, leaderEpoch, ...offsets };
+      const archivingCount = archivingCountOf(outcome.state?.batches ?? []);
+      const givenUp = {
+        ...ifAny(outcome.state?.givenUp),
+        ...(archivingCount > 0 && { archivingCount }),
+      };
+      return { ...resultOf(outcome), stateEpoch, leaderEpoch, ...offsets, ...givenUp };
     });
+  }
+
+  /** All states for which this broker is the coordinator, for its metrics. */
+  *states(): Iterable<StateEntry> {
+    for (const shard of this.#shards.values())
+      if (shard.errorCode === ErrorCode.NONE) yield* shard.states;
   }
 
   async #change(

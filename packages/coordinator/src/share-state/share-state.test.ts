@@ -38,7 +38,13 @@ class Leader {
     const { stateEpoch, leaderEpoch } = this;
     const deliveryCompleteCount = stateBatches.length;
     const epochs = { partition: 0, stateEpoch, leaderEpoch };
-    const part = { ...epochs, startOffset, deliveryCompleteCount, stateBatches: [...stateBatches] };
+    const part = {
+      ...epochs,
+      startOffset,
+      deliveryCompleteCount,
+      stateBatches: [...stateBatches],
+      givenUp: [],
+    };
     return errorOf(await this.#host.coordinator.write(this.#request(part)));
   }
 

@@ -3,7 +3,12 @@
  * the records in __share_group_state. A snapshot record contains the whole state, and an update record only the changes
  * since the previous record.
  */
-import type { SharePartitionKey, StateBatch } from '../share-partitions/persister.ts';
+import type { GivenUp } from '../share-partitions/given-up.ts';
+import {
+  DeliveryState,
+  type SharePartitionKey,
+  type StateBatch,
+} from '../share-partitions/persister.ts';
 import { mergeBatches, type StateBatches } from './state-batches.ts';
 
 /** "Not known" for offsets and counts, and "no change" for offsets and epochs in requests. */
@@ -24,6 +29,8 @@ export interface ShareState {
   /** The time of the last snapshot. */
   readonly writeTimestampMs: number;
   readonly batches: StateBatches;
+  /** Left out if nothing was given up. */
+  readonly givenUp?: GivenUp;
 }
 
 export interface KnownShareState extends ShareState {
@@ -37,6 +44,8 @@ export interface ShareUpdate {
   readonly startOffset: number;
   readonly deliveryCompleteCount: number;
   readonly batches: readonly StateBatch[];
+  /** Left out if it has not changed. */
+  readonly givenUp?: GivenUp;
 }
 
 export type ShareStateRecord =
@@ -80,6 +89,19 @@ export function updated(state: KnownShareState, update: ShareUpdate): KnownShare
     startOffset,
     deliveryCompleteCount: update.deliveryCompleteCount,
     batches: mergeBatches(state.batches, update.batches, startOffset),
+    ...ifAny(update.givenUp),
     updates: state.updates + 1,
   };
 }
+
+/** The field `givenUp`, unless it is empty. */
+export const ifAny = (givenUp: GivenUp | undefined): { readonly givenUp?: GivenUp } =>
+  givenUp === undefined || givenUp.length === 0 ? {} : { givenUp };
+
+/** How many records wait until they are written to the dead-letter topic. */
+export const archivingCountOf = (batches: StateBatches): number =>
+  batches.reduce(
+    (sum, { deliveryState, firstOffset, lastOffset }) =>
+      deliveryState === DeliveryState.ARCHIVING ? sum + lastOffset - firstOffset + 1 : sum,
+    0,
+  );

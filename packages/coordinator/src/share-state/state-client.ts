@@ -12,6 +12,7 @@ import type {
   WriteShareGroupStateRequest,
 } from '@odradek/protocol';
 import type { Clock, TimerHandle } from '@odradek/ports';
+import type { GivenUp } from '../share-partitions/given-up.ts';
 import type {
   ReadStateResult,
   SharePartitionKey,
@@ -28,7 +29,7 @@ import type {
 } from './messages.ts';
 import { failure, RequestBatches } from './request-batches.ts';
 import type { PartitionAnswer } from './request-batches.ts';
-import { UNKNOWN } from './share-state.ts';
+import { UNKNOWN, ifAny } from './share-state.ts';
 
 /** A share coordinator on this broker or on another one. A method rejects if there is no response. */
 export interface ShareStateApi {
@@ -56,6 +57,10 @@ export interface ShareStateSummary {
   readonly startOffset: number;
   /** The number of finished records from the start offset on, or -1. */
   readonly deliveryCompleteCount: number;
+  /** Left out if nothing was given up. */
+  readonly givenUp?: GivenUp;
+  /** How many records wait for the dead-letter topic. Left out if there are none. */
+  readonly archivingCount?: number;
 }
 
 /** Long enough for the election of a new leader after a broker has failed. */
@@ -105,12 +110,17 @@ export class ShareStateClient implements SharePersister {
     if (errorCode !== ErrorCode.NONE) return { errorCode };
     // The coordinator stores only valid batches.
     const batches = stateBatches as readonly StateBatch[];
-    return { errorCode, state: { stateEpoch, startOffset, batches } };
+    return { errorCode, state: { stateEpoch, startOffset, batches, ...ifAny(answer.givenUp) } };
   }
 
   async write(key: SharePartitionKey, write: SharePartitionWrite): Promise<ErrorCode> {
-    const { batches, ...epochsAndOffsets } = write;
-    const part = { partition: key.partition, ...epochsAndOffsets, stateBatches: [...batches] };
+    const { batches, givenUp = [], ...epochsAndOffsets } = write;
+    const part = {
+      partition: key.partition,
+      ...epochsAndOffsets,
+      stateBatches: [...batches],
+      givenUp,
+    };
     return (await this.#ask(key, (to) => this.#write.send(to, key, part))).errorCode;
   }
 
@@ -138,6 +148,8 @@ export class ShareStateClient implements SharePersister {
       leaderEpoch: answer.leaderEpoch ?? 0,
       startOffset: answer.startOffset ?? UNKNOWN,
       deliveryCompleteCount: answer.deliveryCompleteCount ?? UNKNOWN,
+      ...ifAny(answer.givenUp),
+      ...(answer.archivingCount ? { archivingCount: answer.archivingCount } : {}),
     };
   }
 

@@ -26,10 +26,7 @@ import {
   uuid,
 } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
-import { leaderIdAndEpoch, nodeEndpoints, throttleTimeMs } from './common-fields.ts';
-
-/** Tags of Kafka's own fields are far lower. */
-const EXTENSION_TAG = 10_000;
+import { EXTENSION_TAG, leaderIdAndEpoch, nodeEndpoints, throttleTimeMs } from './common-fields.ts';
 
 /** Reads record batches. Consumers, followers and members of the metadata quorum use it. */
 export const fetchRequest = /*@__PURE__*/ message(

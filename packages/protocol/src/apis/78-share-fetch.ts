@@ -18,7 +18,13 @@ import {
   uuid,
 } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
-import { errorMessage, leaderIdAndEpoch, nodeEndpoints, throttleTimeMs } from './common-fields.ts';
+import {
+  EXTENSION_TAG,
+  errorMessage,
+  leaderIdAndEpoch,
+  nodeEndpoints,
+  throttleTimeMs,
+} from './common-fields.ts';
 
 /** What a member reports about a record that it has acquired. */
 export const AcknowledgeType = {
@@ -31,8 +37,25 @@ export const AcknowledgeType = {
   REJECT: 3,
   /** The member needs more time (KIP-1222). */
   RENEW: 4,
+  /** An extension of Odradek (`reportsStarts`): the application gets the record now, so the delivery counts. */
+  START: 100,
+  /** An extension of Odradek (`reportsStarts`): the application has not got the record, so the delivery does not count. */
+  RETURN: 101,
 } as const;
 export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeType];
+
+/** An extension of Odradek: what a member that has set `reportsStarts` must do before it starts a record. */
+export const StartRule = {
+  /** Nothing. The delivery has already counted, as in Apache Kafka. */
+  COUNTED: 0,
+  /** Nothing. The delivery counts when the member reports a start or an outcome. */
+  FREE: 1,
+  /** An earlier member has vanished with the record. This one sends START, and waits for the response. */
+  ANNOUNCED: 2,
+  /** As ANNOUNCED, for the last attempt. The member processes no other record at the same time. */
+  ALONE: 3,
+} as const;
+export type StartRule = (typeof StartRule)[keyof typeof StartRule];
 
 export const shareFetchRequest = /*@__PURE__*/ message(
   { key: 78, name: 'ShareFetchRequest', versions: [1, 2], flexible: 0 },
@@ -65,6 +88,8 @@ export const shareFetchRequest = /*@__PURE__*/ message(
       topicId: uuid(),
       partitions: array(int32()),
     }),
+    /** An extension of Odradek: the member follows `startRule`, so only records that it starts use up an attempt. */
+    reportsStarts: boolean({ tag: EXTENSION_TAG, default: false }),
   }),
 );
 export type ShareFetchRequest = Body<typeof shareFetchRequest>;
@@ -96,6 +121,8 @@ export const shareFetchResponse = /*@__PURE__*/ message(
           firstOffset: int64(),
           lastOffset: int64(),
           deliveryCount: int16(),
+          /** An extension of Odradek: StartRule. */
+          startRule: int8({ tag: EXTENSION_TAG, default: 0 }),
         }),
       }),
     }),

@@ -7,6 +7,7 @@
 import { array, errorCode, int16, int32, int64, int8, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
 import { errorMessage } from './common-fields.ts';
+import { givenUp } from './given-up-fields.ts';
 
 export const readShareGroupStateRequest = /*@__PURE__*/ message(
   { key: 84, name: 'ReadShareGroupStateRequest', versions: [0, 0], flexible: 0 },
@@ -38,10 +39,11 @@ export const readShareGroupStateResponse = /*@__PURE__*/ message(
         stateBatches: array({
           firstOffset: int64(),
           lastOffset: int64(),
-          /** 0: available. 2: acknowledged. 4: archived. */
+          /** 0: available. 2: acknowledged. 3: archiving. 4: archived. */
           deliveryState: int8(),
           deliveryCount: int16(),
         }),
+        givenUp: givenUp(),
       }),
     }),
   }),

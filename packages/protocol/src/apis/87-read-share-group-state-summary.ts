@@ -7,7 +7,8 @@
  */
 import { array, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
-import { errorMessage } from './common-fields.ts';
+import { EXTENSION_TAG, errorMessage } from './common-fields.ts';
+import { givenUp } from './given-up-fields.ts';
 
 export const readShareGroupStateSummaryRequest = /*@__PURE__*/ message(
   { key: 87, name: 'ReadShareGroupStateSummaryRequest', versions: [0, 1], flexible: 0 },
@@ -39,6 +40,9 @@ export const readShareGroupStateSummaryResponse = /*@__PURE__*/ message(
         startOffset: int64(),
         /** The number of records from the start offset on whose delivery is complete, or -1. */
         deliveryCompleteCount: int32({ since: 1, default: -1 }),
+        givenUp: givenUp(),
+        /** An extension of Odradek: how many records wait until they are written to the dead-letter topic. */
+        archivingCount: int64({ tag: EXTENSION_TAG + 1, default: 0 }),
       }),
     }),
   }),

@@ -4,9 +4,10 @@
  *
  * The response contains the offsets from which share groups deliver records (KIP-932).
  */
-import { array, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
+import { array, boolean, errorCode, int32, int64, string, uuid } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
-import { errorMessage, throttleTimeMs } from './common-fields.ts';
+import { EXTENSION_TAG, errorMessage, throttleTimeMs } from './common-fields.ts';
+import { givenUp } from './given-up-fields.ts';
 
 export const describeShareGroupOffsetsRequest = /*@__PURE__*/ message(
   { key: 90, name: 'DescribeShareGroupOffsetsRequest', versions: [0, 1], flexible: 0 },
@@ -21,6 +22,8 @@ export const describeShareGroupOffsetsRequest = /*@__PURE__*/ message(
         { nullable: true },
       ),
     }),
+    /** An extension of Odradek: asks for the fields about records that were given up. */
+    includeGivenUp: boolean({ tag: EXTENSION_TAG, default: false }),
   }),
 );
 export type DescribeShareGroupOffsetsRequest = Body<typeof describeShareGroupOffsetsRequest>;
@@ -43,10 +46,17 @@ export const describeShareGroupOffsetsResponse = /*@__PURE__*/ message(
           lag: int64({ since: 1, default: -1 }),
           errorCode: errorCode(),
           errorMessage: errorMessage(),
+          givenUp: givenUp(),
+          /** An extension of Odradek: how many records wait until they are written to the dead-letter topic. */
+          archivingCount: int64({ tag: EXTENSION_TAG + 1, default: 0 }),
         }),
       }),
       errorCode: errorCode(),
       errorMessage: errorMessage(),
+      /** An extension of Odradek: the group's dead-letter topic, or ''. Null if the broker ignores `includeGivenUp`. */
+      deadLetterTopic: string({ tag: EXTENSION_TAG, nullable: true, default: null }),
+      /** An extension of Odradek: why the dead-letter topic cannot be used, or ''. */
+      deadLetterProblem: string({ tag: EXTENSION_TAG + 1, default: '' }),
     }),
   }),
 );

@@ -4,6 +4,9 @@ import { array, type FieldOptions, int32, string, uint16 } from '../schema/field
 type When = Pick<FieldOptions, 'since' | 'until' | 'tag'>;
 type Tagged = { readonly since: number; readonly tag: number };
 
+/** The first tag of Odradek's extensions. Tags of Kafka's own fields are far lower. */
+export const EXTENSION_TAG = 10_000;
+
 /** Time for which the request was throttled by a quota; 0 without throttling. */
 export const throttleTimeMs = (when?: When) => int32({ default: 0, ...when });
 

@@ -87,6 +87,7 @@ export * from './87-read-share-group-state-summary.ts';
 export * from './90-describe-share-group-offsets.ts';
 export * from './91-alter-share-group-offsets.ts';
 export * from './92-delete-share-group-offsets.ts';
+export { GiveUpReason, givenUp as givenUpField } from './given-up-fields.ts';
 export * from './20100-open-tree-session.ts';
 export * from './20101-renew-tree-session.ts';
 export * from './20102-close-tree-session.ts';

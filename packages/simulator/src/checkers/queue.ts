@@ -89,10 +89,12 @@ export class QueueCheck {
   sent({ isFetch, outcomes, session }: QueueRequest): void {
     if (isFetch) this.#lostFetches += 1;
     for (const outcome of outcomes) {
-      if (outcome.type === AcknowledgeType.RENEW) continue;
+      if (outcome.type === AcknowledgeType.RENEW || outcome.type === AcknowledgeType.START)
+        continue;
       for (const message of this.#messagesIn(outcome)) {
         message.holds = message.holds.filter((it) => it.session !== session);
-        if (outcome.type !== AcknowledgeType.RELEASE) message.isDecided = true;
+        if (outcome.type !== AcknowledgeType.RELEASE && outcome.type !== AcknowledgeType.RETURN)
+          message.isDecided = true;
       }
     }
   }

@@ -27,8 +27,8 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: 'packages/coordinator/src/share-partitions/share-partition.ts',
-        find: 'restore(active.deliveries, state.batches, logEndOffset);',
-        replace: 'restore(active.deliveries, [], logEndOffset);',
+        find: 'restore(active.deliveries, state.batches, ',
+        replace: 'restore(active.deliveries, [], ',
       },
     ],
   },
@@ -63,8 +63,8 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: 'packages/coordinator/src/share-partitions/deliveries.ts',
-        find: 'if (range.deliveryCount >= deliveriesMax) this.#change',
-        replace: 'if (range.deliveryCount >= 1) this.#change',
+        find: 'if (range.deliveryCount >= deliveriesMax) {',
+        replace: 'if (range.deliveryCount >= 1) {',
       },
     ],
   },

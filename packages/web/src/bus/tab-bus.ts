@@ -61,7 +61,7 @@ export class TabBus extends Bus {
   /** The names and patterns that were passed to `mirror`. */
   readonly #added = new Set<string>();
   readonly #stopErasing: () => void;
-  #leaving: Promise<void> | undefined;
+  #isLeaving = false;
   #stopping: Promise<void> | undefined;
   #erasing: Promise<SignedOut> | undefined;
 
@@ -174,7 +174,7 @@ export class TabBus extends Bus {
    */
   resume(options?: ResumeOptions): void {
     const { senderElection } = this.#uplinked();
-    if (this.#leaving !== undefined) return;
+    if (this.#isLeaving) return;
     // An application calls this after a login, which may be that of another user.
     this.#guard.check();
     senderElection.resume(options);
@@ -198,7 +198,7 @@ export class TabBus extends Bus {
    */
   mirror(topics: readonly string[] | MirrorSelection): () => void {
     this.#uplinked();
-    if (this.#leaving !== undefined) throw new ClientClosed('the bus is closed');
+    if (this.#isLeaving) throw new ClientClosed('the bus is closed');
     const selection = toSelection(topics);
     for (const topic of selection.topics) this.#added.add(topic);
     return this.#shared.want(selection);
@@ -228,14 +228,6 @@ export class TabBus extends Bus {
 
   /** Calls `listener` after each change of the snapshot. Returns a function that removes the listener. */
   readonly subscribe = (listener: () => void): (() => void) => this.#report.subscribe(listener);
-
-  /**
-   * Closes the bus of this tab. Other tabs continue. Published messages that are not sent yet are sent by another tab,
-   * or after the next start.
-   */
-  override close(): Promise<void> {
-    return (this.#leaving ??= this.#leave());
-  }
 
   /**
    * Closes the bus in all tabs, and deletes everything that it has stored for this user: local topics, copies, the
@@ -294,7 +286,7 @@ export class TabBus extends Bus {
     this.server?.close();
     // The broker would otherwise run until the application's handlers have ended.
     this.#stopBroker().catch(() => {});
-    this.close().catch(() => {});
+    this.close({ timeoutMs: 0 }).catch(() => {});
     if (lockout.reason === 'signedOut') this.#erase().catch(() => {});
   }
 
@@ -313,13 +305,16 @@ export class TabBus extends Bus {
     return (this.#stopping ??= this.#shared.close().finally(() => this.#guard.close()));
   }
 
-  async #leave(): Promise<void> {
+  /**
+   * `close` closes the bus of this tab. Other tabs continue. Published messages that are not sent yet are sent by
+   * another tab, or after the next start.
+   */
+  protected override async closeParts(): Promise<void> {
+    this.#isLeaving = true;
     this.#stopErasing();
     this.#report.close();
-    // Loops over `consume` must not go on with the records that they have fetched.
-    const closing = this.#guard.lockout && super.close();
     await this.#uplink?.close();
-    await (closing ?? super.close());
+    await super.closeParts();
     await this.#stopBroker();
   }
 

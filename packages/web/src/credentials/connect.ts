@@ -18,6 +18,7 @@ export async function connectWithCredentials({
   host,
   producer,
   signal,
+  closeTimeoutMs,
   ...options
 }: AuthenticatedConnectOptions): Promise<Bus> {
   const cluster = new AuthenticatedCluster(host, options);
@@ -35,5 +36,5 @@ export async function connectWithCredentials({
   } finally {
     signal?.removeEventListener('abort', abort);
   }
-  return new Bus(cluster, producer, signal);
+  return new Bus(cluster, producer, signal, closeTimeoutMs);
 }

@@ -1,5 +1,5 @@
 /** Settings of share groups (KIP-932). */
-import { atLeast, between, int, list, listOf } from '../key.ts';
+import { atLeast, between, boolean, int, list, listOf, string } from '../key.ts';
 
 export const shareGroupKeys = {
   'group.share.session.timeout.ms': int(45_000, {
@@ -87,5 +87,13 @@ export const shareGroupKeys = {
   'group.share.max.partition.max.record.locks': int(4000, {
     valid: between(2000, 10_000),
     doc: 'Maximum of share.partition.max.record.locks.',
+  }),
+  'errors.deadletterqueue.topic.name.prefix': string('dlq.', {
+    updateMode: 'cluster-wide',
+    doc: 'Prefix with which the name of a dead-letter topic must begin (KIP-1191). With an empty prefix, any name is allowed.',
+  }),
+  'errors.deadletterqueue.auto.create.topics.enable': boolean(false, {
+    updateMode: 'cluster-wide',
+    doc: 'Whether the broker creates the dead-letter topic of a share group if it does not exist (KIP-1191).',
   }),
 } as const;

@@ -23,7 +23,13 @@ import type { Upstream } from '../upstream.ts';
 export type Topics = ShareFetchRequest['topics'];
 export type FetchPlan = Pick<
   ShareFetchRequest,
-  'batchSize' | 'maxBytes' | 'maxRecords' | 'maxWaitMs' | 'minBytes' | 'shareAcquireMode'
+  | 'batchSize'
+  | 'maxBytes'
+  | 'maxRecords'
+  | 'maxWaitMs'
+  | 'minBytes'
+  | 'shareAcquireMode'
+  | 'reportsStarts'
 >;
 
 export interface SessionParts {

@@ -5,6 +5,7 @@
 import type { Clock } from '@odradek/ports';
 import {
   ErrorCode,
+  StartRule,
   type Input,
   type NodeId,
   type ShareFetchResponse,
@@ -44,6 +45,9 @@ export class ShareMember {
   readonly #partitions = new Map<string, PartitionId>();
   readonly #sessions = new Map<NodeId, LeaderSession>();
   #lockMs = 0;
+  /** Whether the last records show that their leader counts only the deliveries that the member starts. */
+  #countsOnlyStarts = false;
+  #hadRecords = false;
 
   constructor(parts: ShareMemberParts, id: ShareMemberId) {
     this.#parts = parts;
@@ -85,7 +89,8 @@ export class ShareMember {
    * leaders take turns.
    *
    * Resolves as soon as one leader returns records, or when the time is over. The other leaders' responses are kept for
-   * the member's next fetch.
+   * the member's next fetch. But if the member wants only as many records as it can start, and every delivery uses up
+   * an attempt, no record may wait here. Then all leaders answer before the member gets its response.
    */
   async fetch(plan: FetchPlan, version: number): Promise<Response['responses']> {
     const wanted = new Map<NodeId, PartitionId[]>();
@@ -102,12 +107,21 @@ export class ShareMember {
     const asked = Math.min(wanted.size, plan.maxRecords);
     const share = { ...plan, maxRecords: Math.max(1, Math.floor(plan.maxRecords / wanted.size)) };
     const endMs = this.#parts.clock.monotonicMs() + plan.maxWaitMs;
-    for (;;) {
-      const isLimited = asked < wanted.size;
-      const round = isLimited ? { ...share, maxWaitMs: Math.min(plan.maxWaitMs, TURN_MS) } : share;
+    const keepsNothing =
+      wanted.size > 1 && plan.shareAcquireMode === EXACT_MODE && !this.#countsOnlyStarts;
+    const isLimited = asked < wanted.size || keepsNothing;
+    // While the queue has records, the member does not wait for leaders that have none.
+    let quickRounds = keepsNothing && this.#hadRecords ? Math.ceil(wanted.size / asked) : 0;
+    for (; ; quickRounds -= 1) {
+      const turnMs = quickRounds > 0 ? 0 : TURN_MS;
+      const round = isLimited ? { ...share, maxWaitMs: Math.min(plan.maxWaitMs, turnMs) } : share;
       const sessions = this.#inTurn(wanted).slice(0, asked);
       for (const [session, partitions] of sessions) session.fetch(partitions, round, version);
-      const answers = await this.#firstAnswers(sessions.map(([session]) => session));
+      const answers = await this.#firstAnswers(
+        sessions.map(([session]) => session),
+        keepsNothing,
+      );
+      this.#hadRecords = answers.length > 0;
       if (answers.length > 0 || !isLimited || this.#parts.clock.monotonicMs() >= endMs)
         return answers;
     }
@@ -140,10 +154,13 @@ export class ShareMember {
   }
 
   /** Waits for the first response with news, or for all responses. */
-  async #firstAnswers(sessions: readonly LeaderSession[]): Promise<Response['responses']> {
+  async #firstAnswers(
+    sessions: readonly LeaderSession[],
+    wantsAll: boolean,
+  ): Promise<Response['responses']> {
     const answers: ShareFetchResponse['responses'][number][] = [];
     const waiting = new Set(sessions);
-    while (waiting.size > 0 && answers.length === 0) {
+    while (waiting.size > 0 && (wantsAll || answers.length === 0)) {
       await Promise.race([...waiting].map(({ answered }) => answered));
       for (const session of waiting) {
         const answer = session.take();
@@ -170,6 +187,9 @@ export class ShareMember {
       errorCode !== ErrorCode.NONE || acquiredRecords.length > 0;
     return answer.responses.flatMap(({ topicId, partitions }) => {
       const news = partitions.filter(hasNews);
+      for (const { acquiredRecords } of news)
+        if (acquiredRecords.length > 0)
+          this.#countsOnlyStarts = acquiredRecords[0]!.startRule !== StartRule.COUNTED;
       if (news.some(({ errorCode }) => errorCode !== ErrorCode.NONE))
         this.#parts.cluster.outdated();
       return news.length === 0
@@ -213,4 +233,5 @@ export class ShareMember {
  * time, it asks the next ones.
  */
 const TURN_MS = 100;
+const EXACT_MODE = 1;
 export const NO_LEADER = { leaderId: -1, leaderEpoch: -1 } as PartitionAnswer['currentLeader'];

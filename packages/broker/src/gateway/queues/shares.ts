@@ -156,6 +156,7 @@ const planOf = ({
   maxWaitMs,
   batchSize,
   shareAcquireMode,
+  reportsStarts,
 }: ShareFetchRequest): FetchPlan => ({
   maxRecords,
   maxBytes,
@@ -163,6 +164,7 @@ const planOf = ({
   maxWaitMs,
   batchSize,
   shareAcquireMode,
+  reportsStarts,
 });
 
 const keyOf = ({ groupId, memberId }: Pick<Sender, 'groupId' | 'memberId'>): string =>

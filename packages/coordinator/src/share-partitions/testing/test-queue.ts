@@ -10,6 +10,7 @@ import type { AcknowledgementBatch } from '../acknowledge.ts';
 import type { AcquireRequest, AcquiredRecords, BatchSpan } from '../acquire.ts';
 import { SharePartitionActors } from '../share-partition-actors.ts';
 import { SharePartition, type DeliverySettings } from '../share-partition.ts';
+import { TestDeadLetters } from './test-dead-letters.ts';
 import { TestPersister } from './test-persister.ts';
 
 export const LOCK_MS = 30_000;
@@ -17,6 +18,7 @@ export const LOCK_MS = 30_000;
 export class TestQueue {
   readonly clock: VirtualClock = new VirtualClock();
   readonly persister: TestPersister = new TestPersister();
+  readonly deadLetters: TestDeadLetters = new TestDeadLetters();
   readonly batches: BatchSpan[] = [];
   settings: DeliverySettings = {
     lockDurationMs: LOCK_MS,
@@ -66,7 +68,7 @@ export class TestQueue {
   take(
     memberId: string,
     maxRecords = 500,
-    options: Partial<Pick<AcquireRequest, 'isExact' | 'batchSize'>> = {},
+    options: Partial<Pick<AcquireRequest, 'isExact' | 'batchSize' | 'reportsStarts'>> = {},
   ): string {
     return this.acquire(memberId, maxRecords, options)
       .map(
@@ -79,7 +81,7 @@ export class TestQueue {
   acquire(
     memberId: string,
     maxRecords = 500,
-    { isExact = false, batchSize = 500 }: Partial<AcquireRequest> = {},
+    { isExact = false, batchSize = 500, reportsStarts }: Partial<AcquireRequest> = {},
   ): readonly AcquiredRecords[] {
     const records: AcquiredRecords[] = [];
     for (let left = maxRecords; left > 0;) {
@@ -90,7 +92,7 @@ export class TestQueue {
         continue;
       }
       const batches = this.batches.filter((it) => it.lastOffset >= fetchOffset);
-      const request = { memberId, maxRecords: left, isExact, batchSize };
+      const request = { memberId, maxRecords: left, isExact, batchSize, reportsStarts };
       const acquisition = this.share.acquire(request, { fetchOffset, batches });
       records.push(...acquisition.records);
       left -= acquisition.count;
@@ -123,6 +125,7 @@ export class TestQueue {
       leaderEpoch: this.#leaderEpoch,
       clock: this.clock,
       persister: this.persister,
+      deadLetters: this.deadLetters,
       actors: this.#actors,
       settings: () => this.settings,
       log: () => this,
