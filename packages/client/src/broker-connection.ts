@@ -39,19 +39,30 @@ const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
  */
 const QUEUED_REQUESTS_MAX = 1000;
 const CORRELATION_ID_MAX = 2 ** 31 - 1;
+/** A response that takes longer than this to arrive shows that the link is slow. */
+const SLOW_MS = 1000;
+/** A slow transfer on another connection excuses silence for this many timeouts. This connection may be dead, too. */
+const EXCUSED_TIMEOUTS_MAX = 10;
+
+/** What the connections of a client know about the link that they share. */
+interface Traffic {
+  /** When a slow transfer last made progress. Other requests and responses may wait behind it. */
+  slowMs: number;
+}
 
 export interface ConnectionOptions {
   readonly clientId: string;
   readonly requestTimeoutMs: number;
   /** Undefined for brokers that do not require authentication. */
   readonly sasl?: SaslOptions | undefined;
+  /** Shared by the connections that use the same link. See `Cluster.traffic`. */
+  readonly traffic?: { slowMs: number };
 }
 
 interface Pending {
-  readonly apiName: string;
   readonly settle: (bytes: Uint8Array) => void;
   readonly reject: (error: Error) => void;
-  readonly timer: TimerHandle;
+  timer: TimerHandle;
   /** Returns true if another response to the same request follows. */
   readonly isPart: ((bytes: Uint8Array) => boolean) | undefined;
 }
@@ -77,6 +88,11 @@ export class BrokerConnection {
   #lostListeners: ((reason: Error) => void)[] = [];
   #nextCorrelationId = 0;
   #failure: Error | undefined;
+  readonly #traffic: Traffic;
+  /** When bytes last arrived, or were seen to leave. */
+  #progressMs = -Infinity;
+  /** The bytes that the transport had not sent yet at the last look. */
+  #unsentBytes = 0;
 
   /**
    * Dials, asks the broker for the versions that it supports, and authenticates. Rejects with `ConnectionLost`,
@@ -112,6 +128,7 @@ export class BrokerConnection {
     this.#host = host;
     this.#options = options;
     this.#connection = connection;
+    this.#traffic = options.traffic ?? { slowMs: -Infinity };
     connection.start(this.#handler());
   }
 
@@ -149,8 +166,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Sends a request and resolves with its response. Rejects with `RequestTimedOut` after `timeoutMs`, which also closes
-   * the connection.
+   * Sends a request and resolves with its response. Rejects with `RequestTimedOut` after `timeoutMs` without
+   * progress, which also closes the connection.
    *
    * As an extension of Kafka's protocol, a Fetch request can ask an Odradek broker for several responses
    * (`answerPartsMs`). To receive them, pass `onPart`, which is called with each response. Your function must return
@@ -269,8 +286,16 @@ export class BrokerConnection {
         { correlationId, clientId: this.#options.clientId },
         body,
       );
-      const timer = this.#host.clock.setTimeout(() => this.#giveUp(apiName, timeoutMs), timeoutMs);
-      this.#pending.set(correlationId, { apiName, settle: resolve, reject, timer, isPart });
+      const { clock } = this.#host;
+      const excusedUntilMs = clock.monotonicMs() + EXCUSED_TIMEOUTS_MAX * timeoutMs;
+      const check = (): void => {
+        const leftMs = this.#lastProgressMs(excusedUntilMs) + timeoutMs - clock.monotonicMs();
+        if (leftMs > 0) pending.timer = clock.setTimeout(check, leftMs);
+        else this.#giveUp(apiName, timeoutMs);
+      };
+      const timer = clock.setTimeout(check, timeoutMs);
+      const pending: Pending = { settle: resolve, reject, timer, isPart };
+      this.#pending.set(correlationId, pending);
       this.#write(chunks);
     });
   }
@@ -278,6 +303,16 @@ export class BrokerConnection {
   #write(chunks: readonly Uint8Array[]): void {
     if (this.#isCongested) this.#queued.push(chunks);
     else this.#isCongested = !this.#connection.send(chunks);
+    this.#unsentBytes = this.#connection.bufferedBytes;
+  }
+
+  #lastProgressMs(excusedUntilMs: number): number {
+    const { bufferedBytes } = this.#connection;
+    // An empty buffer proves nothing, because the kernel also takes bytes for a dead connection.
+    if (bufferedBytes > 0 && bufferedBytes < this.#unsentBytes)
+      this.#progressMs = this.#traffic.slowMs = this.#host.clock.monotonicMs();
+    this.#unsentBytes = bufferedBytes;
+    return Math.max(this.#progressMs, Math.min(this.#traffic.slowMs, excusedUntilMs));
   }
 
   #drain(): void {
@@ -302,8 +337,13 @@ export class BrokerConnection {
       frameBytesMax: RESPONSE_BYTES_MAX,
       onFrame: (bytes, owned) => this.#receive(owned ? bytes : bytes.slice()),
     });
+    let frameBeganMs = 0;
     return {
       onBytes: (chunk, owned) => {
+        const nowMs = (this.#progressMs = this.#host.clock.monotonicMs());
+        if (frames.bufferedBytes === 0) frameBeganMs = nowMs;
+        // An empty WebSocket message is the broker's receipt for a part of a slow request.
+        if (chunk.length === 0 || nowMs - frameBeganMs > SLOW_MS) this.#traffic.slowMs = nowMs;
         try {
           frames.push(chunk, owned);
         } catch (cause) {

@@ -43,8 +43,9 @@ export interface ClusterOptions {
    */
   readonly clientId?: string;
   /**
-   * How long the client waits for one response, in milliseconds. After that it closes the connection and rejects with
-   * `RequestTimedOut`. Some requests allow the broker to wait before it answers, for example for new records. For such
+   * How long the client waits for one response while no bytes get through, in milliseconds. After that it closes the
+   * connection and rejects with `RequestTimedOut`. A slow transfer may take any time as long as it makes progress.
+   * Some requests allow the broker to wait before it answers, for example for new records. For such
    * a request, the client adds the time that the broker may wait to this timeout.
    *
    * @defaultValue 30000
@@ -132,6 +133,8 @@ export class Cluster {
   readonly isMirrored?: (topic: string) => boolean;
   /** Passes an error to `onError`. Never throws. */
   readonly report: (error: unknown) => void;
+  /** When a slow transfer last made progress, on the monotonic clock. */
+  readonly traffic: { slowMs: number } = { slowMs: -Infinity };
   readonly #bootstrap: readonly Endpoint[];
   readonly #connections: ConnectionPool;
   #brokers: ReadonlyMap<number, Endpoint> = new Map();
@@ -159,6 +162,7 @@ export class Cluster {
       clientId: options.clientId ?? 'odradek',
       requestTimeoutMs: this.requestTimeoutMs,
       sasl: options.sasl,
+      traffic: this.traffic,
     });
     this.leadersSeen = new LeadersSeen(this.retry.timeoutMs);
     this.status = this.#connections.status;

@@ -68,6 +68,7 @@ const acceptorsOf = (options: ListenHttpOptions): ReadonlyMap<string, WebSocketA
       MESSAGE_BYTES_MAX,
     ),
     maxConnections: settings['max.connections'] + 1,
+    showsProgress: true,
     certificateOf: tls && ((socket) => tls.certificateOf(socket as TLSSocket)),
     onConnection: (connection) => broker.accept(connection, config.name),
   };
@@ -100,6 +101,7 @@ const acceptorsOf = (options: ListenHttpOptions): ReadonlyMap<string, WebSocketA
       ...forClients,
       path: AMQP_PATH,
       subprotocol: 'amqp',
+      showsProgress: false,
       onConnection: (connection) => amqp.accept(connection, config.name),
     });
   if (amqp !== undefined && servesPeers)

@@ -78,6 +78,9 @@ export class ClientConnection {
   #isClosed = false;
   #isUnderstood = false;
   #lastReceivedMs: number;
+  /** The unsent bytes at the last call of `lastActivityMs`. */
+  #bufferedBytes = 0;
+  #lastTakenMs = -Infinity;
 
   constructor(options: ClientConnectionOptions) {
     this.id = options.id;
@@ -95,9 +98,12 @@ export class ClientConnection {
     this.#sasl = options.sasl && this.#beginAuthentication(options.sasl);
   }
 
-  /** The last time at which bytes arrived or responses were sent. */
-  get lastActivityMs(): number {
-    return Math.max(this.#lastReceivedMs, this.#responses.lastSentMs);
+  /** The last time at which bytes arrived, responses were sent, or a slow client was seen to have taken some. */
+  lastActivityMs(): number {
+    const { connection, clock } = this.#options;
+    if (connection.bufferedBytes < this.#bufferedBytes) this.#lastTakenMs = clock.monotonicMs();
+    this.#bufferedBytes = connection.bufferedBytes;
+    return Math.max(this.#lastReceivedMs, this.#responses.lastSentMs, this.#lastTakenMs);
   }
 
   /** Requests without a sent response. */

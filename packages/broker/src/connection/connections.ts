@@ -206,7 +206,7 @@ export class Connections {
     if (idleMs < 0) return;
     const now = this.#clock.monotonicMs();
     for (const { client, actor } of this.#open.values()) {
-      if (client.requestsInFlight === 0 && now - client.lastActivityMs > idleMs) {
+      if (client.requestsInFlight === 0 && now - client.lastActivityMs() > idleMs) {
         actor.send({ type: 'drain.requested', reason: `idle for more than ${idleMs} ms` });
       }
     }

@@ -124,12 +124,17 @@ export class Accumulator {
     let nextMs = NEVER;
     for (const queue of this.active) {
       // Batches are in the order of their deadlines.
-      if ((queue.batches[0]?.deadlineMs ?? NEVER) <= nowMs)
-        renewAfterSleep(
-          queue.batches.filter((batch) => !batch.isSettled),
-          nowMs,
-          this.#settings.deliveryTimeoutMs,
-        );
+      const [first] = queue.batches;
+      if (first !== undefined && first.deadlineMs <= nowMs) {
+        const { deliveryTimeoutMs } = this.#settings;
+        const waits = queue.batches.filter((batch) => !batch.isSettled);
+        // On a slow link, the time counts from the last progress of the partition.
+        const { slowMs } = this.#cluster.traffic;
+        const progressMs = Math.max(queue.acknowledgedMs, first.isInFlight ? slowMs : -NEVER);
+        for (const wait of waits)
+          wait.deadlineMs = Math.max(wait.deadlineMs, progressMs + deliveryTimeoutMs);
+        renewAfterSleep(waits, nowMs, deliveryTimeoutMs);
+      }
       for (let index = 0; index < queue.batches.length;) {
         const batch = queue.batches[index]!;
         if (batch.deadlineMs > nowMs) break;
@@ -158,6 +163,7 @@ export class Accumulator {
   succeed(queue: PartitionQueue, batch: Batch, baseOffset: number, logAppendTimeMs: number): void {
     queue.returned(batch);
     queue.acknowledged(batch);
+    queue.acknowledgedMs = this.#cluster.host.clock.monotonicMs();
     this.#forgetWhenEmpty(queue);
     if (!this.#settle(batch)) return;
     const { sinks, records } = batch;

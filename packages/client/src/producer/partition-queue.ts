@@ -55,6 +55,8 @@ export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly batches: Batch[] = [];
+  /** When the broker last acknowledged a batch. */
+  acknowledgedMs = -NEVER;
   readonly #limits: QueueLimits;
   /** Undefined until the first batch is numbered, and after the epochs are used up. */
   #identity: Identity | undefined;

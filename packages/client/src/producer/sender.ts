@@ -12,6 +12,7 @@ import {
   AuthenticationFailed,
   BrokerError,
   ProducerFenced,
+  RequestTimedOut,
   asError,
   isRetriable,
 } from '../errors.ts';
@@ -47,6 +48,7 @@ const FATAL: ReadonlySet<number> = new Set([
  */
 const BEHIND_PAUSE_MS = 20;
 const BEHIND_TRIES_MAX = 10;
+const SLOW_BYTES_PER_MS = 10;
 
 export class Sender {
   readonly #cluster: Cluster;
@@ -194,8 +196,12 @@ export class Sender {
       return;
     }
     this.#inFlight.set(nodeId, (this.#inFlight.get(nodeId) ?? 0) + 1);
+    // Over TCP, the progress of a request cannot be seen. So after a timeout, the next attempt allows for a slow link.
+    let waitMs = timeoutMs;
+    for (const [, { lastError, bytes }] of taken)
+      if (lastError instanceof RequestTimedOut) waitMs += bytes!.length / SLOW_BYTES_PER_MS;
     connection
-      .request(produceApi, body, timeoutMs)
+      .request(produceApi, body, Math.floor(waitMs))
       .then(
         (response) => this.#answered(taken, response, nodeId),
         (error: unknown) => this.#unanswered(taken, asError(error)),

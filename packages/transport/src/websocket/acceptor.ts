@@ -36,6 +36,8 @@ export interface WebSocketAcceptorOptions {
   readonly heartbeatIntervalMs?: number;
   /** How long to wait after `close` until the other end has received everything and closes, too. Default: 5 seconds. */
   readonly closeGraceMs?: number;
+  /** For clients that may have a slow link. See `ServerConnectionOptions`. Default: false. */
+  readonly showsProgress?: boolean;
   /** Returns the client's verified certificate, or the reason why the request is rejected. */
   readonly certificateOf?:
     | ((socket: Socket, request: IncomingMessage) => PeerCertificate | undefined | string)

@@ -50,6 +50,8 @@ export interface ConnectionOptions {
    * is closed. Default: 64 MiB.
    */
   readonly heldBytesMax?: number;
+  /** The largest message that is sent. Default: about 1 MiB. */
+  readonly messageBytes?: number;
 }
 
 /** The interval of the checks for free buffer space while a sender waits. */
@@ -77,6 +79,7 @@ export class WebSocketClientConnection implements Connection {
   readonly #clock: Clock;
   readonly #closeGraceMs: number;
   readonly #heldBytesMax: number;
+  readonly #messageBytes: number | undefined;
   readonly #inbox: Inbox;
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #cause: Error | undefined;
@@ -89,6 +92,7 @@ export class WebSocketClientConnection implements Connection {
     this.#clock = options.clock;
     this.#closeGraceMs = options.closeGraceMs ?? 5_000;
     this.#heldBytesMax = options.heldBytesMax ?? heldBytesMaxDefault;
+    this.#messageBytes = options.messageBytes;
     this.#inbox = new Inbox(() => webSocket.resume?.());
     webSocket.binaryType = 'arraybuffer';
     webSocket.addEventListener('open', () => {
@@ -111,7 +115,7 @@ export class WebSocketClientConnection implements Connection {
 
   send(chunks: readonly Uint8Array[]): boolean {
     if (this.#phase !== 'open') return false;
-    for (const message of cutIntoMessages(chunks))
+    for (const message of cutIntoMessages(chunks, this.#messageBytes))
       this.#webSocket.send(joined(message) as Uint8Array<ArrayBuffer>);
     if (this.#drainTimer !== undefined) return false;
     if (this.bufferedBytes < sendHighWaterBytes) return true;

@@ -13,6 +13,7 @@ import {
 } from './client-connection.ts';
 
 export { connectionOf, type WebSocketLike } from './client-connection.ts';
+export { slowLinkMessageBytes } from './messages.ts';
 
 export type WebSocketClass = new (url: string, protocols?: string[]) => WebSocketLike;
 

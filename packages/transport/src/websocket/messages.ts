@@ -9,6 +9,12 @@
  */
 export const messageBytesMax = 1024 * 1024 + 64 * 1024;
 
+/**
+ * The largest message for a client that may have a slow link. A WebSocket delivers only whole messages, so a client
+ * cannot tell a large message that is arriving from a dead connection. At 5 kB/s this size takes less than 7 seconds.
+ */
+export const slowLinkMessageBytes = 32 * 1024;
+
 /** Groups the chunks into messages of at most `bytesMax`. The messages have views of the chunks, not copies. */
 export function cutIntoMessages(
   chunks: readonly Uint8Array[],
@@ -80,6 +86,9 @@ export function framed(message: readonly Uint8Array[]): Uint8Array[] {
   joinedBytes.set(first, header.length);
   return [joinedBytes, ...message.slice(1)];
 }
+
+/** A ping without data, from a server to a client. */
+export const pingFrame = (): Uint8Array => Uint8Array.of(0x89, 0);
 
 const JOINED_BYTES_MAX = 256;
 

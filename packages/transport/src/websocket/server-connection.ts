@@ -13,7 +13,33 @@ import { connectionError } from '../errors.ts';
 import { Inbox } from '../inbox.ts';
 import { SocketWriter } from '../socket-writer.ts';
 import { closeCause } from './close-cause.ts';
-import { cutIntoMessages, framed } from './messages.ts';
+import {
+  cutIntoMessages,
+  framed,
+  messageBytesMax,
+  pingFrame,
+  sizeOf,
+  slowLinkMessageBytes,
+} from './messages.ts';
+
+export interface ServerConnectionOptions {
+  readonly clock: Clock;
+  readonly closeGraceMs?: number;
+  /**
+   * Lets the other end see that a slow transfer makes progress. Large data is sent in small messages. While data
+   * arrives for longer than a second without an answer, empty messages are sent as receipts.
+   */
+  readonly showsProgress?: boolean;
+}
+
+/**
+ * The ping of the heartbeat waits behind all data that was sent before, perhaps for minutes. So there are also pings
+ * within the data, and their pongs show that the other end is receiving.
+ */
+const bytesBetweenPings = 64 * 1024;
+const receiptIntervalMs = 1_000;
+/** Fewer bytes are a small request or a pong. */
+const receiptBytesMin = 2 * 1024;
 
 /**
  * The package `ws` reads and checks the received frames, and answers control frames such as pings. `send` does not use
@@ -36,12 +62,17 @@ export class WebSocketServerConnection implements Connection {
   #missedHeartbeats = 0;
   #lastBytesRead = -1;
   #lastBytesWritten = -1;
+  readonly #messageBytes: number;
+  #bytesSincePing = 0;
+  /** The bytes that have arrived since the last message was sent, and when they reached `receiptBytesMin`. */
+  #unansweredBytes = 0;
+  #unansweredSinceMs: number | undefined;
 
   constructor(
     webSocket: WebSocket,
     socket: Socket,
     { remoteAddress, peerCertificate }: Pick<Connection, 'remoteAddress' | 'peerCertificate'>,
-    { clock, closeGraceMs = 5_000 }: { readonly clock: Clock; readonly closeGraceMs?: number },
+    { clock, closeGraceMs = 5_000, showsProgress = false }: ServerConnectionOptions,
   ) {
     this.remoteAddress = remoteAddress;
     this.peerCertificate = peerCertificate;
@@ -49,6 +80,7 @@ export class WebSocketServerConnection implements Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#closeGraceMs = closeGraceMs;
+    this.#messageBytes = showsProgress ? slowLinkMessageBytes : messageBytesMax;
     this.#inbox = new Inbox(() => webSocket.resume());
     const onDrain = (): void => {
       if (this.#phase === 'open') this.#inbox.handler?.onDrain();
@@ -57,6 +89,7 @@ export class WebSocketServerConnection implements Connection {
     this.#writer = new SocketWriter(socket, { onDrain });
     // `ws` passes the frames of a message as a list and does not copy them into one buffer.
     webSocket.binaryType = 'fragments';
+    if (showsProgress) socket.on('data', ({ length }: Uint8Array) => this.#arrived(length));
     webSocket.pause();
     webSocket.on('message', (data, isBinary) => {
       if (isBinary) this.#receive(data as Uint8Array[]);
@@ -78,16 +111,39 @@ export class WebSocketServerConnection implements Connection {
   }
 
   send(chunks: readonly Uint8Array[]): boolean {
-    if (
-      this.#phase !== 'open' ||
-      this.#webSocket.readyState !== this.#webSocket.OPEN ||
-      !this.#socket.writable
-    )
-      return false;
+    if (!this.#isWritable) return false;
+    this.#unansweredBytes = 0;
+    this.#unansweredSinceMs = undefined;
     let mayContinue = true;
-    for (const message of cutIntoMessages(chunks))
-      mayContinue = this.#writer.write(framed(message));
+    for (const message of cutIntoMessages(chunks, this.#messageBytes)) {
+      const frames = framed(message);
+      this.#bytesSincePing += sizeOf(message);
+      if (this.#bytesSincePing >= bytesBetweenPings) {
+        this.#bytesSincePing = 0;
+        frames.push(pingFrame());
+      }
+      mayContinue = this.#writer.write(frames);
+    }
     return mayContinue;
+  }
+
+  get #isWritable(): boolean {
+    return (
+      this.#phase === 'open' &&
+      this.#webSocket.readyState === this.#webSocket.OPEN &&
+      this.#socket.writable
+    );
+  }
+
+  /** The sender cannot see the progress of its data, once the buffers of its kernel or of a proxy have taken it. */
+  #arrived(sizeBytes: number): void {
+    this.#unansweredBytes += sizeBytes;
+    if (this.#unansweredBytes < receiptBytesMin) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - (this.#unansweredSinceMs ??= nowMs) < receiptIntervalMs) return;
+    this.#unansweredBytes = 0;
+    this.#unansweredSinceMs = nowMs;
+    if (this.#isWritable && this.bufferedBytes === 0) this.#writer.write(framed([]));
   }
 
   get bufferedBytes(): number {

@@ -401,6 +401,35 @@ describe('a WebSocket acceptor', () => {
     await expect.poll(() => sizes).toEqual([60_005, messageBytesMax, messageBytesMax, 4]);
   });
 
+  it('shows the progress of a download by small messages, and learns of it by pongs', async () => {
+    const served = await start({ showsProgress: true });
+    const webSocket = client(served);
+    const events: (number | 'ping')[] = [];
+    webSocket.on('message', (data: Buffer) => events.push(data.length));
+    webSocket.on('ping', () => events.push('ping'));
+    await opened(served, webSocket);
+    served.accepted[0]!.send([Buffer.alloc(140_000)]);
+    await expect
+      .poll(() => events)
+      .toEqual([32_768, 32_768, 'ping', 32_768, 32_768, 'ping', 8_928]);
+  });
+
+  it('shows the progress of a slow upload by empty messages', async () => {
+    let nowMs = 0;
+    const clock: Clock = { ...realClock, monotonicMs: () => (nowMs += 1_000) };
+    const served = await start({ showsProgress: true, clock });
+    const webSocket = client(served);
+    const sizes: number[] = [];
+    webSocket.on('message', (data: Buffer) => sizes.push(data.length));
+    await opened(served, webSocket);
+    await expect
+      .poll(() => {
+        webSocket.send(Buffer.alloc(4_000), { fin: false });
+        return sizes;
+      })
+      .toContain(0);
+  });
+
   it('needs little memory for a thousand idle connections', async () => {
     const served = await start();
     const clients: Socket[] = [];

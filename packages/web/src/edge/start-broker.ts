@@ -9,7 +9,11 @@ import { silentLogger, type Connection, type Logger } from '@odradek/ports';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import type { DurableObjectStorageLike } from '@odradek/storage/durable-object';
 import { createMemoryVolume } from '@odradek/storage/memory';
-import { connectionOf, type WebSocketLike } from '@odradek/transport/websocket-client';
+import {
+  slowLinkMessageBytes,
+  connectionOf,
+  type WebSocketLike,
+} from '@odradek/transport/websocket-client';
 import { createBrowserClientHost } from '../client-host.ts';
 import { createLazyCompression } from '../compression.ts';
 import { createBrowserCrc32c } from '../crc32c.ts';
@@ -122,7 +126,10 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
       const [theirs, ours] = webSocketPair();
       ours.accept();
       const from = request.headers.get('cf-connecting-ip') ?? 'a client';
-      broker.accept(connectionOf(ours, from, { clock }), LISTENER);
+      broker.accept(
+        connectionOf(ours, from, { clock, messageBytes: slowLinkMessageBytes }),
+        LISTENER,
+      );
       return new Response(null, { status: SWITCHING_PROTOCOLS, webSocket: theirs } as ResponseInit);
     },
     connect: (more) => connect({ host, brokers: `${endpoint.host}:${endpoint.port}`, ...more }),
