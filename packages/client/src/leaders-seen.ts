@@ -103,6 +103,7 @@ export class LeadersSeen {
           isOld(each) ? { ...each, leaderId: -1, errorCode: ErrorCode.LEADER_NOT_AVAILABLE } : each,
         ),
       };
+    if (isBehind) this.forget(topic.name!);
     for (const { partitionIndex, leaderEpoch } of topic.partitions)
       epochs.set(partitionIndex, leaderEpoch);
     return topic;

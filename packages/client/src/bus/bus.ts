@@ -22,6 +22,7 @@ import type { RecordMetadata } from '../producer/sinks.ts';
 import { abortable, throwIfAborted } from '../retry.ts';
 import type { WaitOptions } from '../retry.ts';
 import type { Activity } from './activity.ts';
+import { assignAgain } from './all-partitions.ts';
 import { Consumption } from './consumption.ts';
 import type { ConsumptionOptions } from './consumption.ts';
 import { asTopic, toRecord } from './outgoing.ts';
@@ -250,7 +251,15 @@ export class Bus {
     noteSettings(this.cluster, topic);
     const open = async (signal: AbortSignalLike): Promise<Consumer> => {
       const waiting = { signal };
-      const consumer = new Consumer(this.cluster, { ...options, ...rebalance });
+      let assigning: Promise<unknown> | undefined;
+      const onTopicReplaced = (name: string): void => {
+        if (group === undefined && partitions === undefined)
+          assigning ??= assignAgain(this.cluster, consumer, name).finally(
+            () => (assigning = undefined),
+          );
+        options.onTopicReplaced?.(name);
+      };
+      const consumer = new Consumer(this.cluster, { ...options, ...rebalance, onTopicReplaced });
       this.#consumers.add(consumer);
       consumer.onClosed(() => {
         this.#consumers.delete(consumer);

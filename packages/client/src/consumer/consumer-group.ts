@@ -11,7 +11,6 @@ import { assignorOf } from './assignors/by-name.ts';
 import { GroupCoordinator, NO_MEMBER } from './group-coordinator.ts';
 import type { MemberIdentity, OffsetToCommit } from './group-coordinator.ts';
 import { consumerHeartbeats } from './consumer-heartbeat.ts';
-import { toTopicPartition } from './consumer-state.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { GroupMembership } from './group-membership.ts';
 import { chooseProtocol, isDeclined } from './group-protocol.ts';
@@ -19,6 +18,7 @@ import { throwUnlessMissing } from './membership-failure.ts';
 import { Membership } from './membership.ts';
 import type { PartitionOwner } from './membership.ts';
 import type { PartitionState } from './partition-state.ts';
+import { toTopicPartition } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';
 import type { TopicWatch } from './topic-watch.ts';
 
@@ -59,6 +59,9 @@ export class ConsumerGroup {
     this.#consumerState.throwIfOver();
     this.#begin(protocol === 'classic' ? this.#classicMembership() : this.#newMembership());
     this.#consumerState.every(settings.metadataMaxAgeMs, () => this.#watchTopics());
+    let watching: Promise<unknown> | undefined;
+    this.#consumerState.onTopicReplaced = () =>
+      void (watching ??= this.#watchTopics().finally(() => (watching = undefined)));
     this.commitAtIntervals();
   }
 

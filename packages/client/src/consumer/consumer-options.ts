@@ -165,6 +165,11 @@ export interface ConsumerOptions extends RebalanceListener {
    * then called with the range of offsets that was skipped.
    */
   readonly onPassedOver?: (piece: PassedOver) => void;
+  /**
+   * Called for each assigned partition when the consumer finds that its topic was deleted and created again. The new
+   * topic may have another number of partitions.
+   */
+  readonly onTopicReplaced?: (topic: string) => void;
 }
 
 /** A part of a partition that has no records for the consumer. */

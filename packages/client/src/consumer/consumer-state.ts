@@ -9,7 +9,7 @@ import type { Cluster } from '../cluster.ts';
 import { ClientClosed, asError } from '../errors.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
 import { PartitionState } from './partition-state.ts';
-import { keyOf, partitionKey } from './topic-partition.ts';
+import { keyOf, partitionKey, toTopicPartition } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';
 
 export class ConsumerState {
@@ -34,6 +34,8 @@ export class ConsumerState {
   isClosed = false;
   /** Starts everything that can be started: fetches, and searches for positions and leaders. */
   pump: () => void = () => {};
+  /** Set by the group, which must look for new partitions when a topic was created again. */
+  onTopicReplaced: (() => void) | undefined;
   /** Called when there may be records. */
   readonly #pollers = new Set<() => void>();
   /** Called when records are finished or given up. */
@@ -187,8 +189,3 @@ export class ConsumerState {
     this.#timers.delete(timer);
   }
 }
-
-export const toTopicPartition = ({ topic, partition }: TopicPartition): TopicPartition => ({
-  topic,
-  partition,
-});

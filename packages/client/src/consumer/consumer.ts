@@ -18,11 +18,11 @@ import { Fetcher } from './fetcher.ts';
 import type { CommittedOffset, OffsetToCommit } from './group-coordinator.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { FetchCollector } from './fetch-collector.ts';
-import { ConsumerState, toTopicPartition } from './consumer-state.ts';
+import { ConsumerState } from './consumer-state.ts';
 import type { GroupJoined, MembershipActor } from './group-membership.ts';
 import type { PartitionState, StartingAt } from './partition-state.ts';
 import { Positions } from './positions.ts';
-import { keyOf } from './topic-partition.ts';
+import { keyOf, toTopicPartition } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';
 import { TopicWatch } from './topic-watch.ts';
 

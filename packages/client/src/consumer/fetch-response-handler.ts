@@ -121,7 +121,11 @@ export class FetchResponseHandler {
     const isFromFollower = state.preferred?.nodeId === nodeId;
     state.preferred = undefined;
     // A leader of an older epoch than the last record is cut off from the cluster, and does not have the newer records.
-    if (code === ErrorCode.OFFSET_OUT_OF_RANGE && this.#positions.isLeaderBehind(state)) {
+    const leaderEpoch = cluster.leader(topic, partition)?.epoch;
+    if (
+      code === ErrorCode.OFFSET_OUT_OF_RANGE &&
+      this.#positions.isLeaderBehind(state, leaderEpoch)
+    ) {
       cluster.forgetLeaders(topic);
       this.#slowDown(nodeId);
       return;

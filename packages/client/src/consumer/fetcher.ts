@@ -107,11 +107,15 @@ export class Fetcher {
         // The topic was deleted and created again, or the broker has lost its storage. Nothing of the new topic was
         // read yet. But if nothing was read at all, the id came from outdated metadata. Then the committed offset
         // counts, for example after the topic and its groups have moved to another cluster.
+        if (settings.from === 'none' && state.highWatermark > 0)
+          this.#positions.reset(state, 'the topic was created again');
         state.topicId = undefined;
         state.isNewTopic = true;
         state.forgetPosition(state.highWatermark < 0 ? undefined : 'earliest');
         state.highWatermark = -1;
         needsLookUp = true;
+        this.#consumerState.onTopicReplaced?.();
+        settings.onTopicReplaced?.(state.topic);
       } else if (state.mustCheck(leader.epoch)) {
         state.needsCheck = true;
         needsLookUp = true;

@@ -11,11 +11,10 @@ import type { ResetPolicy } from './consumer-options.ts';
 import type { CommittedOffset } from './group-coordinator.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerState } from './consumer-state.ts';
-import { toTopicPartition } from './consumer-state.ts';
 import { endsOfEpochs, lookUpOffsets, timestampOf } from './offset-lookup.ts';
 import type { EndOfEpoch } from './offset-lookup.ts';
 import type { PartitionState } from './partition-state.ts';
-import { keyOf } from './topic-partition.ts';
+import { keyOf, toTopicPartition } from './topic-partition.ts';
 import type { TopicWatch } from './topic-watch.ts';
 
 export class Positions {
@@ -99,10 +98,19 @@ export class Positions {
     }
   }
 
-  /** Whether the known leader has an older epoch than the last record before the position (KIP-320). */
-  isLeaderBehind({ topic, partition, positionEpoch }: PartitionState): boolean {
-    const leader = this.#consumerState.cluster.leader(topic, partition);
-    return leader !== undefined && leader.epoch >= 0 && leader.epoch < positionEpoch;
+  /**
+   * Whether a leader has an older epoch than the last record before the position (KIP-320). Such a leader is cut off
+   * from its cluster. But if no other appears within `retry.timeoutMs`, the cluster was restored from a backup. Then the
+   * result is false, so that the position is reset.
+   */
+  isLeaderBehind(state: PartitionState, leaderEpoch = -1): boolean {
+    const { host, retry } = this.#consumerState.cluster;
+    const nowMs = host.clock.monotonicMs();
+    return (
+      leaderEpoch >= 0 &&
+      leaderEpoch < state.positionEpoch &&
+      nowMs - (state.failingSinceMs ??= nowMs) <= retry.timeoutMs
+    );
   }
 
   async #find(states: readonly PartitionState[]): Promise<void> {
@@ -203,8 +211,9 @@ export class Positions {
       if (end === undefined || state.version !== version || state.positionEpoch !== epoch) continue;
       const { position = 0, topic, partition } = state;
       // This broker was cut off and does not know that it is no longer the leader. Ask the new leader.
-      if (end.askedEpoch >= 0 && end.askedEpoch < state.positionEpoch) {
-        if (this.isLeaderBehind(state)) cluster.forgetLeaders(topic);
+      if (this.isLeaderBehind(state, end.askedEpoch)) {
+        if (cluster.leader(topic, partition)?.epoch === end.askedEpoch)
+          cluster.forgetLeaders(topic);
         throw new BrokerError(ErrorCode.FENCED_LEADER_EPOCH, { topic, partition, retriable: true });
       }
       accept(state, end.askedEpoch);

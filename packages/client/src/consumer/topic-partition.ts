@@ -29,3 +29,8 @@ export function groupByTopic<T extends TopicPartition, V = number>(
   for (const each of partitions) addTo(topics, each.topic, ofOne(each));
   return topics;
 }
+
+export const toTopicPartition = ({ topic, partition }: TopicPartition): TopicPartition => ({
+  topic,
+  partition,
+});
