@@ -4,7 +4,7 @@
  * batches and of its topics (`compression.type`) are loaded.
  */
 import type { Compression, CompressionName } from '@odradek/ports';
-import { BatchView } from '@odradek/protocol';
+import { BatchView, type Decompress } from '@odradek/protocol';
 import { withCopiedRecords, type Batches } from './produced-batches.ts';
 
 /** The lowest bits of this byte of a batch contain the codec; 0 without compression. */
@@ -44,6 +44,12 @@ export class CodecLoader {
       if (this.#lastWaits.get(connection) === wait) this.#lastWaits.delete(connection);
       return append(copy);
     });
+  }
+
+  /** Loads the codec of a stored batch. Rejects if that fails. */
+  async decompressorOf({ compression: codec }: BatchView): Promise<Decompress> {
+    if (codec !== undefined) await this.#compression.prepare?.(codec);
+    return (...args) => this.#compression.decompress(...args);
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 import type { PartitionLog } from '@odradek/log';
 import type { Clock, Logger } from '@odradek/ports';
+import type { PartitionReplica } from '@odradek/replication';
 import type { Connections } from './connection/connections.ts';
 import { periodically } from './periodically.ts';
 import type { ReplicaManager } from './replica-manager.ts';
@@ -17,6 +18,8 @@ export interface Housekeeping {
 /** Bounds of the interval between two checks for idle connections. */
 const IDLE_CHECK_MS_MAX = 30_000;
 const IDLE_CHECK_MS_MIN = 1_000;
+/** Fewer expired tombstones are not worth copying a mirror again. */
+const EXPIRED_BYTES_MIN = 1024 * 1024;
 
 interface Parts {
   readonly clock: Clock;
@@ -34,7 +37,7 @@ export const housekeeping = (parts: Parts): Housekeeping => {
     repeat(
       'retention',
       () => settings.broker['log.retention.check.interval.ms'],
-      () => forEachLog(parts, 'retention', (log) => log.enforceRetention()),
+      () => forEachLog(parts, 'retention', enforceRetention),
     ),
     repeat(
       'compaction',
@@ -86,9 +89,26 @@ const compactDirtiest = async (parts: Parts): Promise<void> => {
   await forEachLog(
     parts,
     'compaction',
-    (log) => log.compact({ mapBytesMax: settings.broker['log.cleaner.dedupe.buffer.size'] }),
+    (log, replica) => compact(log, replica, settings.broker['log.cleaner.dedupe.buffer.size']),
     dirtiest,
   );
+};
+
+/** No record of a mirror is too old while the time of its source is unknown. */
+const enforceRetention = (log: PartitionLog, replica: PartitionReplica): Promise<unknown> =>
+  log.enforceRetention(replica.isMirror ? (replica.cleaning?.nowMs() ?? -Infinity) : undefined);
+
+const compact = async (
+  log: PartitionLog,
+  { isMirror, cleaning }: PartitionReplica,
+  mapBytesMax: number,
+): Promise<void> => {
+  const keepsTombstones = isMirror && cleaning?.keepsTombstones !== false;
+  // In the first round, expired tombstones come from the source. A new copy would have them, too.
+  const isFirstRound = log.firstDirtyOffset <= log.logStartOffset;
+  const { bytesAfter, expiredBytes = 0 } = await log.compact({ mapBytesMax, keepsTombstones });
+  if (!isFirstRound && expiredBytes > Math.max(EXPIRED_BYTES_MIN, bytesAfter / 2))
+    cleaning?.onBloated?.();
 };
 
 /**
@@ -98,7 +118,7 @@ const compactDirtiest = async (parts: Parts): Promise<void> => {
 const forEachLog = async (
   { replicas, logger }: Parts,
   name: string,
-  task: (log: PartitionLog) => Promise<unknown>,
+  task: (log: PartitionLog, replica: PartitionReplica) => Promise<unknown>,
   logs: Iterable<PartitionLog> = [...replicas.all()].flatMap(({ log }) => log ?? []),
 ): Promise<void> => {
   for (const log of logs) {
@@ -109,7 +129,7 @@ const forEachLog = async (
     };
     if (!serves()) continue;
     try {
-      await task(log);
+      await task(log, replicas.get(topic, partition)!);
     } catch (error) {
       if (serves()) {
         logger.error(`${name} of ${topic}-${partition} failed and will be tried again`, { error });

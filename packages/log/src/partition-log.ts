@@ -300,11 +300,11 @@ export class PartitionLog {
 
   /**
    * Applies retention.ms and retention.bytes, deletes segments below the log start offset, and removes expired
-   * producers.
+   * producers. `nowMs` is the time by which the age of records is judged; by default that of the log's clock.
    */
-  enforceRetention(): Promise<RetentionOutcome> {
+  enforceRetention(nowMs?: number): Promise<RetentionOutcome> {
     this.#log.producers.expire(this.#log.ports.clock.wallTimeMs(), this.#producerIdExpirationMs);
-    return enforceRetention(this.#log);
+    return enforceRetention(this.#log, nowMs);
   }
 
   /** How much the log needs compaction. The owner compacts the dirtiest log first. */

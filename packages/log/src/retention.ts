@@ -29,13 +29,13 @@ const NOTHING: RetentionOutcome = { segmentsDeleted: 0, bytesDeleted: 0 };
 /** Returns true if the segment can be deleted. `next` is the segment after it. */
 type Condition = (segment: Segment, next: Segment | undefined) => boolean | Promise<boolean>;
 
-export function enforceRetention(log: LogState): Promise<RetentionOutcome> {
+export function enforceRetention(log: LogState, nowMs?: number): Promise<RetentionOutcome> {
   return log.maintenance.run(async () => {
     if (log.phase !== 'open') return NOTHING;
     let deleted = await deleteWhile(log, isBelowStart(log));
     if (isDeleted(log.config)) {
       deleted = sum(deleted, await deleteWhile(log, exceedsSize(log)));
-      deleted = sum(deleted, await deleteWhile(log, isTooOld(log)));
+      deleted = sum(deleted, await deleteWhile(log, isTooOld(log, nowMs)));
     }
     return deleted;
   });
@@ -67,10 +67,9 @@ function exceedsSize(log: LogState): Condition {
   };
 }
 
-function isTooOld(log: LogState): Condition {
+function isTooOld(log: LogState, nowMs = log.ports.clock.wallTimeMs()): Condition {
   const { retentionMs } = log.config;
   if (retentionMs < 0) return () => false;
-  const nowMs = log.ports.clock.wallTimeMs();
   return async (segment) => {
     await maxTimestampOf(log, segment);
     return nowMs - largestTimestampMsOf(segment) > retentionMs;

@@ -15,6 +15,7 @@ export * from './high-watermark.ts';
 export * from './isr-proposals.ts';
 export * from './isr-state.ts';
 export * from './leadership.ts';
+export type { MirrorCleaning } from './mirroring.ts';
 export * from './partition-replica.machine.ts';
 export * from './partition-replica.ts';
 export * from './reading.ts';

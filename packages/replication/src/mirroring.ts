@@ -6,6 +6,19 @@
 import type { PartitionLog } from '@odradek/log';
 import type { MirrorState, ReplicaState } from './replica-state.ts';
 
+/** How the broker removes old records of a mirror. Whoever copies the records decides it. */
+export interface MirrorCleaning {
+  /** The time by which retention judges. Undefined while it is not known. */
+  nowMs(): number | undefined;
+  /**
+   * Whether compaction keeps expired tombstones. A reader may return with its stored state after any time, and cannot
+   * notice that a tombstone is gone.
+   */
+  readonly keepsTombstones: boolean;
+  /** Called when most of the log consists of such tombstones. */
+  onBloated?(): void;
+}
+
 /** Fetched bytes of one partition that are not flushed yet. */
 const PENDING_BYTES_MAX = 4 * 1024 * 1024;
 

@@ -29,7 +29,7 @@ import {
 } from './following.ts';
 import { isFollowerIdle, type RepeatedFetch } from './idle-follower.ts';
 import { Leadership } from './leadership.ts';
-import { commitFlushed, holdReads, truncated } from './mirroring.ts';
+import { commitFlushed, holdReads, truncated, type MirrorCleaning } from './mirroring.ts';
 import { preferredReadReplica } from './read-replica.ts';
 import type { EpochEnd, PartitionRead, ReadRequest } from './reading.ts';
 import {
@@ -63,6 +63,8 @@ export interface PartitionReplicaOptions {
 export class PartitionReplica {
   /** The high watermark of a mirror's source. */
   readonly sourceEnd = new SourceEnd();
+  /** Undefined until a mirror is fed. */
+  cleaning: MirrorCleaning | undefined;
   readonly #state: ReplicaState;
 
   constructor(options: PartitionReplicaOptions) {

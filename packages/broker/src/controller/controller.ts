@@ -7,13 +7,19 @@ import type { Random } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
 import type { QuorumMember, TreeOp } from '@odradek/quorum';
 import type { MetadataImage, TopicImage } from '../metadata/image.ts';
-import { encodeNode, type ConfigNode, type LinkNode } from '../metadata/nodes.ts';
+import {
+  encodeNode,
+  type ConfigNode,
+  type LinkNode,
+  type MirrorOrigin,
+} from '../metadata/nodes.ts';
 import {
   CLUSTER_PATH,
   GROUP_CONFIGS_PATH,
   PRODUCER_IDS_PATH,
   ROOT_PATHS,
   deletionPath,
+  topicPath,
 } from '../metadata/paths.ts';
 import { splitIntoProposals, partitionOp } from './broker-changes.ts';
 import type { Acl, AclFilter } from '../security/acl.ts';
@@ -174,6 +180,24 @@ export class Controller {
       const added = count - topic.partitions.length;
       return this.#proposePartitions(decision.value, added, `topic "${name}"`);
     });
+  }
+
+  /** Changes what is stored about a mirror. Does nothing if the topic is no longer this mirror. */
+  changeMirror(
+    { name, topicId }: Pick<TopicImage, 'name' | 'topicId'>,
+    change: (known: MirrorOrigin) => Partial<MirrorOrigin>,
+  ): Promise<Decision<null>> {
+    // In the turn of the links, because a promotion writes the same node.
+    return this.#inTurn(name, () =>
+      this.#changeLinks(() => {
+        const topic = this.#image.topics.get(name);
+        if (topic?.topicId !== topicId || topic.mirrorOf === undefined) return decided([]);
+        const mirrorOf = { ...topic.mirrorOf, ...change(topic.mirrorOf) };
+        if (JSON.stringify(mirrorOf) === JSON.stringify(topic.mirrorOf)) return decided([]);
+        const value = encodeNode({ topicId, partitionCount: topic.partitions.length, mirrorOf });
+        return decided([{ op: 'set', path: topicPath(name), value }]);
+      }),
+    );
   }
 
   /**

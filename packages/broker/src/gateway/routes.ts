@@ -30,8 +30,10 @@ import type { KnownCluster } from './known-cluster.ts';
 import type { Leaders } from './leaders.ts';
 import type { PausedTopics } from './paused-topics.ts';
 import type { GatewayShares } from './queues/shares.ts';
+import type { SharedReads } from './reads/shared-reads.ts';
 
 export interface RouteParts {
+  readonly reads: SharedReads;
   readonly cluster: KnownCluster;
   readonly forwarder: Forwarder;
   readonly leaders: Leaders;
@@ -175,9 +177,10 @@ const configsOfResources: Route = async ({ forwarder, services }, call) => {
   return { ...answer, results: [...own, ...(answer['results'] as typeof own)] };
 };
 
-const fetch: Route = ({ cluster, services }, { request, context }) => {
+const fetch: Route = ({ cluster, services, reads }, { request, context }) => {
   const asked = request as Body<typeof fetchRequest>;
-  const answer = (): unknown => answerFetch(services, asked, context);
+  const read = (): object | Promise<object> => answerFetch(services, asked, context);
+  const answer = (): unknown => (asked.wantsContact ? reads.withContact(read) : read());
   const keys = asked.topics.map(({ topic, topicId }) => ({
     name: topic ?? '',
     id: topicId as Uuid,

@@ -37,6 +37,8 @@ export interface Upstream {
     body: unknown,
     options: UpstreamOptions,
   ): Promise<unknown>;
+  /** Sets the function that is called when a connection ends on which records were fetched. */
+  onFetchConnectionLost(listener: () => void): void;
   /** Closes the connections with this name to all brokers. */
   closeConnections(connectionName: string): void;
   /** Stores the addresses of brokers, so that `ask` can connect to them. */

@@ -32,7 +32,6 @@ export interface CommonParts {
 }
 
 export interface UserParts extends RouteParts {
-  readonly reads: SharedReads;
   /** Closes the connections to the cluster. */
   close(): void;
 }
@@ -49,6 +48,7 @@ export function createUserParts(common: CommonParts, upstream: Upstream): UserPa
     waitingConnections,
     clock,
   });
+  upstream.onFetchConnectionLost(() => reads.contactLost());
   return {
     reads,
     close() {

@@ -61,6 +61,10 @@ const deleteBefore = async (
   const target = before === TO_HIGH_WATERMARK ? log.highWatermark : before;
   if (target < 0 || target > log.highWatermark) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   try {
+    if (found.replica.isMirror) {
+      const noted = await broker.controller.changeMirror(found.topic, () => ({ isTrimmed: true }));
+      if (!noted.ok) return failed(noted.errorCode);
+    }
     if (log.deleteRecordsBefore(offset(target)) === undefined)
       return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
     await broker.replicas.checkpointLogStarts();

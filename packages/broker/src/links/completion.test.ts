@@ -13,7 +13,11 @@ const TOPIC_ID = '00000000000000000000000000000001' as Uuid;
  * Waits for a link with one topic, which has one partition. The copy has 10 offsets. `ends` returns the end offset of
  * the partition at the source, for one check after the other.
  */
-const completion = (ends: () => number, own: object = { mirrorOf: { topicId: TOPIC_ID } }) => {
+const completion = (
+  ends: () => number,
+  own: object = { mirrorOf: { topicId: TOPIC_ID } },
+  isVerified = true,
+) => {
   const topic = { name: 'orders', topicId: TOPIC_ID, isInternal: false, partitions: [{}] };
   const log = { highWatermark: 10, lastStableOffset: 10 };
   return untilComplete({
@@ -28,6 +32,7 @@ const completion = (ends: () => number, own: object = { mirrorOf: { topicId: TOP
     },
     topics: null,
     isWanted: () => true,
+    isVerified: () => isVerified,
     onMissing: () => {},
     onIncomplete: () => {},
     isStopped: () => false,
@@ -39,6 +44,10 @@ describe('a link that ends', () => {
     const ends = [12, 10, 9, 10, 10];
     await completion(() => ends.shift()!);
     expect(ends).toEqual([]);
+  });
+
+  it('does not take equal offsets for equal records', async () => {
+    await expect(completion(() => 10, undefined, false)).rejects.toThrow('is not compared');
   });
 
   it('fails while a producer still writes to the source', async () => {

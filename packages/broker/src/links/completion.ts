@@ -12,6 +12,8 @@ export interface CompletionOptions {
   /** As in the mirror: null for all topics of the source. */
   readonly topics: readonly string[] | null;
   readonly isWanted: (topic: string) => boolean;
+  /** Whether the copy is known to have the source's records, and not only its offsets. */
+  readonly isVerified: (topic: string) => boolean;
   /** Called for a topic of the source that has no copy yet. */
   readonly onMissing: (topic: string) => void;
   /** Called after each check that finds the copies incomplete. */
@@ -86,6 +88,7 @@ const compare = async ({
   source,
   topics,
   isWanted,
+  isVerified,
   onMissing,
 }: CompletionOptions): Promise<Rest> => {
   let size = 0;
@@ -117,6 +120,7 @@ const compare = async ({
       if (log !== undefined && log.lastStableOffset < log.highWatermark)
         add(1, `${name}-${partition} has an open transaction at the source`);
     });
+    if (!isVerified(name)) add(1, `topic "${name}" is not compared with the source yet`);
   }
   return { size, reason, ends: ends.join() };
 };

@@ -70,7 +70,7 @@ class CopyingLink implements RunningLink {
   getSnapshot(): LinkSnapshot {
     if (this.#openFailure !== undefined)
       return { state: 'refused', reason: this.#openFailure, topics: [] };
-    const { state, reason, topics } = this.#parts?.mirror.getSnapshot() ?? NOT_OPEN;
+    const { state, reason, topics } = this.#status;
     const advice = state === 'refused' ? `. ${OTHER_CLUSTER_ADVICE}` : '';
     const shown = (reason && reason + advice) ?? this.#waitingFor ?? this.#groupsFailure;
     return {
@@ -93,7 +93,7 @@ class CopyingLink implements RunningLink {
     await this.#started;
     if (this.#parts === undefined) throw new Error(this.#openFailure ?? 'the link was stopped');
     const { source, mirror, groups } = this.#parts;
-    const { state, reason } = mirror.getSnapshot();
+    const { state, reason } = this.#status;
     if (state === 'refused') throw new Error(`${reason}. ${OTHER_CLUSTER_ADVICE}`);
     try {
       await untilComplete({
@@ -101,6 +101,7 @@ class CopyingLink implements RunningLink {
         source,
         topics: this.#topics,
         isWanted: this.#isWanted,
+        isVerified: (topic) => mirror.isVerified(topic),
         onMissing: (topic) => mirror.announce(topic),
         onIncomplete: (why) => (this.#waitingFor = why),
         isStopped: () => this.#isStopped,
@@ -116,6 +117,13 @@ class CopyingLink implements RunningLink {
     // The mirror closes the source, which ends all requests to it.
     this.#parts?.mirror.stop();
     await this.#parts?.copyingGroups.stop();
+  }
+
+  /** A link whose login is rejected counts as `away`, because it tries again by itself. */
+  get #status(): typeof NOT_OPEN {
+    const status = this.#parts?.mirror.getSnapshot() ?? NOT_OPEN;
+    const isRejected = status.state === 'refused' && !status.reason?.startsWith('OtherCluster');
+    return isRejected ? { ...status, state: 'away' } : status;
   }
 
   /** Null if the link has patterns, and must ask for all topics. */

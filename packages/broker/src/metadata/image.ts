@@ -258,7 +258,7 @@ export class MetadataImage {
     }
     const { topicId, mirrorOf } = decodeNode<TopicNode>(value);
     const isKnown = known?.topicId === topicId;
-    if (isKnown && (known.mirrorOf === undefined) === (mirrorOf === undefined)) return;
+    if (isKnown && JSON.stringify(known.mirrorOf) === JSON.stringify(mirrorOf)) return;
     this.#put({
       name,
       topicId,

@@ -53,6 +53,12 @@ export interface TopicNode {
 export interface MirrorOrigin {
   readonly clusterId: string;
   readonly topicId: Uuid;
+  /** The settings that the mirror last got from the source and from its window (mirror/inheritance.ts). */
+  readonly inherited?: ConfigNode;
+  /** Whether the mirror is known to have missed no tombstone (mirror/completeness.ts). */
+  readonly isComplete?: boolean;
+  /** A client has deleted the first records of the mirror, so they are not copied again. */
+  readonly isTrimmed?: boolean;
 }
 
 /** A link copies topics from or to another cluster (links/link-manager.ts). */

@@ -3,22 +3,29 @@
  * class that followers use for replication. Batches are appended unchanged, with the offsets and leader epochs of the
  * source.
  */
-import type { Clock, Logger } from '@odradek/ports';
 import { nodeId, offset, type LeaderEpoch } from '@odradek/protocol';
 import {
   LeaderFetcher,
   type FetcherConfig,
+  type MirrorCleaning,
   type PartitionAssignment,
   type PartitionReplica,
   type ReplicaKey,
   type Truncation,
 } from '@odradek/replication';
 import type { NewEpoch } from '../controller/controller.ts';
-import type { MirrorFeed, ReplicaManager } from '../replica-manager.ts';
+import type { MirrorFeed } from '../replica-manager.ts';
+import type { BrokerServices } from '../services.ts';
+import { Admission, type Copy } from './admission.ts';
+import { FetchSize } from './fetch-size.ts';
 import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.ts';
+import { Restarts } from './restarts.ts';
 import { windowOf, type TopicSelection } from './selection.ts';
-import { linkToSource } from './source-link.ts';
+import type { RestartCause } from './snapshot.ts';
+import { SourceLink } from './source-link.ts';
 import { SourceMetadata, logIdOf } from './source-metadata.ts';
+import type { SourceTime } from './source-time.ts';
+import { ageLimitOf } from './verification.ts';
 
 /**
  * The replica id of clients. A mirror's fetcher identifies itself as a client, not as a replica, so it receives only
@@ -27,7 +34,7 @@ import { SourceMetadata, logIdOf } from './source-metadata.ts';
 const CLIENT = nodeId(-1);
 /**
  * The limits of one fetch request. A fetcher sends one request at a time to its source broker, and pauses while a log
- * has many unwritten records.
+ * has many unwritten records. On a slow link it requests less (fetch-size.ts).
  */
 const FETCHING: FetcherConfig = {
   maxWaitMs: 500,
@@ -38,14 +45,15 @@ const FETCHING: FetcherConfig = {
 };
 
 export interface FeedingOptions {
+  readonly services: BrokerServices;
   readonly source: MirrorSource;
-  readonly replicas: Pick<ReplicaManager, 'diverged'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly time: SourceTime;
+  /** See `MirrorOptions.copiesProducerSettings`. */
+  readonly isStandby: boolean;
   readonly selection: () => TopicSelection;
   readonly beginEpochs: (epochs: readonly NewEpoch[]) => Promise<void>;
-  /** Called when the metadata of the source may be outdated. */
-  readonly onOutdated: (error?: unknown) => void;
+  /** Called when the source must be checked: its metadata may be outdated, or a mirror must start again. */
+  readonly onOutdated: () => void;
   readonly onTruncated: (truncated: TruncatedMirror) => void;
   readonly onProgress: () => void;
 }
@@ -64,7 +72,19 @@ interface MirrorPartition {
   readonly replica: PartitionReplica;
   readonly assignment: PartitionAssignment;
   /** Undefined while the partition is not fetched. */
-  fetching: { readonly fetcher: LeaderFetcher; readonly keyAtSource: ReplicaKey } | undefined;
+  fetching: Copy | undefined;
+}
+
+/** The fetcher for one leader of the source. */
+interface Leader {
+  readonly fetcher: LeaderFetcher;
+  readonly copies: Set<Copy>;
+}
+
+export interface FetchFailure {
+  readonly error: unknown;
+  /** The wall time of the first failure in a row. */
+  readonly sinceMs: number;
 }
 
 /** A truncation that waits for a new leader epoch. */
@@ -75,12 +95,18 @@ interface PendingTruncation {
 }
 
 export class Feeding implements MirrorFeed {
+  readonly restarts: Restarts;
   readonly #options: FeedingOptions;
   readonly #metadata = new SourceMetadata();
   /** By topic and partition. */
   readonly #partitions = new Map<string, MirrorPartition>();
   /** By the id of the leader at the source. */
-  readonly #fetchers = new Map<number, LeaderFetcher>();
+  readonly #leaders = new Map<number, Leader>();
+  /** The leaders whose last fetch has failed. */
+  readonly #failures = new Map<number, FetchFailure>();
+  readonly #size = new FetchSize();
+  readonly #admission: Admission;
+  readonly #cleaning: MirrorCleaning;
   /** By log id. */
   readonly #truncations = new Map<string, PendingTruncation>();
   /** For mirrors with a time window, by log id: whether the offset of the first record in the window is known. */
@@ -88,7 +114,32 @@ export class Feeding implements MirrorFeed {
   #isOn = false;
 
   constructor(options: FeedingOptions) {
+    const { services, time, isStandby } = options;
     this.#options = options;
+    this.restarts = new Restarts(services.clock);
+    this.#admission = new Admission({
+      ...options,
+      metadata: this.#metadata,
+      responseBytes: () => this.#size.bytes,
+      copyOf: (key) => this.#find(key)?.fetching,
+      onTruncation: (key, truncation) =>
+        this.#diverged(key, this.#find(key)!.assignment.leaderEpoch, truncation),
+      onRestart: (key, cause) => this.restart(key, cause),
+    });
+    this.#cleaning = {
+      nowMs: () => (isStandby ? services.clock.wallTimeMs() : time.nowMs),
+      keepsTombstones: !isStandby,
+    };
+  }
+
+  /** Topics whose records the source refuses, and the reasons. */
+  get denied(): ReadonlyMap<string, string> {
+    return this.#admission.denied;
+  }
+
+  /** Undefined if the last fetch from each leader has succeeded. */
+  get failure(): FetchFailure | undefined {
+    return [...this.#failures].find(([leader]) => !this.#isOn || this.#leaders.has(leader))?.[1];
   }
 
   startFetching(key: ReplicaKey, replica: PartitionReplica, assignment: PartitionAssignment): void {
@@ -97,6 +148,7 @@ export class Feeding implements MirrorFeed {
     // A client may request the latest offset before the first fetch response.
     const highWatermark = this.#metadata.highWatermarkOf(key);
     if (highWatermark !== undefined) replica.sourceEnd.update(highWatermark);
+    replica.cleaning = { ...this.#cleaning, onBloated: () => this.#bloated(key) };
     this.#partitions.set(idOf(key), partition);
     // The state machine of the replica calls this method during a transition and cannot process events yet.
     void Promise.resolve().then(() => this.#fetch(partition));
@@ -131,7 +183,10 @@ export class Feeding implements MirrorFeed {
    * new leader epoch in this cluster, and copying pauses. Returns these leader epochs.
    */
   update(cluster: SourceCluster): readonly NewEpoch[] {
+    const { topics } = this.#options.services.image;
     this.#metadata.update(cluster);
+    this.#admission.completeness.prune();
+    this.restarts.prune((topic) => !topics.has(topic) || this.lagOf(topic) === 0);
     const epochs: NewEpoch[] = [];
     for (const { key, assignment } of this.#partitions.values()) {
       const { topic, partition } = key;
@@ -150,9 +205,9 @@ export class Feeding implements MirrorFeed {
     const { source } = this.#options;
     await Promise.all(
       partitions.map(async (_, partition) =>
-        this.#metadata.setHighWatermark(
+        this.#metadata.setOffsets(
           { topicId, partition },
-          await source.offsetAt(name, partition, 'latest'),
+          { highWatermark: await source.offsetAt(name, partition, 'latest') },
         ),
       ),
     );
@@ -165,26 +220,49 @@ export class Feeding implements MirrorFeed {
       if (!this.#isFetchedFromLeader(partition)) this.#fetch(partition);
   }
 
+  /** Sends no more requests. A response that is on its way is still appended. */
+  pause(): void {
+    this.#isOn = false;
+  }
+
   stop(): void {
     this.#isOn = false;
-    for (const fetcher of this.#fetchers.values()) fetcher.stop();
-    this.#fetchers.clear();
-    for (const partition of this.#partitions.values()) partition.fetching = undefined;
+    for (const partition of this.#partitions.values()) this.#stopFetching(partition);
+  }
+
+  /** Verifies the partitions of a topic again, because its settings have changed. */
+  verifyAgain(topic: string): void {
+    for (const { key, fetching } of this.#partitions.values())
+      if (key.topic === topic && fetching !== undefined) fetching.verifiedIn = undefined;
+  }
+
+  /** Stops copying a mirror until it is deleted and created again. Clients can read it meanwhile. */
+  restart({ topic, topicId, partition }: ReplicaKey, kind: RestartCause): void {
+    if (this.restarts.has(topic, topicId)) return;
+    const heldUpTo = this.#options.services.replicas.get(topic, partition)?.log?.logEndOffset ?? 0;
+    this.restarts.add(topicId, { kind, topic, partition, heldUpTo, goesOnAt: 0 });
+    for (const each of this.#partitions.values())
+      if (each.key.topicId === topicId) this.#stopFetching(each);
+    this.#options.onOutdated();
   }
 
   /**
-   * The number of offsets that are committed at the source and not readable here; undefined while a high watermark of
-   * the source is unknown.
+   * The number of offsets that are committed at the source and not readable here. Undefined until all partitions are
+   * verified, and in place of 0 while a deletion may have been missed.
    */
   lagOf(topic: string): number | undefined {
-    let lag: number | undefined;
-    for (const { key, replica } of this.#partitions.values()) {
-      if (key.topic !== topic) continue;
-      const end = this.#metadata.highWatermarkOf(key);
-      if (end === undefined) return undefined;
-      lag = (lag ?? 0) + Math.max(0, end - (replica.log?.highWatermark ?? 0));
+    const { partitions = [] } = this.#options.services.image.topics.get(topic) ?? {};
+    let lag = 0;
+    let isInDoubt = false;
+    for (const partition of partitions.keys()) {
+      const copy = this.#partitions.get(idOf({ topic, partition }))?.fetching;
+      const end =
+        copy?.verifiedIn === undefined ? undefined : this.#metadata.highWatermarkOf(copy.key);
+      if (copy === undefined || end === undefined) return undefined;
+      lag += Math.max(0, end - (copy.replica.log?.highWatermark ?? 0));
+      isInDoubt ||= this.#admission.completeness.isInDoubt(copy.key);
     }
-    return lag;
+    return lag === 0 && isInDoubt ? undefined : lag;
   }
 
   /** Leader epochs that truncations still wait for. */
@@ -206,83 +284,127 @@ export class Feeding implements MirrorFeed {
     if (pending !== undefined) {
       if (assignment.leaderEpoch <= pending.foundInEpoch) return;
       this.#truncations.delete(logIdOf(key));
-      this.#options.replicas.diverged(key, assignment.leaderEpoch, pending.truncation);
+      this.#options.services.replicas.diverged(key, assignment.leaderEpoch, pending.truncation);
       this.release();
       return;
     }
     this.#stopFetching(partition);
     const selection = this.#options.selection();
-    if (!selection.isWanted(key.topic)) return;
+    if (!selection.isWanted(key.topic) || this.restarts.has(key.topic, key.topicId)) return;
     const source = this.#metadata.partition(key.topic, key.partition);
     if (!this.#isOn || source === undefined || source.leader < 0) return;
+    const keyAtSource = this.#metadata.keyAtSource(key);
+    const { mirrorOf } = this.#options.services.image.topics.get(key.topic) ?? {};
+    // The source has a new topic with this name, and the mirror is not replaced yet.
+    if (mirrorOf?.topicId !== keyAtSource.topicId) return;
     // The controller is about to start a new leader epoch.
     if (assignment.leaderEpoch < source.leaderEpoch) return;
-    const windowMs = windowOf(selection, key.topic);
-    if (windowMs !== undefined && replica.log?.logEndOffset === 0) {
+    const { log } = replica;
+    const windowMs =
+      log && windowOf(selection, key.topic) !== undefined ? ageLimitOf(log) : undefined;
+    if (windowMs !== undefined && log?.logEndOffset === 0) {
       const start = this.#windowStarts.get(logIdOf(key));
       if (start === undefined) void this.#findWindowStart(key, windowMs);
       if (start !== 'known') return;
     }
-    const fetching = {
-      fetcher: this.#fetcherOf(source.leader),
-      keyAtSource: this.#metadata.keyAtSource(key),
-    };
-    partition.fetching = fetching;
-    fetching.fetcher.add(fetching.keyAtSource, replica, assignment.leaderEpoch);
+    const { leader } = source;
+    const copy: Copy = { key, keyAtSource, leader, replica, verifiedIn: undefined, isOver: false };
+    const { fetcher, copies } = this.#leaders.get(leader) ?? this.#addLeader(leader);
+    partition.fetching = copy;
+    copies.add(copy);
+    fetcher.add(keyAtSource, replica, assignment.leaderEpoch);
+  }
+
+  #find(key: ReplicaKey): MirrorPartition | undefined {
+    const partition = this.#partitions.get(idOf(key));
+    return partition?.key.topicId === key.topicId ? partition : undefined;
   }
 
   #isFetchedFromLeader({ fetching, key }: MirrorPartition): boolean {
     return (
-      fetching?.fetcher.leader === this.#metadata.partition(key.topic, key.partition)?.leader &&
+      fetching?.leader === this.#metadata.partition(key.topic, key.partition)?.leader &&
       fetching?.keyAtSource.topicId === this.#metadata.keyAtSource(key).topicId
     );
   }
 
   #stopFetching(partition: MirrorPartition): void {
-    const { fetching } = partition;
-    if (fetching === undefined) return;
+    const copy = partition.fetching;
+    if (copy === undefined) return;
     partition.fetching = undefined;
-    const { fetcher, keyAtSource } = fetching;
-    fetcher.remove(keyAtSource);
-    if (fetcher.size > 0) return;
+    copy.isOver = true;
+    const { fetcher, copies } = this.#leaders.get(copy.leader)!;
+    copies.delete(copy);
+    fetcher.remove(copy.keyAtSource);
+    if (copies.size > 0) return;
     fetcher.stop();
-    this.#fetchers.delete(fetcher.leader);
+    this.#leaders.delete(copy.leader);
+  }
+
+  /** Only a mirror that is being copied can be replaced at once. */
+  #bloated(key: ReplicaKey): void {
+    if (this.#find(key)?.fetching?.verifiedIn !== undefined) this.restart(key, 'tombstonesExpired');
   }
 
   /** Moves the start of an empty log to the first record of the window. */
   async #findWindowStart(key: ReplicaKey, windowMs: number): Promise<void> {
-    const { source, clock, replicas, onOutdated } = this.#options;
+    const { services, source, time, onOutdated } = this.#options;
     this.#windowStarts.set(logIdOf(key), 'requested');
     try {
-      const sinceMs = Math.max(0, clock.wallTimeMs() - windowMs);
+      const sinceMs = Math.max(0, (await time.ask()) - windowMs);
       const startOffset = offset(await source.offsetAt(key.topic, key.partition, sinceMs));
+      const partition = this.#find(key);
+      if (partition === undefined) return void this.#windowStarts.delete(logIdOf(key));
       this.#windowStarts.set(logIdOf(key), 'known');
-      const partition = this.#partitions.get(idOf(key));
-      if (partition?.key.topicId !== key.topicId) return;
+      const { leaderEpoch } = partition.assignment;
       if (startOffset === 0) this.#fetch(partition);
-      else replicas.diverged(key, partition.assignment.leaderEpoch, { kind: 'reset', startOffset });
-    } catch (error) {
+      else services.replicas.diverged(key, leaderEpoch, { kind: 'reset', startOffset });
+    } catch {
       this.#windowStarts.delete(logIdOf(key));
-      onOutdated(error);
+      onOutdated();
     }
   }
 
-  #fetcherOf(leader: number): LeaderFetcher {
-    const existing = this.#fetchers.get(leader);
-    if (existing !== undefined) return existing;
-    const { clock, logger } = this.#options;
+  #addLeader(leader: number): Leader {
+    const { services, source, onOutdated, onProgress } = this.#options;
+    const { clock } = services;
+    const copies = new Set<Copy>();
+    const link = new SourceLink(leader, {
+      source,
+      metadata: this.#metadata,
+      admission: this.#admission,
+      size: this.#size,
+      clock,
+      copies: () => [...copies],
+      mayFetch: () => {
+        if (!this.#isOn) for (const { key } of [...copies]) this.#stopFetching(this.#find(key)!);
+        return this.#isOn;
+      },
+      onProgress,
+      onAnswered: () => {
+        this.#failures.delete(leader);
+        onProgress();
+      },
+      onFailed: (error) => {
+        if (copies.size === 0) return;
+        const sinceMs = this.#failures.get(leader)?.sinceMs ?? clock.wallTimeMs();
+        this.#failures.set(leader, { error, sinceMs });
+        onOutdated();
+        onProgress();
+      },
+    });
     const fetcher = new LeaderFetcher({
       nodeId: CLIENT,
       leader: nodeId(leader),
       brokerEpoch: () => -1,
-      link: linkToSource(leader, { ...this.#options, metadata: this.#metadata }),
+      link,
       clock,
-      logger,
+      logger: services.logger.child({ part: 'mirror' }),
       config: () => FETCHING,
+      mayAbandonPoll: () => link.isWaiting,
       onDiverged: (key, epoch, truncation) => this.#diverged(key, epoch, truncation),
     });
-    this.#fetchers.set(leader, fetcher);
-    return fetcher;
+    this.#leaders.set(leader, { fetcher, copies });
+    return { fetcher, copies };
   }
 
   /**
@@ -293,11 +415,11 @@ export class Feeding implements MirrorFeed {
     const diverged = this.#partitions.get(idOf(key));
     const log = diverged?.replica.log;
     if (diverged?.assignment.leaderEpoch !== epoch || log === undefined) return;
-    const { replicas, beginEpochs, onTruncated, onOutdated } = this.#options;
+    const { services, beginEpochs, onTruncated, onOutdated } = this.#options;
     const { topic, partition } = key;
-    if (log.logStartOffset === log.logEndOffset) {
-      // No client has read records of an empty log, so no new leader epoch is needed.
-      replicas.diverged(diverged.key, epoch, truncation);
+    if (truncation.kind === 'reset' && log.logStartOffset === log.logEndOffset) {
+      // No record disappears, so no new leader epoch is needed.
+      services.replicas.diverged(diverged.key, epoch, truncation);
       return;
     }
     this.#stopFetching(diverged);
@@ -313,4 +435,4 @@ export class Feeding implements MirrorFeed {
   }
 }
 
-const idOf = ({ topic, partition }: ReplicaKey): string => `${topic}-${partition}`;
+const idOf = ({ topic, partition }: Omit<ReplicaKey, 'topicId'>): string => `${topic}-${partition}`;

@@ -26,13 +26,28 @@ export interface SourcePartition {
 export interface SourceCluster {
   readonly clusterId: string;
   readonly topics: readonly SourceTopic[];
+  /** Topics that were requested by name, and that the source does not show to this client. */
+  readonly refused?: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** All methods reject when there is no response. */
+export interface SourceFetch extends FetchResponse {
+  /**
+   * Two responses of a leader have the same value only if the leader has not been restarted between them. Without it, a
+   * mirror notices a restart only by a request that fails.
+   */
+  readonly continuity?: string;
+}
+
+/** All methods reject when there is no response. If the login fails, the error has the name `AuthenticationFailed`. */
 export interface MirrorSource {
   /** `null` requests all topics. Topics that do not exist are left out of the result. */
   describe(topics: readonly string[] | null): Promise<SourceCluster>;
-  fetch(leader: number, request: Parameters<LeaderLink['fetch']>[0]): Promise<FetchResponse>;
+  /** Calls `onConnecting` if the request needs a new connection. */
+  fetch(
+    leader: number,
+    request: Parameters<LeaderLink['fetch']>[0],
+    onConnecting?: () => void,
+  ): Promise<SourceFetch>;
   offsetsForLeaderEpoch(
     leader: number,
     request: Parameters<LeaderLink['offsetsForLeaderEpoch']>[0],
@@ -42,7 +57,9 @@ export interface MirrorSource {
    * record is late enough, the result is the end of the log.
    */
   offsetAt(topic: string, partition: number, at: number | 'earliest' | 'latest'): Promise<number>;
-  /** The effective configuration of the topic. */
-  topicConfig(topic: string): Promise<ReadonlyMap<string, string>>;
+  /** The effective values of these settings of the topic. Empty if the source does not show them to this client. */
+  topicConfig(topic: string, keys: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  /** The time on the source's clock. Undefined if the source does not tell it. */
+  wallTimeMs?(): Promise<number | undefined>;
   close(): void;
 }

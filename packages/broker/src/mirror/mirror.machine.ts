@@ -51,6 +51,8 @@ export const mirrorMachine = setup({
     noteFailure: (_, _params: { error: unknown }) => {},
     /** Effect: fetches each partition from its current leader. */
     startFetching: unprovided('startFetching') as () => void,
+    /** Effect: the fetchers stop after the responses that are on their way. */
+    pauseFetching: unprovided('pauseFetching') as () => void,
     /** Effect: stops all fetchers. */
     stopFetching: unprovided('stopFetching') as () => void,
   },
@@ -80,8 +82,9 @@ export const mirrorMachine = setup({
       },
     },
     /**
-     * The actor creates mirrors for new topics of the source, adds missing partitions, and replaces mirrors whose topic
-     * was deleted and created again. If a topic is deleted from the source, its mirror is kept. The actor also enters
+     * The actor creates mirrors for new topics of the source, adds missing partitions, and updates their settings. It
+     * replaces a mirror whose topic was deleted and created again, or whose records differ from the source's.
+     * If a topic is deleted from the source, its mirror is kept. The actor also enters
      * this state when the source has turned out to be a different cluster and the host has accepted it (see `refused`).
      * In that case, a mirror from the old cluster is deleted if the new cluster has no topic with the same name.
      */
@@ -118,12 +121,12 @@ export const mirrorMachine = setup({
       on: { 'topic.announced': 'checkingSource', 'selection.changed': 'checkingSource' },
     },
     /**
-     * The source is unreachable, or the mirrors could not be updated to match its topics. The actor stops the fetchers
-     * and retries after an exponential backoff, or as soon as the host reports that the network is back. Clients can
-     * still read the existing mirrors.
+     * The source is unreachable or rejects the login, or the mirrors could not be updated to match its topics. The
+     * fetchers send no more requests. The actor retries after an exponential backoff, or as soon as the host reports
+     * that the network is back. Clients can still read the existing mirrors.
      */
     away: {
-      entry: 'stopFetching',
+      entry: 'pauseFetching',
       after: { awayBackoff: 'checkingSource' },
       on: {
         'source.reachable': 'checkingSource',

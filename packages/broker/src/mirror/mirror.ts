@@ -13,18 +13,24 @@ import type { BrokerPlugin } from '../broker.ts';
 import type { BrokerServices } from '../services.ts';
 import { otherCluster } from './alignment.ts';
 import { Feeding, type TruncatedMirror } from './feeding.ts';
+import { Inheritance } from './inheritance.ts';
 import { mirrorMachine, type MirrorEvent } from './mirror.machine.ts';
 import type { MirrorSource, SourceCluster } from './mirror-source.ts';
-import type { TopicSelection } from './selection.ts';
+import { windowOf, type TopicSelection } from './selection.ts';
 import type { MirrorNotice, MirrorSnapshot, MirroredTopic } from './snapshot.ts';
+import { SourceTime } from './source-time.ts';
 import { TopicAligner, reasonOf, type AlignedTopics } from './topic-aligner.ts';
+import { topicStates } from './topic-states.ts';
 
 export interface MirrorOptions extends TopicSelection {
   readonly services: BrokerServices;
   readonly source: MirrorSource;
   /** By default a mirror replaces an ordinary topic of its name that never had a record. */
   readonly keepsUnusedTopics?: boolean;
-  /** Whether mirrors also get the settings for producers, because clients will write to them later. */
+  /**
+   * Whether the mirrors are standbys, to which clients will write later. A standby also gets the source's settings for
+   * producers and for retention, and is cleaned like an ordinary topic.
+   */
   readonly copiesProducerSettings?: boolean;
   /** Called when clients can read a new mirror. */
   readonly onCreated?: ((topic: string) => void) | undefined;
@@ -44,10 +50,14 @@ const ANNOUNCED_CHECKS_MAX = 10;
 const AWAY_BACKOFF_MS = 250;
 const AWAY_BACKOFF_MS_MAX = 15_000;
 const NOTICES_MAX = 20;
+const LOGIN_ERROR = 'AuthenticationFailed';
+
+type MirrorStatus = Omit<MirrorSnapshot, 'topics' | 'notices'>;
 
 /**
  * Copies records and also repeats other changes of a topic in the source: a truncation after an unclean election, a new
- * log start offset, and new partitions.
+ * log start offset, new partitions and new settings. A mirror whose records differ from those of the source is deleted
+ * and copied again (admission.ts).
  *
  * If the source deletes the topic, the mirror is kept and no longer updated. If the cluster id of the source changes,
  * copying stops. Then a call of `acceptCluster` allows the topics of the new cluster to replace the mirrors.
@@ -56,6 +66,7 @@ export class Mirror implements BrokerPlugin {
   readonly #options: MirrorOptions;
   readonly #feeding: Feeding;
   readonly #aligner: TopicAligner;
+  readonly #inheritance: Inheritance;
   readonly #actor: ActorRefFrom<typeof mirrorMachine>;
   readonly #listeners = new Set<() => void>();
   readonly #notices: MirrorNotice[] = [];
@@ -70,7 +81,9 @@ export class Mirror implements BrokerPlugin {
   #aligned: AlignedTopics = { problems: new Map(), missing: [] };
   #source: SourceCluster | undefined;
   #failures = 0;
-  #failure: string | undefined;
+  #failure: unknown;
+  /** A fetcher has asked for a check since the last one began. */
+  #isOutdated = false;
   #awaySinceMs: number | undefined;
   /** The cluster id of existing mirrors, if it is not that of the source. */
   #otherClusterId: string | undefined;
@@ -78,31 +91,37 @@ export class Mirror implements BrokerPlugin {
   constructor(options: MirrorOptions) {
     this.#options = options;
     this.#selection = options;
-    const { services, source } = options;
-    const selection = (): TopicSelection => this.#selection;
-    const { clock, logger, replicas } = services;
+    const { services, source, copiesProducerSettings: isStandby = false } = options;
+    const { clock } = services;
+    const time = new SourceTime(source, clock);
     this.#feeding = new Feeding({
+      services,
       source,
-      replicas,
-      clock,
-      logger: logger.child({ part: 'mirror' }),
-      selection,
+      time,
+      isStandby,
+      selection: () => this.#selection,
       beginEpochs: (epochs) => this.#aligner.beginEpochs(epochs),
-      onOutdated: (error) => {
-        if (error !== undefined) this.#failure = reasonOf(error);
+      onOutdated: () => {
+        this.#isOutdated = true;
         this.#send({ type: 'metadata.outdated' });
       },
       onTruncated: (truncated) => this.#noteTruncation(truncated),
       onProgress: () => this.#changed(),
     });
-    this.#aligner = new TopicAligner({
+    this.#inheritance = new Inheritance({
       services,
       source,
+      isStandby,
+      windowOf: (topic) => windowOf(this.#selection, topic),
+      onChanged: (topic) => this.#feeding.verifyAgain(topic),
+    });
+    this.#aligner = new TopicAligner({
+      services,
       feeding: this.#feeding,
-      selection: () => this.#checkedSelection!,
-      keepsUnusedTopics: options.keepsUnusedTopics,
-      copiesProducerSettings: options.copiesProducerSettings,
-      onRecreated: (topic) => this.#note({ kind: 'topicRecreated', topic }),
+      inheritance: this.#inheritance,
+      time,
+      keepsUnusedTopics: options.keepsUnusedTopics ?? false,
+      onReplaced: (notice) => this.#note(notice),
       onCreated: (topic) => options.onCreated?.(topic),
     });
     this.#actor = createActor(this.#machine(), { clock });
@@ -111,9 +130,9 @@ export class Mirror implements BrokerPlugin {
   }
 
   /** Replaces the selection. Topics that are no longer selected are no longer fetched, and keep their records. */
-  select({ topics, isWanted, windowMs }: TopicSelection): void {
+  select({ topics, names, isWanted, windowMs }: TopicSelection): void {
     if (this.#isStopped) return;
-    this.#selection = { topics, isWanted, windowMs };
+    this.#selection = { topics, names, isWanted, windowMs };
     this.#feeding.release();
     this.#removeFeed = this.#feed();
     this.#send({ type: 'selection.changed' });
@@ -126,26 +145,29 @@ export class Mirror implements BrokerPlugin {
   }
 
   getSnapshot(): MirrorSnapshot {
-    const state = this.#state();
-    const isAway = state === 'away';
-    return {
-      state,
-      ...(isAway && { awaySinceMs: this.#awaySinceMs }),
-      ...(isAway && this.#failure !== undefined && { reason: this.#failure }),
-      ...(state === 'refused' && {
-        reason: `OtherCluster: the server is cluster ${this.#source?.clusterId}, but the mirrors here belong to cluster ${this.#otherClusterId}`,
-      }),
-      topics: this.#topics(),
-      notices: [...this.#notices],
-    };
+    const status = this.#status();
+    return { ...status, topics: this.#topics(status), notices: [...this.#notices] };
   }
 
-  #state(): MirrorSnapshot['state'] {
+  #status(): MirrorStatus {
     const { value } = this.#actor.getSnapshot();
-    if (value === 'refused' || value === 'full') return value;
+    if (value === 'full') return { state: 'full' };
+    if (value === 'refused')
+      return {
+        state: 'refused',
+        reason: `OtherCluster: the server is cluster ${this.#source?.clusterId}, but the mirrors here belong to cluster ${this.#otherClusterId}`,
+      };
     // The state machine leaves its state `away` for each new attempt.
-    if (this.#awaySinceMs !== undefined) return 'away';
-    return this.#source === undefined ? 'connecting' : 'following';
+    const failure =
+      this.#awaySinceMs === undefined
+        ? this.#feeding.failure
+        : { error: this.#failure, sinceMs: this.#awaySinceMs };
+    if (failure === undefined)
+      return { state: this.#source === undefined ? 'connecting' : 'following' };
+    const { error, sinceMs } = failure;
+    return error instanceof Error && error.name === LOGIN_ERROR
+      ? { state: 'refused', reason: `${LOGIN_ERROR}: ${error.message}` }
+      : { state: 'away', awaySinceMs: sinceMs, reason: reasonOf(error) };
   }
 
   /** The listener runs after every response of the source, so do not call `getSnapshot` each time. */
@@ -159,6 +181,11 @@ export class Mirror implements BrokerPlugin {
     if (!this.#selection.isWanted(topic)) return;
     this.#announced.set(topic, ANNOUNCED_CHECKS_MAX);
     this.#send({ type: 'topic.announced' });
+  }
+
+  /** Whether the mirror of a topic is known to continue the log of the source. */
+  isVerified(topic: string): boolean {
+    return this.#feeding.lagOf(topic) !== undefined;
   }
 
   /** Call this when the host reports that the network is back. */
@@ -200,6 +227,7 @@ export class Mirror implements BrokerPlugin {
       actions: {
         noteFailure: (_, { error }) => this.#noteFailure(error),
         startFetching: () => this.#startFetching(),
+        pauseFetching: () => this.#feeding.pause(),
         stopFetching: () => this.#feeding.stop(),
       },
       actors: {
@@ -212,7 +240,9 @@ export class Mirror implements BrokerPlugin {
   #refreshMs(): number {
     if (this.#alignedSelection !== this.#selection) return 0;
     if (this.#announced.size > 0) return ANNOUNCED_REFRESH_MS;
-    return this.#isTopicMissing() ? AWAITED_REFRESH_MS : REFRESH_MS;
+    return this.#isOutdated || this.#aligner.hasSuspicion || this.#isTopicMissing()
+      ? AWAITED_REFRESH_MS
+      : REFRESH_MS;
   }
 
   /** Whether the source does not have one of the requested topics yet. */
@@ -220,15 +250,17 @@ export class Mirror implements BrokerPlugin {
     const { topics } = this.#selection;
     const { services } = this.#options;
     const exists = (it: string): boolean =>
-      services.image.topics.has(it) && !this.#aligned.missing.includes(it);
+      this.#source?.refused?.some(({ name }) => name === it) === true ||
+      (services.image.topics.has(it) && !this.#aligned.missing.includes(it));
     return topics?.every(exists) === false;
   }
 
   async #checkSource(): Promise<void> {
-    const { services, source } = this.#options;
+    const { services } = this.#options;
     const selection = this.#selection;
-    const { topics, isWanted } = selection;
-    const cluster = await source.describe(topics);
+    const { isWanted } = selection;
+    this.#isOutdated = false;
+    const cluster = await this.#describe(selection);
     this.#checkedSelection = selection;
     this.#source = cluster;
     this.#otherClusterId = otherCluster(cluster, services.image, isWanted);
@@ -241,8 +273,25 @@ export class Mirror implements BrokerPlugin {
     this.#changed();
   }
 
+  async #describe({ topics, names = [], isWanted }: TopicSelection): Promise<SourceCluster> {
+    const { services, source } = this.#options;
+    const cluster = await source.describe(topics);
+    if (topics !== null) return cluster;
+    // The list of all topics does not show whether an absent topic is missing or hidden from this client.
+    const absent = new Set([
+      ...names,
+      ...this.#announced.keys(),
+      ...(this.#source?.refused ?? []).map(({ name }) => name),
+      ...[...services.image.topics.values()].flatMap((it) => (it.mirrorOf ? it.name : [])),
+    ]);
+    for (const { name } of cluster.topics) absent.delete(name);
+    const asked = [...absent].filter(isWanted);
+    if (asked.length === 0) return cluster;
+    return { ...cluster, refused: (await source.describe(asked)).refused ?? [] };
+  }
+
   async #align(): Promise<void> {
-    await this.#aligner.align(this.#source!, (topics) => {
+    await this.#aligner.align(this.#source!, this.#checkedSelection!.isWanted, (topics) => {
       this.#aligned = topics;
       this.#alignedSelection = this.#checkedSelection;
     });
@@ -260,33 +309,29 @@ export class Mirror implements BrokerPlugin {
     this.#changed();
   }
 
-  #topics(): readonly MirroredTopic[] {
-    const { services } = this.#options;
-    const { isWanted } = this.#selection;
-    const { problems, missing } = this.#aligned;
-    const topics = new Map<string, MirroredTopic>();
-    for (const { name, mirrorOf } of services.image.topics.values()) {
-      if (mirrorOf === undefined || !isWanted(name)) continue;
-      const lag = this.#feeding.lagOf(name);
-      const state = missing.includes(name) ? 'missing' : 'mirrored';
-      topics.set(name, { topic: name, state, ...(lag !== undefined && { lag }) });
-    }
-    for (const [topic, reason] of problems)
-      if (isWanted(topic)) topics.set(topic, { topic, state: 'refused', reason });
-    // While the source is being asked for a topic, it is not known whether the topic is missing.
-    const isAnswered = (topic: string): boolean =>
-      this.#state() !== 'following' || this.#alignedSelection?.isWanted(topic) === true;
-    for (const topic of this.#selection.topics ?? [])
-      if (!topics.has(topic) && isAnswered(topic)) topics.set(topic, { topic, state: 'missing' });
-    return [...topics.values()].sort((a, b) => (a.topic < b.topic ? -1 : 1));
+  #topics({ state, reason }: MirrorStatus): readonly MirroredTopic[] {
+    const aligned = this.#alignedSelection;
+    const isCurrent = (topic: string): boolean =>
+      aligned?.isWanted(topic) === true &&
+      windowOf(aligned, topic) === windowOf(this.#selection, topic);
+    return topicStates({
+      ...this.#aligned,
+      image: this.#options.services.image,
+      selection: this.#selection,
+      denied: this.#feeding.denied,
+      loginFailure: reason?.startsWith(LOGIN_ERROR) === true ? reason : undefined,
+      lagOf: (topic) => (isCurrent(topic) ? this.#feeding.lagOf(topic) : undefined),
+      isAwaited: (topic) => state === 'following' && !isCurrent(topic),
+    });
   }
 
   #noteFailure(error: unknown): void {
     const { clock, logger } = this.#options.services;
     this.#failures += 1;
-    this.#failure = reasonOf(error);
+    this.#failure = error;
+    this.#inheritance.forget();
     if (this.#awaySinceMs === undefined)
-      logger.info('the source of the mirrors is unreachable', { reason: this.#failure });
+      logger.info('the source of the mirrors is unreachable', { reason: reasonOf(error) });
     this.#awaySinceMs ??= clock.wallTimeMs();
     this.#changed();
   }

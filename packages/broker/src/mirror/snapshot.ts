@@ -6,8 +6,9 @@ export interface MirrorSnapshot {
   /**
    * - `connecting`: the source has not answered yet.
    * - `following`: the source has answered, and the broker copies its records.
-   * - `away`: the source is unreachable.
-   * - `refused`: the stored copies were made from one cluster, but the source is now a different cluster.
+   * - `away`: the source is unreachable, or the requests for records fail.
+   * - `refused`: the source rejects the login (`reason` begins with "AuthenticationFailed"), or the stored copies were
+   *   made from one cluster, but the source is now a different cluster (`reason` begins with "OtherCluster").
    * - `full`: copying is paused, because the storage that holds the copies is nearly full.
    */
   readonly state: 'connecting' | 'following' | 'away' | 'refused' | 'full';
@@ -23,30 +24,44 @@ export interface MirrorSnapshot {
 /** The status of one topic that a broker copies from another cluster, the source. */
 export interface MirroredTopic {
   readonly topic: string;
-  /** `missing`: the source cluster does not have the topic. If it was copied earlier, the copy can still be read. */
+  /**
+   * `missing`: the source cluster does not have the topic. `refused`: the topic cannot be copied, for example because
+   * the user may not read it. In both cases, a copy that was made earlier can still be read.
+   */
   readonly state: 'mirrored' | 'missing' | 'refused';
   /**
    * How many offsets the copy is behind the source. This is the difference between their high watermarks, summed over
-   * the partitions, as of the source's last response.
+   * the partitions, as of the source's last response. Undefined until the copy is verified against the source, so 0
+   * means that it has what the source has.
    */
   readonly lag?: number;
   /** Why the topic cannot be mirrored. */
   readonly reason?: string;
 }
 
+/** Why a mirror is deleted and copied again. */
+export type RestartCause = Exclude<MirrorNotice['kind'], 'topicRecreated' | 'retentionOvertook'>;
+
 /** Reports that records disappeared from a mirror. */
 export type MirrorNotice =
   | { readonly kind: 'topicRecreated'; readonly topic: string }
   | {
       /**
-       * `historyChanged`: an unclean election at the source removed records. `retentionOvertook`: the source deleted
-       * records before they were copied.
+       * `historyChanged`: a restore or an unclean election at the source removed records. `retentionOvertook`: the
+       * source deleted records before they were copied. `deletionsMissed`: the source removed tombstones before they
+       * were copied. `olderRecordsMissed`: the source has older records that the mirror should have.
+       * `tombstonesExpired`: the mirror is copied again to free the space of old tombstones.
        */
-      readonly kind: 'historyChanged' | 'retentionOvertook';
+      readonly kind:
+        | 'historyChanged'
+        | 'retentionOvertook'
+        | 'deletionsMissed'
+        | 'olderRecordsMissed'
+        | 'tombstonesExpired';
       readonly topic: string;
       readonly partition: number;
       /** The log end offset of the mirror before the change. */
       readonly heldUpTo: number;
-      /** The offset at which the mirror continues. */
+      /** The offset at which the mirror continues. 0 if the whole topic is copied again. */
       readonly goesOnAt: number;
     };

@@ -1,94 +1,139 @@
 /**
  * Lets a replica fetcher copy topics from a broker of another cluster, called the source. The two clusters have
  * different leader epochs, so this module replaces the local epochs in the fetcher's requests with those of the source.
+ * The fetcher gets only the records that are admitted (admission.ts).
  */
-import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
+import type { Clock } from '@odradek/ports';
+import { ErrorCode, type FetchResponse } from '@odradek/protocol';
 import type { LeaderLink } from '@odradek/replication';
+import type { Admission, Copy } from './admission.ts';
+import type { FetchSize } from './fetch-size.ts';
+import { momentOf } from './gap-doubts.ts';
 import type { MirrorSource } from './mirror-source.ts';
-import type { SourceMetadata } from './source-metadata.ts';
+import { logIdOf, type SourceMetadata } from './source-metadata.ts';
 
 export interface SourceLinkOptions {
   readonly source: MirrorSource;
   readonly metadata: SourceMetadata;
-  /** Called when the metadata of the source may be outdated. */
-  readonly onOutdated: (error?: unknown) => void;
+  readonly admission: Admission;
+  readonly size: FetchSize;
+  readonly clock: Clock;
+  /** The partitions of the fetcher. */
+  readonly copies: () => readonly Copy[];
+  /** Called before each request. If it returns false, it has stopped the fetcher. */
+  readonly mayFetch: () => boolean;
+  readonly onAnswered: () => void;
   readonly onProgress: () => void;
+  readonly onFailed: (error: unknown) => void;
 }
 
-type PartitionResponse = FetchResponse['responses'][number]['partitions'][number];
+type FetchRequest = Parameters<LeaderLink['fetch']>[0];
 
-export const linkToSource = (leader: number, options: SourceLinkOptions): LeaderLink => {
-  const { source, metadata, onOutdated } = options;
-  return {
-    fetch: async (request) => {
-      const topics = request.topics.map((it) => ({
-        ...it,
-        partitions: it.partitions.map((partition) => ({
-          ...partition,
-          currentLeaderEpoch: metadata.leaderEpochOf(it.topic!, partition.partition!),
-        })),
-      }));
-      try {
-        const response = await source.fetch(leader, { ...request, topics });
-        return await processResponse(response, options);
-      } catch (error) {
-        onOutdated(error);
-        throw error;
-      }
-    },
-    offsetsForLeaderEpoch: (request) =>
-      source.offsetsForLeaderEpoch(leader, {
-        ...request,
-        topics: request.topics.map(({ topic, partitions }) => ({
-          topic: topic!,
-          partitions: partitions!.map(({ partition }) => {
-            const epoch = metadata.leaderEpochOf(topic!, partition!);
-            return { partition: partition!, currentLeaderEpoch: epoch, leaderEpoch: epoch };
-          }),
-        })),
-      }),
-  };
+const NO_ANSWERS: FetchResponse = {
+  throttleTimeMs: 0,
+  errorCode: ErrorCode.NONE,
+  sessionId: 0,
+  responses: [],
+  nodeEndpoints: [],
+  isPart: false,
+  clusterContact: 0,
 };
 
-/** Stores the high watermarks and reports errors that mean outdated metadata. */
-const processResponse = async (
-  response: FetchResponse,
-  options: SourceLinkOptions,
-): Promise<FetchResponse> => {
-  const { metadata, onOutdated, onProgress } = options;
-  let isOutdated = false;
-  const responses: FetchResponse['responses'][number][] = [];
-  for (const topic of response.responses) {
-    const name = metadata.nameOf(topic.topicId) ?? topic.topic;
-    const partitions: PartitionResponse[] = [];
-    for (const partition of topic.partitions) {
-      const { errorCode, partitionIndex, highWatermark } = partition;
-      if (errorCode === ErrorCode.NONE)
-        metadata.setHighWatermark(
-          { topicId: topic.topicId, partition: partitionIndex },
-          highWatermark,
-        );
-      else if (errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) isOutdated = true;
-      partitions.push(
-        errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
-          ? await withLogStart(name, partition, options)
-          : partition,
-      );
-    }
-    responses.push({ ...topic, partitions });
+export class SourceLink implements LeaderLink {
+  readonly #leader: number;
+  readonly #options: SourceLinkOptions;
+  /** The fetcher ignores the responses to all earlier requests. */
+  #latest: FetchRequest | undefined;
+  /** Until this time the source probably holds the latest request, because it has no records. */
+  #heldUntilMs = -Infinity;
+  #hadRecords = false;
+  /** The partitions in the fetch session, by their log ids at the source. A response speaks only for these. */
+  readonly #inSession = new Set<string>();
+
+  constructor(leader: number, options: SourceLinkOptions) {
+    this.#leader = leader;
+    this.#options = options;
   }
-  if (isOutdated) onOutdated();
-  onProgress();
-  return { ...response, responses };
-};
 
-/** Adds the log start offset to an error OFFSET_OUT_OF_RANGE. The leader sends it to followers, but not to clients. */
-const withLogStart = async (
-  topic: string,
-  partition: PartitionResponse,
-  { source }: SourceLinkOptions,
-): Promise<PartitionResponse> => {
-  if (partition.logStartOffset >= 0) return partition;
-  const logStartOffset = await source.offsetAt(topic, partition.partitionIndex, 'earliest');
-  return { ...partition, logStartOffset: offset(logStartOffset) };
-};
+  /** False if a response may be on its way. To abandon the request would then waste the bytes that have arrived. */
+  get isWaiting(): boolean {
+    return this.#options.clock.monotonicMs() < this.#heldUntilMs;
+  }
+
+  async fetch(request: FetchRequest): Promise<FetchResponse> {
+    const { admission, size, clock, copies, mayFetch, onAnswered, onFailed } = this.#options;
+    if (!mayFetch()) return NO_ANSWERS;
+    admission.appended(copies());
+    const requested = momentOf(clock);
+    this.#latest = request;
+    this.#noteSession(request);
+    this.#heldUntilMs = requested.monotonicMs + (this.#hadRecords ? 0 : (request.maxWaitMs ?? 0));
+    try {
+      const response = await this.#options.source.fetch(this.#leader, this.#atSource(request), () =>
+        this.#unverify(),
+      );
+      if (this.#latest !== request) return NO_ANSWERS;
+      this.#heldUntilMs = -Infinity;
+      // The source does not know the session, so the response says nothing about the partitions.
+      if (response.errorCode !== ErrorCode.NONE) {
+        this.#unverify();
+        return response;
+      }
+      if (response.throttleTimeMs > 0 && response.responses.length === 0) return response;
+      const sizeBytes = recordBytesOf(response);
+      this.#hadRecords = sizeBytes > 0;
+      if (sizeBytes > 0) size.answered(sizeBytes, clock.monotonicMs() - requested.monotonicMs);
+      const admitted = await admission.admit(
+        response,
+        copies().filter((it) => this.#inSession.has(logIdOf(it.keyAtSource))),
+        requested,
+      );
+      onAnswered();
+      return admitted;
+    } catch (error) {
+      if (this.#latest !== request) return NO_ANSWERS;
+      this.#unverify();
+      size.failed();
+      onFailed(error);
+      throw error;
+    }
+  }
+
+  /** The fetcher needs this only to truncate, and the admission decides about that. */
+  offsetsForLeaderEpoch(): ReturnType<LeaderLink['offsetsForLeaderEpoch']> {
+    return Promise.resolve({ throttleTimeMs: 0, topics: [] });
+  }
+
+  /** The source may have been restarted, so nothing is known about it until the next response. */
+  #unverify(): void {
+    for (const copy of this.#options.copies()) copy.verifiedIn = undefined;
+    this.#options.onProgress();
+  }
+
+  #noteSession({ sessionEpoch, topics, forgottenTopicsData = [] }: FetchRequest): void {
+    if (sessionEpoch === 0) this.#inSession.clear();
+    for (const { topicId, partitions } of topics)
+      for (const { partition } of partitions)
+        this.#inSession.add(logIdOf({ topicId: topicId!, partition }));
+    for (const { topicId, partitions } of forgottenTopicsData)
+      for (const partition of partitions)
+        this.#inSession.delete(logIdOf({ topicId: topicId!, partition }));
+  }
+
+  #atSource(request: FetchRequest): FetchRequest {
+    const { metadata, size } = this.#options;
+    const topics = request.topics.map((it) => ({
+      ...it,
+      partitions: it.partitions.map((partition) => ({
+        ...partition,
+        currentLeaderEpoch: metadata.leaderEpochOf(it.topic!, partition.partition!),
+      })),
+    }));
+    return { ...request, topics, maxBytes: size.bytes };
+  }
+}
+
+const recordBytesOf = ({ responses }: FetchResponse): number =>
+  responses
+    .flatMap(({ partitions }) => partitions)
+    .reduce((sum, { records }) => sum + (records?.length ?? 0), 0);

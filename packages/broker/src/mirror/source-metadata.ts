@@ -1,6 +1,6 @@
 /**
  * A broker can mirror another cluster, called the source. This file keeps track of the source's topics, and of the
- * leader and high watermark of each partition.
+ * leader and the offsets of each partition.
  */
 import { ZERO_UUID, type LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '@odradek/replication';
@@ -10,19 +10,19 @@ import type { SourceCluster, SourcePartition, SourceTopic } from './mirror-sourc
 export const logIdOf = ({ topicId, partition }: Pick<ReplicaKey, 'topicId' | 'partition'>) =>
   `${topicId}-${partition}`;
 
+export interface SourceOffsets {
+  readonly highWatermark: number;
+  /** Undefined until the first fetch response. */
+  readonly logStartOffset?: number;
+}
+
 export class SourceMetadata {
   #topics: ReadonlyMap<string, SourceTopic> = new Map();
-  #names: ReadonlyMap<string, string> = new Map();
   /** By the log ids of the source. */
-  readonly #highWatermarks = new Map<string, number>();
+  readonly #offsets = new Map<string, SourceOffsets>();
 
   update({ topics }: SourceCluster): void {
     this.#topics = new Map(topics.map((it) => [it.name, it]));
-    this.#names = new Map(topics.map((it) => [it.topicId, it.name]));
-  }
-
-  nameOf(topicId: string): string | undefined {
-    return this.#names.get(topicId);
   }
 
   partition(topic: string, partition: number): SourcePartition | undefined {
@@ -39,12 +39,20 @@ export class SourceMetadata {
     return { ...key, topicId: this.#topics.get(key.topic)?.topicId ?? ZERO_UUID };
   }
 
-  /** The high watermark at the source; undefined until the source has reported one. */
-  highWatermarkOf(mirror: ReplicaKey): number | undefined {
-    return this.#highWatermarks.get(logIdOf(this.keyAtSource(mirror)));
+  /** Undefined until the source has reported them. */
+  offsetsOf(mirror: ReplicaKey): SourceOffsets | undefined {
+    return this.#offsets.get(logIdOf(this.keyAtSource(mirror)));
   }
 
-  setHighWatermark(sourceLog: Pick<ReplicaKey, 'topicId' | 'partition'>, offset: number): void {
-    this.#highWatermarks.set(logIdOf(sourceLog), offset);
+  highWatermarkOf(mirror: ReplicaKey): number | undefined {
+    return this.offsetsOf(mirror)?.highWatermark;
+  }
+
+  setOffsets(sourceLog: Pick<ReplicaKey, 'topicId' | 'partition'>, offsets: SourceOffsets): void {
+    const { highWatermark, logStartOffset } = offsets;
+    this.#offsets.set(logIdOf(sourceLog), {
+      highWatermark,
+      ...(logStartOffset !== undefined && { logStartOffset }),
+    });
   }
 }

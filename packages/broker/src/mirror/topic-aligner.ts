@@ -1,17 +1,18 @@
 /**
  * A broker can keep local copies, called mirrors, of another cluster's topics. This module keeps the mirrors in line
- * with their source topics: it creates a mirror for each topic that is selected for mirroring, and adds partitions to a
- * mirror when its source topic gains partitions.
+ * with their source topics: it creates a mirror for each topic that is selected for mirroring, adds partitions to a
+ * mirror when its source topic gains partitions, and replaces a mirror that must start again.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { NewEpoch } from '../controller/controller.ts';
 import type { TopicImage } from '../metadata/image.ts';
 import type { BrokerServices } from '../services.ts';
-import { decideAlignment } from './alignment.ts';
+import { decideAlignment, type Replacement } from './alignment.ts';
 import type { Feeding } from './feeding.ts';
-import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.ts';
-import { windowOf, type TopicSelection } from './selection.ts';
-import { mirrorConfig } from './topic-config.ts';
+import type { Inheritance, MirrorSettings } from './inheritance.ts';
+import type { SourceCluster, SourceTopic } from './mirror-source.ts';
+import type { MirrorNotice } from './snapshot.ts';
+import type { SourceTime } from './source-time.ts';
 import { isUnused, removeIfUnused } from './unused-topic.ts';
 
 const SETTLE_TIMEOUT_MS = 5_000;
@@ -19,12 +20,11 @@ const CONFLICT = 'a topic with this name exists here and is not a mirror';
 
 export interface TopicAlignerOptions {
   readonly services: BrokerServices;
-  readonly source: MirrorSource;
   readonly feeding: Feeding;
-  readonly selection: () => TopicSelection;
-  readonly keepsUnusedTopics: boolean | undefined;
-  readonly copiesProducerSettings: boolean | undefined;
-  readonly onRecreated: (topic: string) => void;
+  readonly inheritance: Inheritance;
+  readonly time: SourceTime;
+  readonly keepsUnusedTopics: boolean;
+  readonly onReplaced: (notice: MirrorNotice) => void;
   readonly onCreated: (topic: string) => void;
 }
 
@@ -35,57 +35,74 @@ export interface AlignedTopics {
   readonly missing: readonly string[];
 }
 
+/** A mirror to create, and the topic that has its name now. */
+interface Creation {
+  readonly source: SourceTopic;
+  readonly old?: TopicImage;
+  readonly notice?: MirrorNotice;
+}
+
 export class TopicAligner {
   readonly #options: TopicAlignerOptions;
+  /** The ids of the mirrors that had more partitions than their source at the last check. */
+  #shrunk: ReadonlySet<string> = new Set();
 
   constructor(options: TopicAlignerOptions) {
     this.#options = options;
   }
 
+  /** Whether a finding waits for its confirmation by the next check. */
+  get hasSuspicion(): boolean {
+    return this.#shrunk.size > 0;
+  }
+
   /** Calls `onAligned` as soon as all topics are changed, before new leader epochs start. */
-  async align(source: SourceCluster, onAligned: (topics: AlignedTopics) => void): Promise<void> {
-    const { services, feeding, selection, keepsUnusedTopics, onRecreated } = this.#options;
-    const { create, recreate, grow, drop, conflicts, missing } = decideAlignment(
+  async align(
+    source: SourceCluster,
+    isWanted: (topic: string) => boolean,
+    onAligned: (topics: AlignedTopics) => void,
+  ): Promise<void> {
+    const { services, feeding, inheritance, time, keepsUnusedTopics } = this.#options;
+    const { create, recreate, kept, drop, conflicts, missing } = decideAlignment(
       source,
       services.image,
-      selection().isWanted,
+      isWanted,
     );
-    const problems = new Map<string, string>();
-    const unused = new Map<string, TopicImage>();
-    for (const { old } of conflicts)
-      if (keepsUnusedTopics !== true && isUnused(services, old)) unused.set(old.name, old);
-      else problems.set(old.name, CONFLICT);
+    const problems = new Map(source.refused?.map(({ name, reason }) => [name, reason]));
     const epochs = feeding.update(source);
+    this.#findLostPartitions(kept);
+    const creations: Creation[] = create.map((it) => ({ source: it }));
+    for (const it of recreate)
+      creations.push({ ...it, notice: { kind: 'topicRecreated', topic: it.old.name } });
+    for (const it of conflicts)
+      if (!keepsUnusedTopics && isUnused(services, it.old)) creations.push(it);
+      else problems.set(it.old.name, CONFLICT);
+    const continued: Replacement[] = [];
+    for (const it of kept) {
+      const notice = feeding.restarts.due(it.old.name, it.old.topicId);
+      if (notice === undefined) continued.push(it);
+      else creations.push({ ...it, notice });
+    }
     // If a different cluster has replaced the source, delete the mirrors of topics that the new source does not have.
     for (const topic of drop) await this.#delete(topic);
-    for (const { old } of recreate) {
-      await this.#delete(old);
-      onRecreated(old.name);
-    }
-    const replaced = [...recreate, ...conflicts.filter(({ old }) => unused.has(old.name))];
-    const created = [...create, ...replaced.map((it) => it.source)];
+    if (await inheritance.update(continued.map(({ old }) => old))) await time.ask();
     await Promise.all(
-      created.map(async (topic) => {
-        const problem = await this.#create(topic, source.clusterId, unused.get(topic.name));
-        if (problem !== undefined) problems.set(topic.name, problem);
+      creations.map(async (creation) => {
+        // The topic may have no leader yet. The next check tries again, and other topics are not affected.
+        const problem = await this.#create(creation, source.clusterId).catch(reasonOf);
+        if (problem !== undefined) problems.set(creation.source.name, problem);
       }),
     );
-    for (const { name, partitions } of grow) {
-      const grown = await services.controller.createPartitions(
-        name,
-        partitions.length,
-        null,
-        false,
-      );
-      if (!grown.ok) problems.set(name, grown.message ?? `error code ${grown.errorCode}`);
+    for (const { old, source: topic } of continued) {
+      const count = topic.partitions.length;
+      if (count <= old.partitions.length) continue;
+      const grown = await services.controller.createPartitions(old.name, count, null, false);
+      if (!grown.ok) problems.set(old.name, grown.message ?? `error code ${grown.errorCode}`);
     }
     onAligned({ problems, missing });
-    await this.beginEpochs([
-      ...epochs,
-      ...feeding.pendingEpochs,
-      ...firstEpochsOf(created, problems),
-    ]);
-    for (const { name } of created) if (!problems.has(name)) this.#options.onCreated(name);
+    const created = creations.map((it) => it.source).filter(({ name }) => !problems.has(name));
+    await this.beginEpochs([...epochs, ...feeding.pendingEpochs, ...firstEpochsOf(created)]);
+    for (const { name } of created) this.#options.onCreated(name);
   }
 
   async beginEpochs(epochs: readonly NewEpoch[]): Promise<void> {
@@ -94,33 +111,45 @@ export class TopicAligner {
     if (!begun.ok) throw new Error(`new leader epochs cannot start: ${begun.message}`);
   }
 
-  /** Returns the reason when the mirror cannot be created. */
+  /**
+   * A topic loses partitions only by a restore. But a broker of the source may learn of new partitions a moment after
+   * the others, so two checks in a row must agree.
+   */
+  #findLostPartitions(kept: readonly Replacement[]): void {
+    const shrunk = kept.filter(
+      ({ old, source }) => source.partitions.length < old.partitions.length,
+    );
+    for (const { old, source } of shrunk)
+      if (this.#shrunk.has(old.topicId))
+        this.#options.feeding.restart(
+          { topic: old.name, topicId: old.topicId, partition: source.partitions.length },
+          'historyChanged',
+        );
+    this.#shrunk = new Set(shrunk.map(({ old }) => old.topicId));
+  }
+
+  /** Returns the reason when the mirror cannot be created. The old topic stays until the source has answered. */
   async #create(
-    topic: SourceTopic,
+    { source: topic, old, notice }: Creation,
     clusterId: string,
-    unused: TopicImage | undefined,
   ): Promise<string | undefined> {
-    const { services, source, feeding, selection, copiesProducerSettings } = this.#options;
-    let config: ReadonlyMap<string, string>;
-    try {
-      [config] = await Promise.all([
-        source.topicConfig(topic.name),
-        feeding.loadHighWatermarks(topic),
-      ]);
-    } catch (error) {
-      // The topic may have no leader yet. The next check tries again, and other topics are not affected.
-      return reasonOf(error);
-    }
-    if (unused && !(await removeIfUnused(services, unused, () => this.#delete(unused))))
+    const { services, feeding, inheritance, onReplaced } = this.#options;
+    const [{ config, inherited }]: [MirrorSettings, void] = await Promise.all([
+      inheritance.settingsOf(topic.name),
+      feeding.loadHighWatermarks(topic),
+    ]);
+    if (old?.mirrorOf !== undefined) await this.#delete(old);
+    else if (old && !(await removeIfUnused(services, old, () => this.#delete(old))))
       return CONFLICT;
+    if (notice !== undefined) onReplaced(notice);
     const created = await services.controller.createTopic(
       {
         name: topic.name,
         numPartitions: topic.partitions.length,
         replicationFactor: 1,
         assignments: [],
-        configs: mirrorConfig(config, windowOf(selection(), topic.name), copiesProducerSettings),
-        mirrorOf: { clusterId, topicId: topic.topicId },
+        configs: Object.entries(config).map(([name, value]) => ({ name, value })),
+        mirrorOf: { clusterId, topicId: topic.topicId, inherited, isComplete: true },
       },
       false,
     );
@@ -145,14 +174,9 @@ export const reasonOf = (error: unknown): string =>
  * The first leader epochs of new mirrors. A topic starts in epoch 0 here, but its batches have the epochs of the
  * source.
  */
-const firstEpochsOf = (
-  topics: readonly SourceTopic[],
-  problems: ReadonlyMap<string, string>,
-): readonly NewEpoch[] =>
+const firstEpochsOf = (topics: readonly SourceTopic[]): readonly NewEpoch[] =>
   topics.flatMap(({ name, partitions }) =>
-    problems.has(name)
-      ? []
-      : partitions.flatMap(({ leaderEpoch }, partition) =>
-          leaderEpoch > 0 ? [{ topic: name, partition, atLeast: leaderEpoch }] : [],
-        ),
+    partitions.flatMap(({ leaderEpoch }, partition) =>
+      leaderEpoch > 0 ? [{ topic: name, partition, atLeast: leaderEpoch }] : [],
+    ),
   );

@@ -37,6 +37,8 @@ export interface CompactionOptions {
   readonly mapBytesMax?: number;
   /** Limit for reads and writes together (log.cleaner.io.max.bytes.per.second). */
   readonly ioBytesPerSecondMax?: number;
+  /** Keep tombstones even after delete.retention.ms. */
+  readonly keepsTombstones?: boolean;
 }
 
 export interface CompactionOutcome {
@@ -46,6 +48,8 @@ export interface CompactionOutcome {
   readonly bytesAfter: number;
   /** The map could not hold all keys, so the first step has stopped early. Another round should follow. */
   readonly isMapFull: boolean;
+  /** With `keepsTombstones`: the approximate size of the tombstones that would have been removed. */
+  readonly expiredBytes?: number;
 }
 
 const NOTHING: CompactionOutcome = {
@@ -83,12 +87,7 @@ export function compact(
     if (cleanable.cleanableBytes === 0) return NOTHING;
     const throttle = new Throttle(log, options.ioBytesPerSecondMax ?? Infinity);
     try {
-      return await cleanRound(
-        log,
-        cleanable,
-        throttle,
-        options.mapBytesMax ?? COMPACTION_MAP_BYTES_MAX,
-      );
+      return await cleanRound(log, cleanable, throttle, options);
     } catch (error) {
       if (!(error instanceof Interrupted)) throw error;
       return { ...NOTHING, status: 'interrupted' };
@@ -114,7 +113,7 @@ async function cleanRound(
   log: LogState,
   cleanable: Cleanable,
   throttle: Throttle,
-  mapBytesMax: number,
+  { mapBytesMax = COMPACTION_MAP_BYTES_MAX, keepsTombstones = false }: CompactionOptions,
 ): Promise<CompactionOutcome> {
   const { firstDirtyOffset, firstUncleanableOffset } = cleanable;
   if (
@@ -131,6 +130,8 @@ async function cleanRound(
     lastMappedOffset: firstDirtyOffset - 1,
     firstUncleanableOffset,
     nowMs: log.ports.clock.wallTimeMs(),
+    keepsTombstones,
+    expiredBytes: 0,
   };
   const isMapFull = await mapKeys(round, firstDirtyOffset);
   const end = offset(round.lastMappedOffset + 1);
@@ -154,7 +155,8 @@ async function cleanRound(
     firstDirtyOffset: end,
     isMapFull,
   });
-  return { status: 'cleaned', bytesBefore, bytesAfter, isMapFull };
+  const kept = keepsTombstones && { expiredBytes: round.expiredBytes };
+  return { status: 'cleaned', bytesBefore, bytesAfter, isMapFull, ...kept };
 }
 
 /** Adjacent segments that fit into one segment are merged. */

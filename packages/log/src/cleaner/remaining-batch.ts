@@ -1,10 +1,13 @@
 /** Decides which records of a batch remain after a compaction. */
-import { filterBatch } from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, filterBatch } from '@odradek/protocol';
 import type { BatchView, Offset, ProducerId } from '@odradek/protocol';
 import { DECOMPRESSED_BYTES_MAX } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
 import { markerOf } from '../producer-replay.ts';
 import type { Round } from './round.ts';
+
+/** The size of a record without key, value and headers. */
+const RECORD_BYTES_MIN = 7;
 
 /**
  * Compaction keeps the header of each producer's last batch, because this header contains the last sequence number. The
@@ -44,16 +47,19 @@ export function remainingBatch(
       : isControl && last.epoch === batch.producerEpoch);
   const keepsHeader = isLast || batch.nextOffset === round.firstUncleanableOffset;
   if (isDropped && !keepsHeader) return undefined;
-  const keepsTombstones = deleteHorizonMs === undefined || nowMs < deleteHorizonMs;
+  const isExpired = deleteHorizonMs !== undefined && deleteHorizonMs <= nowMs;
   return filterBatch(batch, {
     keep: (record) => {
       if (isDropped) return false;
       if (isControl || record.offset > lastMappedOffset) return true;
       const { key } = record;
       // Records without a key are older than the compact policy. They are removed.
-      return (
-        key !== null && record.offset >= keys.get(key) && (keepsTombstones || record.value !== null)
-      );
+      if (key === null || record.offset < keys.get(key)) return false;
+      if (!isExpired || record.value !== null) return true;
+      if (round.keepsTombstones)
+        round.expiredBytes +=
+          key.length + RECORD_BYTES_MIN + BATCH_HEADER_BYTES / batch.recordCount;
+      return round.keepsTombstones;
     },
     whenEmpty: keepsHeader ? 'keepHeader' : 'drop',
     deleteHorizonMs: nowMs + log.config.deleteRetentionMs,

@@ -23,6 +23,9 @@ export interface Round {
   lastMappedOffset: number;
   readonly firstUncleanableOffset: Offset;
   readonly nowMs: number;
+  readonly keepsTombstones: boolean;
+  /** The approximate size of the tombstones that only `keepsTombstones` has saved. */
+  expiredBytes: number;
 }
 
 export async function walkSegment(

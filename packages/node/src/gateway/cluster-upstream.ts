@@ -10,13 +10,22 @@ import {
   UnsupportedApi,
 } from '@odradek/client/errors';
 import type { Cluster } from '@odradek/client/cluster';
-import type { Message } from '@odradek/protocol';
+import { fetchRequest, type Message } from '@odradek/protocol';
 
 export function createUpstream(cluster: Cluster): Upstream {
+  const watched = new WeakSet<object>();
+  let onLost = (): void => {};
+  const watch = async (nodeId: number, name: string): Promise<void> => {
+    const connection = cluster.connectionTo(nodeId, name) ?? (await cluster.connect(nodeId, name));
+    if (watched.has(connection)) return;
+    watched.add(connection);
+    connection.onLost(() => onLost());
+  };
   return {
     async ask(to, { request, response, version }, body, { connectionName, holdMs = 0 }) {
       const api = { request: request as Message<unknown, unknown>, response, maxVersion: version };
       try {
+        if (to !== 'any' && request === fetchRequest) await watch(to, connectionName);
         return to === 'any'
           ? await cluster.askAny(api, body)
           : await cluster.ask(to, api, body, { lane: connectionName, extraMs: holdMs });
@@ -27,6 +36,7 @@ export function createUpstream(cluster: Cluster): Upstream {
     learnBrokers(brokers) {
       for (const { nodeId, host, port } of brokers) cluster.learnBroker(nodeId, { host, port });
     },
+    onFetchConnectionLost: (listener) => void (onLost = listener),
     closeConnections: (name) => cluster.closeLane(name),
     close: () => cluster.close(),
   };

@@ -85,6 +85,8 @@ export const fetchRequest = /*@__PURE__*/ message(
      * field and answer once.
      */
     answerPartsMs: int32({ since: 12, tag: EXTENSION_TAG, default: 0 }),
+    /** An extension of Odradek: asks a gateway for `clusterContact`. */
+    wantsContact: boolean({ since: 12, tag: EXTENSION_TAG + 1, default: false }),
   }),
 );
 export type FetchRequest = Body<typeof fetchRequest>;
@@ -149,6 +151,11 @@ export const fetchResponse = /*@__PURE__*/ message(
     nodeEndpoints: nodeEndpoints({ since: 16, tag: 0 }),
     /** An extension of Odradek: the next response belongs to the same request (`answerPartsMs`). */
     isPart: boolean({ since: 12, tag: EXTENSION_TAG, default: false }),
+    /**
+     * An extension of Odradek: a number that changes whenever a gateway loses a connection to its cluster. The cluster
+     * may then have been restored from a backup, although the client's own connection is still open.
+     */
+    clusterContact: int32({ since: 12, tag: EXTENSION_TAG + 1, default: 0 }),
   }),
 );
 export type FetchResponse = Body<typeof fetchResponse>;

@@ -66,6 +66,7 @@ export function fetchRequestOf(fields: FetchFields): FetchRequest {
     forgottenTopicsData: [],
     rackId: '',
     answerPartsMs: 0,
+    wantsContact: false,
   };
 }
 
@@ -116,6 +117,7 @@ export const fetchErrorOf = (errorCode: ErrorCode): FetchResponse => ({
   responses: [],
   nodeEndpoints: [],
   isPart: false,
+  clusterContact: 0,
 });
 
 export function fetchResponseOf(fields: FetchResponseFields): FetchResponse {

@@ -38,6 +38,8 @@ export interface LeaderFetcherOptions {
    * `remove` of the fetcher.
    */
   readonly onDiverged: (key: ReplicaKey, leaderEpoch: LeaderEpoch, truncation: Truncation) => void;
+  /** Whether the request in flight may be abandoned when a partition is added. By default it may. */
+  readonly mayAbandonPoll?: () => boolean;
   /** The quota for replicas that a reassignment adds. Absent: nothing is throttled. */
   readonly throttle?: {
     readonly quota: ReplicationQuota;

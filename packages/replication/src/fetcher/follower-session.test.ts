@@ -44,6 +44,7 @@ const answered = (
     responses: [],
     nodeEndpoints: [],
     isPart: false,
+    clusterContact: 0,
   } satisfies FetchResponse);
 
 const named = (part: SessionPart) =>

@@ -111,6 +111,7 @@ const fetcher = (over: Partial<LeaderFetcherOptions> = {}) => {
         sessionId: 7,
         nodeEndpoints: [],
         isPart: false,
+        clusterContact: 0,
         responses: [
           {
             topic: 'words',

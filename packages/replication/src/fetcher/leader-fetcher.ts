@@ -192,7 +192,7 @@ export class LeaderFetcher {
   #abandonPollSoon(): void {
     if (this.#abandon === undefined || this.#abandonTimer !== undefined) return;
     this.#abandonTimer = this.#options.clock.setTimeout(
-      () => this.#abandon?.(),
+      () => (this.#options.mayAbandonPoll?.() === false ? undefined : this.#abandon?.()),
       POLL_ABANDONED_AFTER_MS,
     );
   }

@@ -11,8 +11,8 @@ export interface MirrorSelection {
    * Limits the browser's copy to recent records. The browser begins by copying the records of the last `windowMs`
    * milliseconds. By default, it copies all records that the server has.
    *
-   * `windowMs` also limits the retention time of the copy. As in Kafka, the retention time applies only if the topic's
-   * `cleanup.policy` contains `delete`.
+   * `windowMs` also limits the retention time of the copy. The server's clock decides the age of a record. The window
+   * applies only if the topic's `cleanup.policy` contains `delete`.
    */
   readonly windowMs?: number;
 }

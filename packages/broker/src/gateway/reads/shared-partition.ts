@@ -141,6 +141,11 @@ export class SharedPartition implements ReadablePartition {
     this.#notify();
   }
 
+  /** Removes all records, and makes the waiting clients read from the cluster again. */
+  forget(): void {
+    this.#begin(this.#leaderEpoch);
+  }
+
   /** Removes records that the log may no longer have. */
   forgetOld(): void {
     const { clock, cache } = this.#parts;

@@ -13,9 +13,33 @@ import { SharedPartition, type SharedParts } from './shared-partition.ts';
 export class SharedReads {
   readonly #parts: SharedParts;
   readonly #partitions = new Map<string, SharedPartition>();
+  /** See `clusterContact` in the Fetch response. It follows the clock, so that a later instance has other values. */
+  #contact = 0;
 
   constructor(parts: SharedParts) {
     this.#parts = parts;
+    this.#nextContact();
+  }
+
+  /**
+   * A connection to the cluster has ended. The broker may return with other records at the same offsets and in the same
+   * leader epoch, because it was restored from a backup. So the records in memory are no longer valid.
+   */
+  contactLost(): void {
+    this.#nextContact();
+    for (const partition of this.#partitions.values()) partition.forget();
+  }
+
+  /** Adds `clusterContact` to a response. If the contact was lost during the read, no settled response has its value. */
+  async withContact(read: () => object | Promise<object>): Promise<object> {
+    const before = this.#contact;
+    const response = await read();
+    return { ...response, clusterContact: this.#contact === before ? before : -this.#contact };
+  }
+
+  #nextContact(): void {
+    const seconds = Math.floor(this.#parts.clock.monotonicMs() / 1000);
+    this.#contact = Math.max(this.#contact, seconds) + 1;
   }
 
   partition(target: FetchTarget, isolation: Isolation): ReadablePartition {

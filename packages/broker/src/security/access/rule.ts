@@ -85,7 +85,7 @@ export const sinceVersion = (version: number, newer: AccessRule, older: AccessRu
 
 /**
  * The resource that a part of a request names. If the result is an error code, it is the answer to the part. If it is
- * undefined, no right is needed, because the handler refuses the part.
+ * undefined, no further right is needed, for example because the handler refuses the part.
  */
 export type ResourceOf = (
   part: unknown,

@@ -2,6 +2,7 @@
  * The rights that a client needs for each API, as in Apache Kafka. The table must have an entry for every API that the
  * broker serves, or the code does not compile.
  */
+import { CLEANUP_KEYS } from '../../config/cleanup-keys.ts';
 import type { ServedApiName } from '../../handlers/index.ts';
 import { Operation, ResourceType } from '../acl.ts';
 import { offsetsOfGroups } from './offset-fetch-rule.ts';
@@ -58,8 +59,21 @@ const configured: ResourceOf = (part) => {
   if (resourceType === CONFIG_TOPIC) return { type: TOPIC, name };
   return resourceType === CONFIG_GROUP ? { type: GROUP, name } : CLUSTER;
 };
-const onConfigs = (operation: Operation, answered: string): AccessRule =>
-  onTopics(operation, ['resources', answered], { resourceOf: configured });
+const onConfigs = (operation: Operation, answered: string, resourceOf = configured): AccessRule =>
+  onTopics(operation, ['resources', answered], { resourceOf });
+
+/** Unlike in Kafka, the right to read a topic is enough for a request that names only its `CLEANUP_KEYS`. */
+const described: ResourceOf = (part, call, request) => {
+  const resource = configured(part, call, request);
+  const keys = (part as { readonly configurationKeys: readonly string[] | null }).configurationKeys;
+  const isForReaders =
+    typeof resource === 'object' &&
+    resource.type === TOPIC &&
+    keys !== null &&
+    keys.length > 0 &&
+    keys.every((key) => CLEANUP_KEYS.includes(key));
+  return isForReaders && call.mayDo(READ, resource) ? undefined : resource;
+};
 
 /**
  * The resource types of the coordinators that clients can find with FindCoordinator. The index is Kafka's key type.
@@ -152,7 +166,7 @@ export const accessTable = {
   DescribeAcls: onCluster(DESCRIBE),
   CreateAcls: onCluster(ALTER),
   DeleteAcls: onCluster(ALTER),
-  DescribeConfigs: onConfigs(DESCRIBE_CONFIGS, 'results'),
+  DescribeConfigs: onConfigs(DESCRIBE_CONFIGS, 'results', described),
   AlterConfigs: onConfigs(ALTER_CONFIGS, 'responses'),
   IncrementalAlterConfigs: onConfigs(ALTER_CONFIGS, 'responses'),
   DescribeLogDirs: onCluster(DESCRIBE),

@@ -35,6 +35,7 @@ export const serveFetch = async (
         : [{ topic: replica.topic, topicId: topic!.topicId!, partitions }],
     nodeEndpoints: [],
     isPart: false,
+    clusterContact: 0,
   });
   if (asked === undefined) return answer([]);
   const { replicaState } = request;
