@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path';
 import { FOLDER_MODE, createFolderDurably } from '../create-folder.ts';
 import { isErrorOf } from '../io.ts';
 import { BackupError, explained } from './errors.ts';
-import { areNested, plainIo, syncFolders } from './files.ts';
+import { areNested, copyEach, plainIo, syncFolders } from './files.ts';
 import { DATA_FOLDER, verifyFiles, writeManifest } from './manifest.ts';
-import type { BackedUpFile, Manifest } from './manifest.ts';
+import type { Manifest } from './manifest.ts';
 import { openSource } from './source.ts';
 import type { Source } from './source.ts';
 
@@ -33,13 +33,10 @@ export async function createBackup(
       throw explained(error, location);
     });
     const createdAt = new Date().toISOString();
-    const files: BackedUpFile[] = [];
-    try {
-      for (const [index, { name }] of source.files.entries())
-        files.push({ name, ...(await source.copy(index, join(unfinished, name))) });
-    } finally {
-      await source.close();
-    }
+    const files = await copyEach(source.files, async ({ name }, index) => ({
+      name,
+      ...(await source.copy(index, join(unfinished, name))),
+    })).finally(() => source.close());
     await syncFolders(
       unfinished,
       files.map(({ name }) => name),

@@ -17,6 +17,9 @@ export interface Digest {
 
 const CHUNK_BYTES = 1024 * 1024;
 
+/** Most files are small, so their syncs take the time. The file system combines syncs that run together. */
+const COPIES_AT_ONCE = 8;
+
 export const plainIo = (): Io => createIo(nodeFs);
 
 /** Reads up to `bytesMax` bytes, and passes them on. The chunk is valid until `take` has resolved. */
@@ -61,6 +64,29 @@ export async function copyTo(
       `${path} and another file differ only in the case of letters, which this disk ignores: use another disk`,
     );
   });
+}
+
+/** Runs several copies at once. After a failure it starts no more, and rejects when the running ones have ended. */
+export async function copyEach<T, R>(
+  files: readonly T[],
+  copy: (file: T, index: number) => Promise<R>,
+): Promise<readonly R[]> {
+  const results: R[] = [];
+  const errors: unknown[] = [];
+  const waiting = files.entries();
+  const work = async (): Promise<void> => {
+    for (const [index, file] of waiting) {
+      if (errors.length > 0) return;
+      results[index] = await copy(file, index);
+    }
+  };
+  await Promise.all(
+    Array.from({ length: COPIES_AT_ONCE }, () =>
+      work().catch((error: unknown) => errors.push(error)),
+    ),
+  );
+  if (errors.length > 0) throw errors[0];
+  return results;
 }
 
 export async function withFile<T>(

@@ -15,7 +15,15 @@ import { acquireLock } from '../lock-file.ts';
 import type { FolderLock } from '../lock-file.ts';
 import { UNFINISHED_RESTORE } from '../snapshot/names.ts';
 import { BackupError, explained } from './errors.ts';
-import { areNested, copyTo, plainIo, syncFolders, withFile, writeSynced } from './files.ts';
+import {
+  areNested,
+  copyEach,
+  copyTo,
+  plainIo,
+  syncFolders,
+  withFile,
+  writeSynced,
+} from './files.ts';
 import { DATA_FOLDER, checked, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 
@@ -77,12 +85,13 @@ async function restore(
     await syncFolders(location);
     await rm(copies, { recursive: true, force: true });
     await mkdir(copies, FOLDER_MODE);
-    for (const file of files)
-      await checked(data, file, (path) =>
+    await copyEach(files, (file) =>
+      checked(data, file, (path) =>
         withFile(path, 'r', (it) =>
           copyTo(it, file.sizeBytes + 1, join(copies, file.name), signal),
         ),
-      );
+      ),
+    );
     await syncFolders(
       copies,
       files.map(({ name }) => name),
