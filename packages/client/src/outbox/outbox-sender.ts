@@ -8,7 +8,7 @@ import type { Actor } from 'xstate';
 import { deleteRecords } from '../admin/topics.ts';
 import { AbortSource } from '../abort-source.ts';
 import type { Cluster } from '../cluster.ts';
-import { AuthenticationFailed, DeliveryTimedOut, isRetriable } from '../errors.ts';
+import { AuthenticationFailed, BrokerError, DeliveryTimedOut, isRetriable } from '../errors.ts';
 import { Producer } from '../producer/producer.ts';
 import { readTopic } from '../reader.ts';
 import { backoffMs } from '../retry.ts';
@@ -60,11 +60,13 @@ export interface OutboxSenderOptions {
 /**
  * Whether a person must solve the error, because waiting does not help. A timeout of the local broker passes by itself.
  * The broker may be unavailable for a long time, because no tab can run it or its storage is full. The sender then
- * writes the record again. After rejected credentials the sender continues as soon as new ones are accepted.
+ * writes the record again. After rejected credentials the sender continues as soon as new ones are accepted. The
+ * local broker refuses a timestamp if the clock is set back during a write.
  */
 export const needsIntervention = (error: unknown): boolean =>
   !isRetriable(error) &&
   !(error instanceof DeliveryTimedOut) &&
+  !(error instanceof BrokerError && error.errorName === 'INVALID_TIMESTAMP') &&
   !(error instanceof AuthenticationFailed);
 
 const MISSING_TOPIC_MS = 60_000;

@@ -12,6 +12,8 @@ const ASK_AGAIN_MS = 10 * 60_000;
 const CLOSE_ENOUGH_MS = 1_000;
 /** The default of `message.timestamp.after.max.ms` in Odradek and in Apache Kafka 4. */
 const AFTER_MAX_MS = 3_600_000;
+/** Time for an upload, during which the earliest accepted time moves on. */
+const MARGIN_MS = 60_000;
 /** Odradek and Apache Kafka name the accepted times in this form when they refuse a timestamp. */
 const ACCEPTED_TIMES = /within \[(-?\d+), ?(-?\d+)\]/;
 
@@ -49,7 +51,8 @@ export class ServerClock {
     if (accepted === null) return;
     const [minMs, maxMs] = [Number(accepted[1]), Number(accepted[2])];
     // Without an upper limit, the timestamp was too old, and the earliest accepted time is all that is known.
-    if (maxMs >= Number.MAX_SAFE_INTEGER) return this.#set(minMs + AFTER_MAX_MS / 60);
+    // Apache Kafka's sum for such a limit overflows.
+    if (maxMs >= Number.MAX_SAFE_INTEGER || maxMs < minMs) return this.#set(minMs + MARGIN_MS);
     this.#set(Math.max(maxMs - AFTER_MAX_MS, Math.floor((minMs + maxMs) / 2)));
   }
 
