@@ -102,8 +102,8 @@ export const CAMPAIGNS = [
   },
   {
     name: 'offline',
-    what: 'a browser that writes offline, is killed, and starts again',
-    test: 'test/page/offline.test.ts',
+    what: 'a browser that writes offline, is killed, and meets restored servers, long absences, slow links, wrong clocks, other users and other versions',
+    test: ['test/page/offline.test.ts', 'test/offline/promise.test.ts'],
     rounds: 3,
   },
   {
