@@ -3,6 +3,7 @@
  * `Orders-0` are usually one folder. The spelling that came first owns it. For every other spelling the folder is empty
  * and refuses writes.
  */
+import type { BigIntStats } from 'node:fs';
 import { join } from 'node:path';
 import { VolumeError } from '@odradek/ports';
 import { isErrorOf, type Io } from './io.ts';
@@ -18,10 +19,13 @@ export class Spellings {
   static async of(io: Io, root: string, existingFile: string): Promise<Spellings> {
     const upper = existingFile.toUpperCase();
     const other = upper === existingFile ? existingFile.toLowerCase() : upper;
+    const entries = await io.readdir(root);
+    // The numbers of the files would not show it: FUSE gives each spelling a number of its own.
     const ignoresCase =
-      other !== existingFile && (await isSameFile(io, join(root, existingFile), join(root, other)));
+      !entries.some(({ name }) => name === other) &&
+      (await statOf(io, join(root, other))) !== undefined;
     const spellings = new Spellings(io, root, ignoresCase);
-    for (const entry of await io.readdir(root)) if (entry.isDirectory()) spellings.#add(entry.name);
+    for (const entry of entries) if (entry.isDirectory()) spellings.#add(entry.name);
     return spellings;
   }
 
@@ -85,11 +89,12 @@ export class Spellings {
 const topFolderOf = (name: string): string => name.slice(0, Math.max(0, name.indexOf('/')));
 
 async function isSameFile(io: Io, one: string, other: string): Promise<boolean> {
-  try {
-    const [first, second] = await Promise.all([io.stat(one), io.stat(other)]);
-    return first.ino === second.ino && first.dev === second.dev;
-  } catch (error) {
-    if (isErrorOf(error, 'ENOENT')) return false;
-    throw error;
-  }
+  const [first, second] = await Promise.all([statOf(io, one), statOf(io, other)]);
+  return first !== undefined && first.ino === second?.ino && first.dev === second.dev;
 }
+
+const statOf = (io: Io, path: string): Promise<BigIntStats | undefined> =>
+  io.stat(path).catch((error: unknown) => {
+    if (isErrorOf(error, 'ENOENT')) return undefined;
+    throw error;
+  });
