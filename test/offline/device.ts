@@ -40,7 +40,7 @@ const APPLICATION = `
           [topic, Object.fromEntries(rows.toArray.map(({ id, text }) => [id, text]))])),
         orders: ordered.getSnapshot(),
         orderTopics: bus.getSnapshot().closed ? [] :
-          (await bus.admin.listTopics()).filter((name) => name.startsWith('orders.')),
+          (await bus.admin.listTopics()).map(({ name }) => name).filter((name) => name.startsWith('orders.')),
       }),
       outbox: () => bus.getSnapshot().outbox,
     };
