@@ -58,6 +58,8 @@ const UNSENT: ReadonlyMap<string, string> = new Map([
   ['archivingCount', '0'],
   ['deadLetterTopic', 'null'],
   ['deadLetterProblem', '""'],
+  ['wallTimeMs', '-1'],
+  ['clusterContact', '0'],
 ]);
 
 const isUnsent = (key: string, value: unknown): boolean =>
