@@ -81,6 +81,15 @@ it('adds topics at run time, and keeps a topic until its last holder releases it
   expect([tab.isMirrored('files'), leading.isMirrored('files')]).toEqual([true, false]);
 });
 
+it('gives a tab the older records that the window of another tab has left out', async () => {
+  await there.send('news', { value: 'old', timestampMs: Date.now() - 24 * 3_600_000 });
+  await there.send('news', { value: 'new' });
+  const recent = await openTab({ mirror: { topics: ['news'], windowMs: 3_600_000 } });
+  expect(await read(recent, 'news')).toEqual(['new']);
+  const all = await openTab({ mirror: ['news'] });
+  await expect.poll(() => read(all, 'news')).toEqual(['old']);
+});
+
 it('creates no local topic for a name that this tab or another one wants', async () => {
   const [plain, wanting] = [await openTab({ upstream: undefined! }), await openTab()];
   const ask = async (tab: TabBus, topics: string[]) =>

@@ -26,3 +26,28 @@ it('a bus sends and consumes, and has all records when it is opened again', asyn
   expect(await read(second, 2)).toEqual(['one', 'two']);
   await second.close();
 });
+
+it('a sign-out closes the bus in all tabs and deletes its data, but not the application’s database of the same name', async () => {
+  const options = { name: `signed-out-${crypto.randomUUID()}`, user: 'alice' };
+  const own = indexedDB.open(options.name);
+  await new Promise((resolve) => own.addEventListener('success', resolve));
+  own.result.close();
+  const [tab, other] = [await openBus(options), await openBus(options)];
+  await Promise.all(['one', 'two'].map((value) => tab.send('events', { value })));
+  const values: unknown[] = [];
+  for await (const { value } of tab.consume('events', { from: 'earliest' })) {
+    values.push(value);
+    await tab.signOut();
+  }
+  // The consumer had fetched both records.
+  expect(values).toEqual(['one']);
+  await expect.poll(() => other.getSnapshot().closed).toBe('signedOut');
+  const databases = async () => (await indexedDB.databases()).map(({ name }) => name!);
+  await expect
+    .poll(async () => (await databases()).filter((it) => it.includes(options.name)))
+    .toEqual([options.name]);
+
+  const next = await openBus(options);
+  expect(await next.admin.listTopics()).toEqual([]);
+  await next.close();
+});
