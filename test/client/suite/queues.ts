@@ -48,6 +48,8 @@ export function queueTests(context: SuiteContext): void {
       // joined. So the test writes more messages until each member has processed one.
       let written = 0;
       await until('all members have processed messages', async () => {
+        // Apache Kafka needs seconds to assign the partition, and then delivers one message for each request.
+        if (written - seen.size >= 100) return busy.size === 3;
         await context.fill(topic, numbered(20, written));
         written += 20;
         return busy.size === 3;
