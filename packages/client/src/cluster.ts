@@ -22,7 +22,6 @@ import {
 import type { ClientHost } from './host.ts';
 import { LeadersSeen } from './leaders-seen.ts';
 import type { PartitionLeader, TopicMetadata } from './leaders-seen.ts';
-import { notifyAll, reportAsUnhandled } from './report.ts';
 import { RETRY_DEFAULT, withRetries } from './retry.ts';
 import type { RetryPolicy } from './retry.ts';
 import type { SaslOptions } from './sasl/options.ts';
@@ -131,7 +130,7 @@ export class Cluster {
   describedTopics?: TopicCreator;
   /** Whether a topic is a mirror: a local copy of a topic of another server. Only the broker may create such a copy. */
   readonly isMirrored?: (topic: string) => boolean;
-  /** Passes an error to `onError`. Never throws. */
+  /** Passes an error to `onError`, in a microtask. */
   readonly report: (error: unknown) => void;
   /** When a slow transfer last made progress, on the monotonic clock. */
   readonly traffic: { slowMs: number } = { slowMs: -Infinity };
@@ -156,8 +155,8 @@ export class Cluster {
     this.retry = { ...RETRY_DEFAULT, ...options.retry };
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     this.#bootstrap = options.bootstrap;
-    const show = host.reportError ?? reportAsUnhandled;
-    this.report = (error) => notifyAll([options.onError ?? show], error, show);
+    // Without either function the rejection is not handled, which every host shows.
+    this.report = (error) => void Promise.reject(error).catch(options.onError ?? host.reportError);
     this.#connections = new ConnectionPool(host, {
       clientId: options.clientId ?? 'odradek',
       requestTimeoutMs: this.requestTimeoutMs,
@@ -166,7 +165,7 @@ export class Cluster {
     });
     this.leadersSeen = new LeadersSeen(this.retry.timeoutMs);
     this.status = this.#connections.status;
-    this.#connections.status.report = this.report;
+    this.status.report = this.report;
   }
 
   /** Whether `close` was called. */

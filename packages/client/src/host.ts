@@ -19,7 +19,7 @@ export interface ClientHost {
   readonly subtleCrypto?: SubtleCryptoLike;
   /**
    * Shows an error for which the application has set no `onError`. Without this function, such an error becomes a
-   * rejected promise that nobody handles.
+   * rejected promise that nobody handles. A browser shows that in its console, but Node would end the process.
    */
   readonly reportError?: (error: unknown) => void;
 }

@@ -86,6 +86,7 @@ export type { CommittedOffset, OffsetToCommit } from './consumer/group-coordinat
 export type { StartingAt } from './consumer/partition-state.ts';
 export type { TopicPartition } from './consumer/topic-partition.ts';
 export type { QueueMessage } from './queue/queue-message.ts';
+export type { Beginning } from './bus/beginning.ts';
 export { Bus, connect, parseBrokers } from './bus/bus.ts';
 export type { CloseOptions, ConnectOptions, ConsumeOptions } from './bus/bus.ts';
 export type { Consumption, ConsumptionOptions, MessageBatch } from './bus/consumption.ts';

@@ -2,7 +2,6 @@
  * A small runtime for the client's state machines. The client does not use the XState library, because that would add
  * considerably to the code that web pages download at startup (see "The client" in docs/architecture.md).
  */
-import { notifyAll, reportAsUnhandled, type Report } from './report.ts';
 
 /**
  * A state machine as a table, which contains the next state for each state and event. The entry 'ignored' means that
@@ -51,8 +50,8 @@ export class Lifecycle<
   Tag extends string,
   Context extends object,
 > {
-  /** Receives the errors of listeners. */
-  report: Report = reportAsUnhandled;
+  /** Receives the errors of listeners. The owner sets it before anyone can subscribe. */
+  declare report: (error: unknown) => void;
   readonly #machine: Machine<State, Event, Effect, Tag>;
   readonly #effects: Readonly<Record<Effect, () => void>>;
   readonly #listeners = new Set<() => void>();
@@ -89,7 +88,12 @@ export class Lifecycle<
     this.#snapshot = { value, context: { ...this.#snapshot.context, ...changes } };
     for (const effect of [before.exit, this.#row.entry])
       if (effect !== undefined) this.#effects[effect]();
-    notifyAll<void>(this.#listeners, undefined, this.report);
+    for (const listener of this.#listeners)
+      try {
+        listener();
+      } catch (error) {
+        this.report(error);
+      }
   }
 
   get #row(): StateRow<State, Event, Effect, Tag> {

@@ -53,8 +53,6 @@ export function createBrowserClientHost(options: BrowserClientHostOptions = {}):
     random: createBrowserRandom(),
     compression: createLazyCompression(options.zstdWasm),
     crc32c: options.crc32c ?? crc32cJs,
-    // oxlint-disable-next-line no-console -- the application has named no other place
-    reportError: (error) => console.error(error),
     // Pages without HTTPS do not have it.
     ...(crypto.subtle && { subtleCrypto: crypto.subtle }),
   };

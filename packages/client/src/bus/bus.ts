@@ -23,6 +23,7 @@ import { abortable, throwIfAborted } from '../retry.ts';
 import type { WaitOptions } from '../retry.ts';
 import type { Activity } from './activity.ts';
 import { assignAgain } from './all-partitions.ts';
+import { consumerWithBeginning, type BeginningOptions } from './beginning.ts';
 import { Consumption } from './consumption.ts';
 import type { ConsumptionOptions } from './consumption.ts';
 import { asTopic, toRecord } from './outgoing.ts';
@@ -69,7 +70,7 @@ export interface CloseOptions {
 
 /** What `Bus.consume` reads, and how. All options of `Consumer` are accepted. */
 export interface ConsumeOptions
-  extends ConsumptionOptions, Omit<ConsumerOptions, 'onAssigned' | 'onRevoked' | 'onLost'> {
+  extends ConsumptionOptions, Omit<BeginningOptions, 'onAssigned' | 'onRevoked' | 'onLost'> {
   /**
    * The partitions to read. By default, all partitions of the topic are read. Has no effect with `group`, because a
    * group assigns the partitions itself.
@@ -257,9 +258,17 @@ export class Bus {
           assigning ??= assignAgain(this.cluster, consumer, name).finally(
             () => (assigning = undefined),
           );
-        options.onTopicReplaced?.(name);
+        try {
+          options.onTopicReplaced?.(name);
+        } catch (error) {
+          this.cluster.report(error);
+        }
       };
-      const consumer = new Consumer(this.cluster, { ...options, ...rebalance, onTopicReplaced });
+      const { consumer, begin } = consumerWithBeginning(this.cluster, {
+        ...options,
+        ...rebalance,
+        onTopicReplaced,
+      });
       this.#consumers.add(consumer);
       consumer.onClosed(() => {
         this.#consumers.delete(consumer);
@@ -277,6 +286,7 @@ export class Bus {
             all.map((partition) => ({ topic: topic.name, partition })),
             waiting,
           );
+          await abortable(begin(), signal);
         }
       } catch (error) {
         await consumer.close();

@@ -9,7 +9,6 @@ import type { MembershipActor } from '../consumer/group-membership.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import type { Producer } from '../producer/producer.ts';
 import type { ProducerState } from '../producer/producer.machine.ts';
-import { notifyAll } from '../report.ts';
 
 /** The status of a bus at one moment. */
 export interface BusSnapshot {
@@ -93,7 +92,13 @@ export class BusStatus {
         this.#follow(membership);
       }
     if (this.#listeners.size === 0) return;
-    notifyAll(this.#listeners, this.getSnapshot(), this.#cluster.report);
+    const snapshot = this.getSnapshot();
+    for (const listener of [...this.#listeners])
+      try {
+        listener(snapshot);
+      } catch (error) {
+        this.#cluster.report(error);
+      }
   }
 
   #take(): BusSnapshot {

@@ -34,6 +34,7 @@ export class ConsumerGroup {
   readonly #topics: TopicWatch;
   #subscription: readonly string[] = [];
   #joining: Promise<void> | undefined;
+  #isLeaving = false;
   #committing: Promise<unknown> = Promise.resolve();
 
   constructor(consumerState: ConsumerState, topics: TopicWatch, groupId: string) {
@@ -155,6 +156,7 @@ export class ConsumerGroup {
 
   /** Leaves the group. Without a membership, only commits the processed records, if `autoCommit` is set. */
   async leave(): Promise<void> {
+    this.#isLeaving = true;
     const { settings, failure, assignment } = this.#consumerState;
     if (this.membership !== undefined) await this.membership.leave();
     else if (settings.autoCommit && failure === undefined)
@@ -290,7 +292,7 @@ export class ConsumerGroup {
 
   /** Whether no `poll` would throw a further error. */
   get #isUnheard(): boolean {
-    return this.#consumerState.isClosing || this.#consumerState.isOver;
+    return this.#isLeaving || this.#consumerState.isOver;
   }
 
   async #autoCommit(): Promise<void> {

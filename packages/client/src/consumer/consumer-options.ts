@@ -1,7 +1,6 @@
 /** The options of a consumer. Most defaults are those of Kafka's Java client. */
 import { withDefaults } from '../with-defaults.ts';
 import type { Assignor } from './assignors/assignor.ts';
-import { checkFrom } from './beginning.ts';
 import type { StartingAt } from './partition-state.ts';
 import type { TopicPartition } from './topic-partition.ts';
 
@@ -66,18 +65,9 @@ export interface ConsumerOptions extends RebalanceListener {
    */
   readonly groupInstanceId?: string;
   /**
-   * Where to begin in each partition when no offset is committed, or when the offset is not in the log any more:
-   *
-   * - 'earliest' or 'latest': at the oldest record, or with the records that are sent from now on.
-   * - A number: at this offset. Beyond the end of the log, the consumer fails with `NoOffset`. If the offset is
-   *   deleted, the consumer begins at the oldest record, and tells `onError` (except for offset 0).
-   * - `{ last: 50 }`: with the last 50 records of each partition. Offsets without a record do not count.
-   * - `{ timestampMs }`: at the first record of this time or later.
-   * - 'none': the consumer fails with `NoOffset`.
-   *
-   * An offset and `last` apply only to the beginning. If a later position is not in the log, the consumer continues at
-   * the oldest record. A function can choose for each partition. Partitions that are added to a subscribed topic later
-   * are read from their start.
+   * Where to begin when no offset is committed, or when the offset is not in the log any more. 'none' makes the
+   * consumer fail instead. A function can choose for each partition. Partitions that are added to a subscribed topic later
+   * are read from their start. To begin at an offset, call `seek`, or use `Bus.consume`.
    *
    * @defaultValue 'latest'
    */
@@ -181,7 +171,7 @@ export interface PassedOver extends TopicPartition {
 }
 
 /** Where a consumer begins if no offset is committed. With 'none', it fails with `NoOffset`. */
-export type ResetPolicy = StartingAt | number | { readonly last: number } | 'none';
+export type ResetPolicy = StartingAt | 'none';
 
 const DEFAULTS = {
   from: 'latest' as NonNullable<ConsumerOptions['from']>,
@@ -202,7 +192,6 @@ export type ConsumerSettings = Omit<ConsumerOptions, keyof typeof DEFAULTS> & ty
 
 export function settingsOf(options: ConsumerOptions): ConsumerSettings {
   const settings: ConsumerSettings = withDefaults(DEFAULTS, options);
-  if (typeof settings.from !== 'function') checkFrom(settings.from);
   if (new Set(settings.assignors?.map(isCooperative)).size > 1)
     throw new RangeError('cooperative assignors cannot be mixed with eager ones');
   return settings;

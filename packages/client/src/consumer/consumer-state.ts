@@ -14,8 +14,6 @@ import type { TopicPartition } from './topic-partition.ts';
 
 export class ConsumerState {
   readonly cluster: Cluster;
-  /** Whether `close` was called. From then on nobody reads `failure`. */
-  isClosing = false;
   readonly settings: ConsumerSettings;
   /** In the order in which records are returned: a partition moves to the end when its records are returned. */
   readonly partitions = new Map<string, PartitionState>();

@@ -8,7 +8,6 @@ import { asyncDispose, type AbortSignalLike, type TimerHandle } from '@odradek/p
 import { ErrorCode } from '@odradek/protocol/core';
 import type { Cluster } from '../cluster.ts';
 import { BrokerError } from '../errors.ts';
-import { notifyAll } from '../report.ts';
 import { abortable, throwIfAborted, withRetries } from '../retry.ts';
 import type { WaitOptions } from '../retry.ts';
 import { settingsOf } from './consumer-options.ts';
@@ -374,7 +373,6 @@ export class Consumer {
    */
   close({ abandon = false } = {}): Promise<void> {
     for (const state of this.#consumerState.states) state.isSuspended = true;
-    this.#consumerState.isClosing = true;
     if (abandon) this.abandon();
     return (this.#closing ??= this.#close());
   }
@@ -388,8 +386,7 @@ export class Consumer {
     await this.#group?.leave();
     this.#consumerState.close();
     this.#fetcher.close();
-    if (this.#onClosed !== undefined)
-      notifyAll<void>([this.#onClosed], undefined, this.#consumerState.cluster.report);
+    this.#onClosed?.();
   }
 
   /** For `await using`: the same as `close`. */

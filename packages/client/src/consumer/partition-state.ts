@@ -23,9 +23,10 @@ export class PartitionState implements TopicPartition {
   /** Whether the topic id has changed. Without a committed offset, all records of the new topic are then read. */
   isNewTopic = false;
   /**
-   * Where to start after a seek or by the reset policy. Undefined: start at the committed offset.
+   * Where to start (earliest, latest or a time), after a seek or by the reset policy. Undefined: start at the committed
+   * offset.
    */
-  resetTo: StartingAt | CountedStart | undefined;
+  resetTo: StartingAt | undefined;
   isPaused = false;
   /** Whether the partition still belongs to the consumer. */
   isAssigned = false;
@@ -110,7 +111,7 @@ export class PartitionState implements TopicPartition {
   }
 
   /** The position must be looked up again. */
-  forgetPosition(resetTo: StartingAt | CountedStart | undefined): void {
+  forgetPosition(resetTo: StartingAt | undefined): void {
     this.position = undefined;
     this.resetTo = resetTo;
     this.dropFetched();
@@ -138,6 +139,3 @@ export interface PreferredReplica {
  * since 1970).
  */
 export type StartingAt = 'earliest' | 'latest' | { readonly timestampMs: number };
-
-/** An offset, or the last records of a partition. */
-export type CountedStart = number | { readonly last: number };

@@ -6,7 +6,6 @@
 import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, LogTruncated, NoOffset, UnsupportedApi, isRetriable } from '../errors.ts';
 import { backoffMs, pause } from '../retry.ts';
-import { checkFrom, findBeginnings, isCounted } from './beginning.ts';
 import type { ResetPolicy } from './consumer-options.ts';
 import type { CommittedOffset } from './group-coordinator.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
@@ -39,8 +38,7 @@ export class Positions {
     const { topic, partition } = state;
     const from = this.#policy(state);
     if (from !== 'none') {
-      // An offset or `last` says where to begin. To apply it again later could skip records.
-      state.forgetPosition(isCounted(from) && state.position !== undefined ? 'earliest' : from);
+      state.forgetPosition(from);
       return;
     }
     this.#consumerState.fail(
@@ -53,12 +51,7 @@ export class Positions {
 
   #policy({ topic, partition }: PartitionState): ResetPolicy {
     const { from } = this.#consumerState.settings;
-    try {
-      return typeof from === 'function' ? checkFrom(from(topic, partition)) : from;
-    } catch (error) {
-      this.#consumerState.fail(error);
-      return 'none';
-    }
+    return typeof from === 'function' ? from(topic, partition) : from;
   }
 
   /**
@@ -137,25 +130,14 @@ export class Positions {
         versions.set(state, state.version);
       }
     }
-    const { cluster, settings, failure } = this.#consumerState;
-    if (failure !== undefined) return;
-    const isReadCommitted = settings.isolation === 'read_committed';
-    const counted = states.flatMap((state) =>
-      isCounted(state.resetTo) && isCurrent(state)
-        ? [{ ...toTopicPartition(state), state, from: state.resetTo }]
-        : [],
-    );
-    if (counted.length > 0) {
-      const offsets = await findBeginnings(cluster, counted, isReadCommitted);
-      for (const [at, { state }] of counted.entries())
-        if (isCurrent(state)) state.moveTo(offsets[at]!);
-    }
     const wanted = states.flatMap((state) =>
-      state.resetTo === undefined || isCounted(state.resetTo) || !isCurrent(state)
+      state.resetTo === undefined || !isCurrent(state)
         ? []
         : [{ ...toTopicPartition(state), state, timestamp: timestampOf(state.resetTo) }],
     );
-    if (wanted.length === 0) return;
+    if (wanted.length === 0 || this.#consumerState.failure !== undefined) return;
+    const { cluster, settings } = this.#consumerState;
+    const isReadCommitted = settings.isolation === 'read_committed';
     const found = await lookUpOffsets(cluster, wanted, isReadCommitted);
     const late = wanted.filter((each) => (found.get(keyOf(each))?.offset ?? -1) < 0);
     // No record is that recent: start with the next one that is written.

@@ -17,7 +17,6 @@ import {
   openTreeSessionApi,
   renewTreeSessionApi,
 } from './coordination-api.ts';
-import { notifyAll } from '../report.ts';
 import { FailoverConnection } from './failover-connection.ts';
 import { sessionMachine } from './session.machine.ts';
 import type { Lease } from './session.machine.ts';
@@ -232,7 +231,12 @@ export class Session {
     const { status, sessionId, reason } = this.#snapshot;
     if (next.status === status && next.sessionId === sessionId && next.reason === reason) return;
     this.#snapshot = next;
-    notifyAll(this.#listeners, next, this.#cluster.report);
+    for (const listener of [...this.#listeners])
+      try {
+        listener(next);
+      } catch (error) {
+        this.#cluster.report(error);
+      }
   }
 
   #readActor(): SessionSnapshot {

@@ -3,15 +3,14 @@
  * in a transaction. The same transaction commits the offsets of the records (KIP-447).
  */
 import type { AbortSignalLike } from '@odradek/ports';
+import { consumerWithBeginning, type BeginningOptions } from '../bus/beginning.ts';
 import { decodeMessage } from '../bus/message.ts';
 import type { Message } from '../bus/message.ts';
 import { asTopic } from '../bus/outgoing.ts';
 import type { Topic } from '../bus/topic.ts';
 import type { Cluster } from '../cluster.ts';
-import { Consumer } from '../consumer/consumer.ts';
-import type { PolledBatch } from '../consumer/consumer.ts';
+import type { Consumer, PolledBatch } from '../consumer/consumer.ts';
 import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordinator.ts';
-import type { ConsumerOptions } from '../consumer/consumer-options.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { keyOf, toTopicPartition } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
@@ -27,7 +26,7 @@ interface TransactionRunner {
   begin(): Promise<Transaction>;
 }
 
-export interface EachOptions extends Omit<ConsumerOptions, 'autoCommit' | 'isolation'> {
+export interface EachOptions extends Omit<BeginningOptions, 'autoCommit' | 'isolation'> {
   readonly group: string;
   /**
    * The most records that one transaction handles.
@@ -59,7 +58,7 @@ export async function readProcessWrite<K, V>(
   handler: Handler<K, V>,
 ): Promise<void> {
   const topic = asTopic<K, V>(from as Topic<K, V>) as unknown as Topic<never, never, K, V>;
-  const consumer = new Consumer(cluster, { ...options, autoCommit: false });
+  const { consumer } = consumerWithBeginning(cluster, { ...options, autoCommit: false });
   const { host, retry } = cluster;
   const poll = (): Promise<PolledBatch | undefined> =>
     consumer.poll(signal, { maxRecords }).catch((error: unknown) => {

@@ -1,22 +1,100 @@
-/** Finds where a consumer begins if `from` is an offset or `{ last }`. */
+/**
+ * Lets a consumer begin at an offset, or with the last records. This is built on `seek`, and not into the consumer,
+ * because a page that uses only the consumer should not have to load it.
+ */
 import { ErrorCode } from '@odradek/protocol/core';
 import { fetchApi } from '../api.ts';
 import type { Cluster } from '../cluster.ts';
 import { prepareCodecs } from '../codecs.ts';
+import type { ConsumerOptions, ResetPolicy } from '../consumer/consumer-options.ts';
+import { Consumer } from '../consumer/consumer.ts';
+import { Fetched } from '../consumer/fetched.ts';
+import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
+import { keyOf } from '../consumer/topic-partition.ts';
+import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { BrokerError, NoOffset, check } from '../errors.ts';
-import { Fetched } from './fetched.ts';
-import { lookUpOffsets, timestampOf } from './offset-lookup.ts';
-import type { CountedStart } from './partition-state.ts';
-import { keyOf } from './topic-partition.ts';
-import type { TopicPartition } from './topic-partition.ts';
+import { withRetries } from '../retry.ts';
+
+/** An offset, or the last records of a partition. */
+type CountedStart = number | { readonly last: number };
+
+/** Where reading begins in a partition. */
+export type Beginning = ResetPolicy | number | { readonly last: number };
+
+/** The options of a consumer that can also begin at an offset, or with the last records. */
+export interface BeginningOptions extends Omit<ConsumerOptions, 'from'> {
+  /**
+   * Where to begin in each partition when no offset is committed, or when the offset is not in the log any more:
+   *
+   * - 'earliest' or 'latest': at the oldest record, or with the records that are sent from now on.
+   * - A number: at this offset. Beyond the end of the log, reading fails with `NoOffset`. If the offset is deleted,
+   *   reading begins at the oldest record, and `onError` is told (except for offset 0).
+   * - `{ last: 50 }`: with the last 50 records of each partition. Offsets without a record do not count.
+   * - `{ timestampMs }`: at the first record of this time or later.
+   * - 'none': reading fails with `NoOffset`.
+   *
+   * An offset and `last` apply only to the beginning. If a later position is not in the log, the consumer continues at
+   * the oldest record. A function can choose for each partition. Partitions that are added to a subscribed topic later
+   * are read from their start.
+   *
+   * @defaultValue 'latest'
+   */
+  readonly from?: Beginning | ((topic: string, partition: number) => Beginning);
+}
 
 const FETCH_BYTES = 1024 * 1024;
 
-export const isCounted = (from: unknown): from is CountedStart =>
+/**
+ * Creates a consumer of one topic. A member of a group begins at the right place by itself. After `assign`, call
+ * `begin` before you take a record.
+ *
+ * @throws RangeError when `from` makes no sense
+ */
+export function consumerWithBeginning(
+  cluster: Cluster,
+  { from = 'latest', ...options }: BeginningOptions,
+): { readonly consumer: Consumer; readonly begin: () => Promise<void> } {
+  if (typeof from !== 'function') checkFrom(from);
+  if (typeof from !== 'function' && !isCounted(from))
+    return { consumer: new Consumer(cluster, { ...options, from }), begin: async () => {} };
+  const beginningOf = (topic: string, partition: number): Beginning =>
+    typeof from === 'function' ? checkFrom(from(topic, partition)) : from;
+  let partitionCount: number | undefined;
+  const seek = async (partitions: readonly TopicPartition[]): Promise<void> => {
+    const counted = partitions.flatMap((each) => {
+      const beginning = beginningOf(each.topic, each.partition);
+      return isCounted(beginning) ? [{ ...each, from: beginning }] : [];
+    });
+    if (counted.length === 0) return;
+    const count = (partitionCount ??= (await cluster.topic(counted[0]!.topic)).partitions.length);
+    const committed = options.group === undefined ? undefined : await consumer.committed(counted);
+    const wanted = counted.filter((each) => each.partition < count && !committed?.has(keyOf(each)));
+    const offsets = await withRetries(cluster.host, cluster.retry, () =>
+      findBeginnings(cluster, wanted, options.isolation !== 'read_uncommitted'),
+    );
+    for (const [at, each] of wanted.entries())
+      if (consumer.isAssigned(each)) consumer.seek(each, offsets[at]!);
+  };
+  const consumer: Consumer = new Consumer(cluster, {
+    ...options,
+    from(topic, partition) {
+      const beginning = beginningOf(topic, partition);
+      // To apply an offset or `last` again later could skip records.
+      return isCounted(beginning) ? 'earliest' : beginning;
+    },
+    async onAssigned(partitions) {
+      await seek(partitions);
+      await options.onAssigned?.(partitions);
+    },
+  });
+  return { consumer, begin: () => seek(consumer.assignment) };
+}
+
+const isCounted = (from: unknown): from is CountedStart =>
   typeof from === 'number' || (from as { last?: unknown } | undefined)?.last !== undefined;
 
 /** Throws RangeError unless `from` says where to begin. */
-export function checkFrom<T>(from: T): T {
+function checkFrom<T>(from: T): T {
   const { last, timestampMs } = Object(from) as { last?: unknown; timestampMs?: unknown };
   const count = typeof from === 'number' ? from : last;
   const isValid =
@@ -31,7 +109,7 @@ export function checkFrom<T>(from: T): T {
 }
 
 /** Returns an offset for each partition, in the same order. Asks once, without retries. */
-export async function findBeginnings(
+async function findBeginnings(
   cluster: Cluster,
   wanted: readonly (TopicPartition & { readonly from: CountedStart })[],
   isReadCommitted: boolean,
@@ -106,6 +184,7 @@ async function lastOffsets(
     const { errorCode, records, abortedTransactions } = response.responses[0]!.partitions[0]!;
     // If the log has changed meanwhile, the next attempt looks up its ends again.
     const isMoved = errorCode === ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (errorCode !== ErrorCode.NONE) cluster.forgetLeaders(topic);
     check(errorCode, { topic, partition, ...(isMoved && { retriable: true }) });
     await prepareCodecs(cluster, response);
     const fetched = new Fetched(records ?? new Uint8Array(0), abortedTransactions);

@@ -30,14 +30,10 @@ describe('a listener that throws', () => {
     expect(errors).toEqual(Array.from({ length: changes }, () => failure));
   });
 
-  it('is shown by the host if `onError` is missing, or throws too', () => {
-    const shown: unknown[] = [];
-    const host = { ...new FakeBroker().host, reportError: (it: unknown) => shown.push(it) };
-    new Cluster(host, { bootstrap }).report('first');
-    const onError = (error: unknown): never => {
-      throw new Error('second', { cause: error });
-    };
-    new Cluster(host, { bootstrap, onError }).report('cause');
-    expect(shown).toMatchObject(['first', { message: 'second', cause: 'cause' }]);
+  it('is shown by the host if `onError` is missing', async () => {
+    const shown = await new Promise((reportError) =>
+      new Cluster({ ...new FakeBroker().host, reportError }, { bootstrap }).report('a bug'),
+    );
+    expect(shown).toBe('a bug');
   });
 });
