@@ -2,11 +2,13 @@
  * Tests that Odradek can mirror (copy) a topic from an Apache Kafka cluster. The test compares the copy with the
  * original. The test needs Java, so only a campaign runs it. Run it with `npm run campaign -- --only apache-kafka`.
  */
+import { cp, rm } from 'node:fs/promises';
 import { Admin, Bus, Cluster, topic } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { kafkaEnvironment } from '../client/kafka-environment.ts';
 import { findKafka } from '../support/java.ts';
+import { KafkaProcess } from '../support/kafka-process.ts';
 import { startMirroring } from '../support/mirroring-broker.ts';
 import { until } from '../support/until.ts';
 
@@ -57,4 +59,42 @@ it('a mirror of a topic of Apache Kafka has the same bytes, follows deleted reco
   );
   await here.untilEqual(there.cluster, TOPIC);
   await environment.brokers.dispose(broker);
+});
+
+it('a mirror starts again when Apache Kafka is restored from a copy of its folder, and only then', async () => {
+  const broker = await KafkaProcess.start(kafka, {});
+  onTestFinished(() => broker.dispose());
+  const { dataDirectory, port } = broker;
+  const bootstrap = [{ host: '127.0.0.1', port }];
+  const write = async (...values: readonly string[]): Promise<void> => {
+    await using bus = new Bus(new Cluster(createClientHost(), { bootstrap }));
+    await bus.admin.ensureTopic(orders);
+    for (const value of values) await bus.send(orders, { value });
+  };
+  const untilEqual = async (): Promise<void> => {
+    await using bus = new Bus(new Cluster(createClientHost(), { bootstrap }));
+    here.mirror.reachable();
+    await here.untilEqual(bus.cluster, TOPIC);
+  };
+  await write('kept');
+  await using here = await startMirroring(bootstrap, [TOPIC]);
+  await untilEqual();
+  await broker.stop();
+  await cp(dataDirectory, `${dataDirectory}-backup`, { recursive: true });
+  await broker.start();
+  await write('lost', 'lost too');
+  await untilEqual();
+  expect(here.mirror.getSnapshot().notices).toEqual([]);
+
+  here.mirror.setRoom(false);
+  await broker.stop();
+  await rm(dataDirectory, { recursive: true });
+  await cp(`${dataDirectory}-backup`, dataDirectory, { recursive: true });
+  await broker.start();
+  await write('new', 'newer', 'newest');
+  here.mirror.setRoom(true);
+  await untilEqual();
+  expect(here.mirror.getSnapshot().notices).toMatchObject([
+    { kind: 'historyChanged', goesOnAt: 0 },
+  ]);
 });

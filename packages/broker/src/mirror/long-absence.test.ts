@@ -1,6 +1,9 @@
 /** Tests that a mirror shows what a new one would show, after any absence and with any clock. */
+import { Cluster } from '@odradek/client';
 import { ClusterSource } from '@odradek/client/mirror-source';
+import { Transactions } from '@odradek/client/transactions';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { connectionPair } from '../testing/connection-pair.ts';
 import { COMPACTED, MirrorWorld, servicesOf } from '../testing/mirror-world.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
@@ -165,6 +168,47 @@ describe('a mirror of a compacted topic', () => {
     world.follow({ windowMs: 1_000 });
     await world.untilCurrent('list');
     expect(await world.rows('list')).toEqual(['old=1']);
+  });
+});
+
+describe('a mirror of a compacted topic with transactions', () => {
+  const withOpenTransaction = async () => {
+    const world = await following(SHORT_TOMBSTONES);
+    const host = world.hostOf(async () => {
+      const { ends } = connectionPair();
+      world.acceptAtServer(ends[1]);
+      return ends[0];
+    });
+    const cluster = new Cluster(host, { bootstrap: [{ host: 'broker', port: 9092 }] });
+    onTestFinished(() => cluster.close());
+    const transaction = await new Transactions(cluster, { id: 'till' }).begin();
+    await transaction.send('list', { key: 'keep', value: 2 });
+    await world.until(async () => (await world.rows('list')).includes('keep=2'));
+    return { world, transaction };
+  };
+
+  it('is kept although it has aborted records that the source has removed', async () => {
+    const { world, transaction } = await withOpenTransaction();
+    await transaction.abort();
+    await world.pass(1_000);
+    await world.restartDevice();
+    await expire(world);
+    world.follow();
+    await world.untilCurrent('list');
+    expect(world.notices).toEqual([]);
+  });
+
+  it('starts again if it has missed the marker, which would stop its readers for ever', async () => {
+    const { world, transaction } = await withOpenTransaction();
+    await world.restartDevice();
+    await transaction.abort();
+    await expire(world);
+    await expire(world);
+    world.follow();
+    await world.untilCurrent('list');
+    const log = servicesOf(world.device).replicas.get('list', 0)!.log!;
+    expect(log.lastStableOffset).toBe(log.highWatermark);
+    expect(await world.rows('list')).toEqual(['keep=1', 'other=3', 'secret=1']);
   });
 });
 
