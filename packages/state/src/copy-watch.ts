@@ -24,7 +24,11 @@ export function watchCopy(
     void settle().catch((error: Error) => signal.aborted || events.refused(error));
   const check = (): void => {
     const copy = bus.getSnapshot?.().mirror?.topics.find((it) => it.topic === topic);
-    const reason = copy?.state === 'refused' ? (copy.reason ?? 'refused') : undefined;
+    // A page whose login has expired must go on working, as it does offline.
+    const reason =
+      copy?.state === 'refused' && copy.isTemporary !== true
+        ? (copy.reason ?? 'refused')
+        : undefined;
     if (reason === refusal) return;
     refusal = reason;
     if (reason === undefined) settleSoon();

@@ -96,7 +96,8 @@ export class LayeredTopic<K, V> {
     const failed = (error: unknown): void => {
       if (!signal.aborted && !bus.cluster.isClosed) events.failed(asError(error));
     };
-    const watched = isCopy ? this.#watch() : Promise.resolve();
+    // An outbox may report its records at once, and the caller needs this object before it gets events.
+    const watched = Promise.resolve().then(() => (isCopy ? this.#watch() : undefined));
     const ready = (): void =>
       void watched.then(() => signal.aborted || isRefused || events.ready(), failed);
     // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.

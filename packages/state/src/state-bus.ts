@@ -47,6 +47,7 @@ export interface CopyStatus {
   readonly topic: string;
   readonly state: string;
   readonly reason?: string;
+  readonly isTemporary?: boolean;
 }
 
 export type StateOutbox = Pick<Outbox, 'fateOf' | 'watch'> &

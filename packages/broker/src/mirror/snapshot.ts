@@ -37,6 +37,8 @@ export interface MirroredTopic {
   readonly lag?: number;
   /** Why the topic cannot be mirrored. */
   readonly reason?: string;
+  /** Set if the refusal is not about this topic or the user's rights, but about a login or a request that has failed. */
+  readonly isTemporary?: boolean;
 }
 
 /** Why a mirror is deleted and copied again. */

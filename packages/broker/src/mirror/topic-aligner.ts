@@ -31,6 +31,8 @@ export interface TopicAlignerOptions {
 export interface AlignedTopics {
   /** Topics that cannot be mirrored, and the reasons. */
   readonly problems: ReadonlyMap<string, string>;
+  /** Those of the `problems` that may be gone at the next check, such as a lost connection. */
+  readonly temporary?: ReadonlySet<string>;
   /** Mirrors whose topic does not exist at the source. */
   readonly missing: readonly string[];
 }
@@ -86,10 +88,14 @@ export class TopicAligner {
     // If a different cluster has replaced the source, delete the mirrors of topics that the new source does not have.
     for (const topic of drop) await this.#delete(topic);
     if (await inheritance.update(continued.map(({ old }) => old))) await time.ask();
+    const temporary = new Set<string>();
     await Promise.all(
       creations.map(async (creation) => {
         // The topic may have no leader yet. The next check tries again, and other topics are not affected.
-        const problem = await this.#create(creation, source.clusterId).catch(reasonOf);
+        const problem = await this.#create(creation, source.clusterId).catch((error: unknown) => {
+          if (isRetriable(error)) temporary.add(creation.source.name);
+          return reasonOf(error);
+        });
         if (problem !== undefined) problems.set(creation.source.name, problem);
       }),
     );
@@ -99,7 +105,7 @@ export class TopicAligner {
       const grown = await services.controller.createPartitions(old.name, count, null, false);
       if (!grown.ok) problems.set(old.name, grown.message ?? `error code ${grown.errorCode}`);
     }
-    onAligned({ problems, missing });
+    onAligned({ problems, temporary, missing });
     const created = creations.map((it) => it.source).filter(({ name }) => !problems.has(name));
     await this.beginEpochs([...epochs, ...feeding.pendingEpochs, ...firstEpochsOf(created)]);
     for (const { name } of created) this.#options.onCreated(name);
@@ -180,3 +186,7 @@ const firstEpochsOf = (topics: readonly SourceTopic[]): readonly NewEpoch[] =>
       leaderEpoch > 0 ? [{ topic: name, partition, atLeast: leaderEpoch }] : [],
     ),
   );
+
+/** The client's errors say whether the same call may succeed later. */
+const isRetriable = (error: unknown): boolean =>
+  error instanceof Error && 'retriable' in error && error.retriable === true;

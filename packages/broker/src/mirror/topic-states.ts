@@ -26,7 +26,9 @@ export const topicStates = (facts: TopicFacts): readonly MirroredTopic[] => {
     const isMissing = missing.includes(topic) || !names.has(topic);
     const reason =
       loginFailure ?? problems.get(topic) ?? (isMissing ? undefined : denied.get(topic));
-    if (reason !== undefined) return { topic, state: 'refused', reason };
+    const isTemporary = loginFailure !== undefined || facts.temporary?.has(topic) === true;
+    if (reason !== undefined)
+      return { topic, state: 'refused', reason, ...(isTemporary && { isTemporary }) };
     if (isMissing) return { topic, state: 'missing' };
     const lag = facts.lagOf(topic);
     return { topic, state: 'mirrored', ...(lag !== undefined && { lag }) };
