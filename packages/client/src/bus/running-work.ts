@@ -12,14 +12,14 @@ const BLIND_TIMEOUT_MS = 1000;
 /** Timers overflow above this value. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-const byCluster = new WeakMap<Cluster, RunningWork>();
+/** A page may have two copies of this module: one in a prebuilt bundle, and one with `Transactions`. */
+const WORK: unique symbol = /*@__PURE__*/ Symbol.for('odradek.runningWork');
 let nextNumber = 1;
 
 /** By cluster and not by bus, because `Transactions` is created from `bus.cluster`. */
 export function runningWorkOf(cluster: Cluster): RunningWork {
-  const work = byCluster.get(cluster) ?? new RunningWork(cluster);
-  byCluster.set(cluster, work);
-  return work;
+  const owner: Cluster & { [WORK]?: RunningWork } = cluster;
+  return (owner[WORK] ??= new RunningWork(cluster));
 }
 
 export function checkCloseTimeout(timeoutMs: number | undefined): void {
