@@ -47,7 +47,7 @@ it('workers that stop use up no attempt, directly and through a gateway', async 
         if (attempts.push(deliveryCount) >= stopAt) stop.abort();
       });
     }
-    expect(attempts, group).toEqual(Array.from({ length: JOBS }, () => 1));
+    expect({ group, attempts }).toEqual({ group, attempts: Array.from({ length: JOBS }, () => 1) });
   }
   await gateway.stop();
 });
