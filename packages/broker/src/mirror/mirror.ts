@@ -29,7 +29,8 @@ export interface MirrorOptions extends TopicSelection {
   readonly keepsUnusedTopics?: boolean;
   /**
    * Whether the mirrors are standbys, to which clients will write later. A standby also gets the source's settings for
-   * producers and for retention, and is cleaned like an ordinary topic.
+   * producers and for retention, and is cleaned like an ordinary topic. It may hold the last copy of records that a
+   * restored source has lost, so it is never replaced for that reason.
    */
   readonly copiesProducerSettings?: boolean;
   /** Called when clients can read a new mirror. */
@@ -121,6 +122,7 @@ export class Mirror implements BrokerPlugin {
       inheritance: this.#inheritance,
       time,
       keepsUnusedTopics: options.keepsUnusedTopics ?? false,
+      keepsLostRecords: options.copiesProducerSettings ?? false,
       onReplaced: (notice) => this.#note(notice),
       onCreated: (topic) => options.onCreated?.(topic),
     });

@@ -46,6 +46,23 @@ describe('a mirror of a restored server', () => {
     ]);
   });
 
+  it('keeps the lost records if it is a standby, until somebody deletes it', async () => {
+    const { world, backup } = await copied(['a=1'], ['b=1']);
+    await world.restore(backup, () => world.write('list', 'x=1', 'y=1'));
+    await world.restartDevice();
+    world.follow({ copiesProducerSettings: true });
+    world.goOnline();
+    await world.until(() => world.mirror.getSnapshot().topics[0]?.state === 'refused');
+    expect(world.mirror.getSnapshot().topics[0]!.reason).toMatch(/^the source has lost records/);
+    expect(await world.rows('list')).toEqual(['a=1', 'b=1']);
+    const { controller, image } = servicesOf(world.device);
+    const deleted = controller.deleteTopic(image.topics.get('list')!);
+    await world.until(() => !image.topics.has('list'));
+    expect(await deleted).toMatchObject({ ok: true });
+    await world.untilCurrent('list');
+    expect(await world.rows('list')).toEqual(['a=1', 'x=1', 'y=1']);
+  });
+
   it('notices it at its start', async () => {
     const { world, backup } = await copied(['a=1'], ['b=1']);
     await world.restartDevice();

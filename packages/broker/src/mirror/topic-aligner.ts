@@ -18,12 +18,17 @@ import { isUnused, removeIfUnused } from './unused-topic.ts';
 const SETTLE_TIMEOUT_MS = 5_000;
 const CONFLICT = 'a topic with this name exists here and is not a mirror';
 
+const LOST_AT_SOURCE =
+  'the source has lost records that this copy has, so the copy is kept and not updated. Delete the copy to copy the topic again, or promote the link by force';
+
 export interface TopicAlignerOptions {
   readonly services: BrokerServices;
   readonly feeding: Feeding;
   readonly inheritance: Inheritance;
   readonly time: SourceTime;
   readonly keepsUnusedTopics: boolean;
+  /** Whether a mirror that has records which its source has lost is kept, and no longer updated. */
+  readonly keepsLostRecords: boolean;
   readonly onReplaced: (notice: MirrorNotice) => void;
   readonly onCreated: (topic: string) => void;
 }
@@ -83,6 +88,8 @@ export class TopicAligner {
     for (const it of kept) {
       const notice = feeding.restarts.due(it.old.name, it.old.topicId);
       if (notice === undefined) continued.push(it);
+      else if (notice.kind === 'historyChanged' && this.#options.keepsLostRecords)
+        problems.set(it.old.name, LOST_AT_SOURCE);
       else creations.push({ ...it, notice });
     }
     // If a different cluster has replaced the source, delete the mirrors of topics that the new source does not have.
