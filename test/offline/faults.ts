@@ -37,6 +37,8 @@ async function restoredServer(world: World): Promise<void> {
 async function longAbsence(world: World): Promise<void> {
   const { server } = world;
   const deleted = await world.addRows('tags', 2);
+  // If the last copied record survives, the end of the copy does not give the deletions away.
+  if (!world.randomness.oneIn(4)) await world.addRows('tags', 1);
   const tab = await world.open();
   await world.untilAtRest(tab);
   server.link.cut();
