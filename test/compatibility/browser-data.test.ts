@@ -2,18 +2,16 @@
  * Opens the storage of a browser and the data folder of its server, both written by an earlier version of Odradek. The
  * page had local topics, a mirror, a view's snapshot, a refused record, unsent records and a batch in doubt.
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { brotliDecompressSync } from 'node:zlib';
 import { connect } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startSite, type OpenPage, type Site } from '../page/page.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
+import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 /** make-browser-data.mjs created this file at commit 6369e661. */
-const EARLIER = new URL('browser-data-6369e661.json.br', import.meta.url);
+const EARLIER = 'browser-data-6369e661';
 
 const code = `
   import { restoreStorage } from '../compatibility/browser-storage.js';
@@ -69,15 +67,9 @@ let broker: InProcessBroker;
 let site: Site;
 let opened: OpenPage;
 beforeAll(async () => {
-  const { storage, server } = JSON.parse(String(brotliDecompressSync(await readFile(EARLIER)))) as {
-    readonly storage: string;
-    readonly server: Readonly<Record<string, string>>;
-  };
+  const { storage, server } = await storedData<{ storage: string; server: StoredFiles }>(EARLIER);
   folder = await temporaryFolder();
-  for (const [name, bytes] of Object.entries(server)) {
-    await mkdir(dirname(join(folder.path, name)), { recursive: true });
-    await writeFile(join(folder.path, name), bytes, 'base64');
-  }
+  await unpack(server, folder.path);
   broker = await startInProcess({ dataDirectory: folder.path });
   site = await startSite({ code });
   opened = await site.open('');

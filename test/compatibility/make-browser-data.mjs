@@ -3,16 +3,11 @@
 //
 //   node test/compatibility/make-browser-data.mjs CHECKOUT FILE
 //
-// CHECKOUT is the path of a checkout of the version to run. It must already be built. CHROMIUM names the browser.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+// CHECKOUT is the path of a checkout of the version to run. It must already be built.
+import { writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
-import { build } from 'esbuild';
-import { chromium } from 'playwright-core';
+import { fillBrowser, startBroker } from './earlier-version.mjs';
 
 const [checkout, file] = process.argv.slice(2).map((it) => resolve(it));
 
@@ -67,63 +62,11 @@ const PAGE = `
   };
 `;
 
-const bundle = async (options) => {
-  const common = { bundle: true, format: 'esm', target: 'es2022', write: false };
-  return (await build({ ...common, absWorkingDir: checkout, ...options })).outputFiles[0].text;
-};
-const served = {
-  '/': '<script type="module" src="/page.js"></script>',
-  '/page.js': await bundle({ stdin: { contents: PAGE, resolveDir: checkout } }),
-  '/tab.worker.ts': await bundle({ entryPoints: ['packages/web/src/worker/tab.worker.ts'] }),
-  '/storage.js': await readFile(new URL('browser-storage.js', import.meta.url)),
-};
-const site = createServer(({ url }, response) => {
-  response.setHeader('content-type', url === '/' ? 'text/html' : 'text/javascript');
-  response.end(served[url]);
-});
-await once(site.listen(0, '127.0.0.1'), 'listening');
-
-const folder = await mkdtemp(join(tmpdir(), 'odradek-data-'));
-const broker = spawn(
-  process.execPath,
-  [
-    `${checkout}/packages/cli/bin/odradek.js`,
-    ...['up', '--json', '--data-dir', folder, '--port', '0', '--http-port', '0'],
-  ],
-  { stdio: ['ignore', 'pipe', 'inherit'] },
+// Neither the page nor the server stops cleanly.
+const broker = await startBroker(checkout);
+const calls = ['opfs', 'indexeddb'].flatMap((storage) =>
+  ['arrived', 'lost'].map((fate) => [broker.upstream, storage, fate]),
 );
-process.on('exit', () => broker.kill('SIGKILL'));
-const [addresses] = await once(broker.stdout, 'data');
-const upstream = /127\.0\.0\.1:\d+/.exec(JSON.parse(addresses).http)[0];
-
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
-const context = await browser.newContext();
-const open = async () => {
-  const page = await context.newPage();
-  await page.goto(`http://127.0.0.1:${site.address().port}/`);
-  return page;
-};
-for (const storage of ['opfs', 'indexeddb'])
-  for (const fate of ['arrived', 'lost']) {
-    const page = await open();
-    await page.evaluate((args) => globalThis.fill(...args), [upstream, storage, fate]);
-    // Neither the page nor the server stops cleanly.
-    await page.close();
-  }
-const storage = await (
-  await open()
-).evaluate(async () => (await import('/storage.js')).dumpStorage());
-await browser.close();
-site.close();
-broker.kill('SIGKILL');
-await once(broker, 'exit');
-
-const server = {};
-for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
-  const path = join(entry.parentPath ?? entry.path, entry.name);
-  // These files name a process of this machine.
-  if (entry.isFile() && !['odradek.pid', '~owner'].includes(entry.name))
-    server[relative(folder, path)] = await readFile(path, 'base64');
-}
-await rm(folder, { recursive: true });
+const storage = await fillBrowser(checkout, PAGE, calls);
+const server = await broker.kill();
 await writeFile(file, brotliCompressSync(JSON.stringify({ storage, server })));

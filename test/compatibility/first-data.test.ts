@@ -1,0 +1,88 @@
+/** Opens data of the commits that first wrote a format (docs/architecture.md). make-first-data.mjs has stored it. */
+import { join } from 'node:path';
+import { connect, topic as describeTopic, type Bus } from '@odradek/client';
+import { createClientHost } from '@odradek/node';
+import { expect, it } from 'vitest';
+import { startSite } from '../page/page.ts';
+import { COMMAND } from '../support/broker-process.ts';
+import { startInProcess } from '../support/in-process-broker.ts';
+import { run } from '../support/run.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { storedData, unpack } from './stored-data.ts';
+
+async function serving(dataDirectory: string) {
+  const broker = await startInProcess({ dataDirectory });
+  const bus = await connect({ host: createClientHost(), brokers: broker.bootstrap });
+  const close = async (): Promise<void> => {
+    await bus.close();
+    await broker.stop();
+  };
+  return { broker, bus, [Symbol.asyncDispose]: close };
+}
+
+async function firstValues(bus: Bus, topic: string, count: number): Promise<readonly unknown[]> {
+  const values: unknown[] = [];
+  for await (const { value } of bus.consume(describeTopic(topic, { value: 'string' }), {
+    from: 'earliest',
+  }))
+    if (values.push(value) === count) break;
+  return values;
+}
+
+it('a backup of format 1 is restored', async () => {
+  await using folder = await temporaryFolder();
+  const [backup, data] = [join(folder.path, 'backup'), join(folder.path, 'data')];
+  await unpack(await storedData('backup-81d0d077'), backup);
+  expect(
+    await run(process.execPath, [COMMAND, 'restore', backup, '--data-dir', data]),
+  ).toMatchObject({ code: 0 });
+  await using server = await serving(data);
+  expect(await firstValues(server.bus, 'words', 2)).toEqual(['one', 'two']);
+});
+
+it('a queue of format 2 writes the dead letter that was waiting, and delivers only the new job', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('dead-letters-78d966bf'), folder.path);
+  await using server = await serving(folder.path);
+  const { bus } = server;
+  await bus.admin.createTopic({
+    name: 'dlq.jobs',
+    configs: { 'errors.deadletterqueue.group.enable': 'true' },
+  });
+  const handled: unknown[] = [];
+  void bus.queue('jobs', { group: 'workers' }).each(({ value }) => void handled.push(value));
+  expect(await firstValues(bus, 'dlq.jobs', 1)).toEqual(['"rejected"']);
+  await expect.poll(() => bus.admin.listShareGroupOffsets('workers')).toMatchObject([{ lag: 0 }]);
+  expect(handled).toEqual(['new']);
+  expect((await bus.admin.listGivenUp('workers')).partitions).toMatchObject([
+    { rejected: 1, waiting: 0 },
+  ]);
+});
+
+const PAGE = `
+  import { restoreStorage } from '../compatibility/browser-storage.js';
+  import { openBus } from '@odradek/web/bus';
+  app.restore = restoreStorage;
+  app.visit = async (options) => {
+    await using bus = await openBus(options);
+    await bus.flush();
+    for await (const { value } of bus.consume('drafts', { from: 'earliest' })) return value;
+  };
+`;
+
+it('a register of format 1 gives each user their own drafts and unsent records', async () => {
+  await using folder = await temporaryFolder();
+  await using server = await serving(folder.path);
+  await using site = await startSite({ code: PAGE });
+  const { page } = await site.open('');
+  await page.evaluate(`app.restore(${JSON.stringify(await storedData('users-96b352fc'))})`);
+  const upstream = `ws://127.0.0.1:${server.broker.addresses.http!.port}`;
+  for (const name of ['opfs', 'indexeddb'])
+    for (const user of ['bob', 'ada']) {
+      const draft = await page.evaluate(`app.visit(${JSON.stringify({ name, user, upstream })})`);
+      expect(draft).toBe(`a draft of ${user}`);
+      expect(await firstValues(server.bus, `orders-${name}-${user}`, 1)).toEqual([
+        `"an order of ${user}"`,
+      ]);
+    }
+});

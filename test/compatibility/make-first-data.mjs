@@ -1,0 +1,89 @@
+// Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
+//
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|users CHECKOUT FILE
+//
+// CHECKOUT must already be built.
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { brotliCompressSync } from 'node:zlib';
+import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
+
+const [kind, ...paths] = process.argv.slice(2);
+const [checkout, file] = paths.map((it) => resolve(it));
+
+const MAKERS = {
+  async backup() {
+    const broker = await startBroker(checkout);
+    const odradek = (input, ...args) =>
+      execFileSync(process.execPath, [commandOf(checkout), ...args], { input });
+    odradek('one\ntwo\n', 'produce', 'words', '--brokers', broker.kafka);
+    const backup = await mkdtemp(join(tmpdir(), 'odradek-backup-'));
+    odradek('', 'backup', backup, '--data-dir', broker.folder);
+    await broker.kill();
+    return takeFiles(backup);
+  },
+
+  /** Of three jobs, one is done, one waits for a dead-letter topic that does not exist, and one was never delivered. */
+  async 'dead-letters'() {
+    const broker = await startBroker(
+      checkout,
+      'share.coordinator.state.topic.num.partitions=1',
+      'offsets.topic.num.partitions=1',
+    );
+    const contents = `
+      import { connect } from '@odradek/client';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const bus = await connect({ host: createClientHost(), brokers: '${broker.kafka}' });
+      await bus.admin.createTopic({ name: 'jobs', partitions: 1 });
+      await bus.admin.alterConfig({ group: 'workers' }, {
+        'errors.deadletterqueue.topic.name': 'dlq.jobs',
+        'errors.deadletterqueue.copy.record.enable': 'true',
+      });
+      for (const value of ['done', 'rejected']) await bus.send('jobs', { value });
+      for await (const job of bus.queue('jobs', { group: 'workers', from: 'earliest' }))
+        if (job.value === 'rejected') {
+          job.reject();
+          break;
+        }
+      while ((await bus.admin.listGivenUp('workers')).partitions[0]?.waiting !== 1);
+      await bus.send('jobs', { value: 'new' });
+      await bus.close();
+    `;
+    const program = join(checkout, '.cache', 'dead-letters.mjs');
+    const banner = {
+      js: "import { createRequire as from } from 'node:module'; const require = from(import.meta.url);",
+    };
+    const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'];
+    await writeFile(
+      program,
+      await bundled(checkout, {
+        stdin: { contents, resolveDir: checkout },
+        platform: 'node',
+        external,
+        banner,
+      }),
+    );
+    execFileSync(process.execPath, [program], { stdio: 'inherit' });
+    return broker.kill();
+  },
+
+  /** Two users share a browser. Each has a draft and an unsent record. */
+  users() {
+    const page = `
+      import { openBus } from '@odradek/web/bus';
+      globalThis.fill = async (storage, user) => {
+        const bus = await openBus({ name: storage, storage, user, upstream: '127.0.0.1:2' });
+        await bus.send('drafts', { value: 'a draft of ' + user });
+        await bus.publish('orders-' + storage + '-' + user, { value: 'an order of ' + user });
+      };
+    `;
+    const calls = ['opfs', 'indexeddb'].flatMap((storage) =>
+      ['ada', 'bob'].map((user) => [storage, user]),
+    );
+    return fillBrowser(checkout, page, calls);
+  },
+};
+
+await writeFile(file, brotliCompressSync(JSON.stringify(await MAKERS[kind]())));
