@@ -323,6 +323,12 @@ describe('a bus that learns its user from the tokens', () => {
       await expect.poll(use).toBeInstanceOf(Array);
       clearInterval(renewing);
       await tab.setToken(await tokenOf('bob'), true);
+      // An idle connection has no reason to log in again.
+      const isClosed = async (): Promise<boolean> => {
+        if (part === 'bus.server') await tab.askServer();
+        return (await tab.closing()) !== undefined;
+      };
+      await expect.poll(isClosed).toBe(true);
       await expectClosed(tab, 'otherUser');
     },
   );

@@ -6,6 +6,7 @@
 import { expose } from 'comlink';
 import type { Connection } from '@odradek/ports';
 import { createBrowserClock } from '../host.ts';
+import { AllWishes, unmetWishes } from '../mirror/all-wishes.ts';
 import { Leadership, type LedHost } from '../tabs/leadership.ts';
 import { failureOf, type StartOptions, type TabControl } from '../worker/control.ts';
 import { joinConnections } from './join-connections.ts';
@@ -18,12 +19,13 @@ import {
 import { startCluster, type ClusterBroker, type StartedCluster } from './start-cluster.ts';
 
 let leadership: Leadership | undefined;
+let wishes: AllWishes | undefined;
 let cluster: StartedCluster | undefined;
 
 async function lead(options: StartOptions, epochSeen: number): Promise<LedHost> {
   // The holder of the leader's lock owns the data. A previous holder has ended, or its brokers hang and have not
   // answered for seconds.
-  const started = await startCluster({ ...options, takeOver: true });
+  const started = await startCluster({ ...withoutEmptyMirror(options), takeOver: true });
   const channel = clusterChannel(options.name);
   const send = (message: ClusterMessage): void => channel.postMessage(message);
   const report = async (): Promise<void> => {
@@ -62,6 +64,10 @@ async function lead(options: StartOptions, epochSeen: number): Promise<LedHost> 
     },
   };
 }
+
+/** Every bus with a server has the option `mirror`, in case a tab wants a copy later. */
+const withoutEmptyMirror = ({ mirror, ...options }: StartOptions): StartOptions =>
+  mirror === undefined || mirror.topics.length === 0 ? options : { ...options, mirror };
 
 /** Carries out a command that a page has sent through `SharedCluster`. */
 function execute(broker: ClusterBroker, order: ClusterOrder): Promise<void> | void {
@@ -110,6 +116,8 @@ async function forward(
 const control: TabControl = {
   ping() {},
   start(options, epochSeen) {
+    wishes ??= new AllWishes(options.name);
+    void wishes.refresh();
     leadership ??= new Leadership({
       name: options.name,
       clock: createBrowserClock(),
@@ -125,7 +133,9 @@ const control: TabControl = {
     return {
       role: snapshot === undefined ? 'closed' : String(snapshot.value),
       ...(error !== undefined && { failure: failureOf(error) }),
-      ...(broker !== undefined && { broker }),
+      ...(broker !== undefined && {
+        broker: { ...broker, problems: [...broker.problems, ...unmetWishes(wishes!)] },
+      }),
     };
   },
   close: async () => leadership?.close(),

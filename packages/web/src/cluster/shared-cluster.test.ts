@@ -25,10 +25,10 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
 const config = { 'broker.session.timeout.ms': '1500', 'broker.heartbeat.interval.ms': '300' };
 
 /** On a busy machine three brokers may take longer to start than a page waits. Then the bus is opened again. */
-async function openTab(name: string): Promise<TabBus> {
+async function openTab(name: string, more: { readonly upstream?: string } = {}): Promise<TabBus> {
   for (;;) {
     try {
-      const bus = await openBus({ name, worker: clusterWorker, config });
+      const bus = await openBus({ name, worker: clusterWorker, config, ...more });
       buses.push(bus);
       return bus;
     } catch (error) {
@@ -111,4 +111,15 @@ it('tabs that have seen a cluster whose storage was cleared find the new cluster
   leave();
   await until(() => (shared.epoch ?? 0) > 50);
   await shared.close();
+});
+
+it('a bus on a cluster can have a server, and says that it cannot mirror', async () => {
+  // Nothing listens on this port.
+  const bus = await openTab(crypto.randomUUID(), { upstream: 'ws://127.0.0.1:2' });
+  await bus.publish('orders', { value: 'waits' });
+  expect(bus.getSnapshot().problems).toEqual([]);
+  bus.mirror(['orders']);
+  await expect
+    .poll(() => bus.getSnapshot().problems)
+    .toEqual([expect.stringContaining('cannot mirror')]);
 });

@@ -77,3 +77,9 @@ function selectionsIn(text: string): string[] {
   const json = /^[\w-]+ (\[.*\])$/s.exec(text)?.[1] ?? '[]';
   return (JSON.parse(json) as readonly MirrorSelection[]).map((each) => JSON.stringify(each));
 }
+
+/** The problem of a bus whose broker belongs to a cluster, if one of its tabs wants a copy all the same. */
+export const unmetWishes = ({ selections }: Wishes): readonly string[] =>
+  selections.some(({ topics }) => topics.length > 0)
+    ? ['a member of a cluster cannot mirror topics, so `bus.mirror` has no effect']
+    : [];

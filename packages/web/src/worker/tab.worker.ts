@@ -6,7 +6,7 @@ import { VolumeError } from '@odradek/ports';
 import { expose } from 'comlink';
 import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock } from '../host.ts';
-import { AllWishes } from '../mirror/all-wishes.ts';
+import { AllWishes, unmetWishes } from '../mirror/all-wishes.ts';
 import { Leadership } from '../tabs/leadership.ts';
 import type { LedHost } from '../tabs/leadership.ts';
 import { failureOf, statusOf, type StartOptions, type TabControl } from './control.ts';
@@ -14,6 +14,8 @@ import { hostBroker, type HostedBroker } from './host-broker.ts';
 
 let leadership: Leadership | undefined;
 let host: HostedBroker | undefined;
+/** Set if the broker is a member of a cluster. */
+let wishesOfMember: AllWishes | undefined;
 
 /**
  * Starts the broker. `takeOver` is safe, because only the holder of the leader's lock calls this function: a previous
@@ -66,6 +68,7 @@ const control: TabControl = {
   start(options, epochSeen, credentials) {
     if (leadership !== undefined) return;
     const wishes = new AllWishes(options.name);
+    if (options.config?.['controller.quorum.voters'] !== undefined) wishesOfMember = wishes;
     void wishes.refresh();
     leadership = new Leadership({
       name: options.name,
@@ -79,10 +82,12 @@ const control: TabControl = {
   async status() {
     const snapshot = leadership?.actor.getSnapshot();
     const error: unknown = snapshot?.context.error;
+    const broker = host && (await statusOf(host));
+    const unmet = wishesOfMember === undefined ? [] : unmetWishes(wishesOfMember);
     return {
       role: snapshot === undefined ? 'closed' : String(snapshot.value),
       ...(error !== undefined && { failure: failureOf(error) }),
-      ...(host !== undefined && { broker: await statusOf(host) }),
+      ...(broker && { broker: { ...broker, problems: [...broker.problems, ...unmet] } }),
     };
   },
   close: async () => leadership?.close(),
