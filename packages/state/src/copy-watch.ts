@@ -41,7 +41,8 @@ export function watchCopy(
   settleSoon();
 }
 
+/** If the local broker does not answer, the topic may exist. The reader then keeps trying. */
 async function hasTopic(bus: StateBus, topic: string): Promise<boolean> {
-  const { topics } = await bus.cluster.metadata({ topics: [topic] });
-  return (topics[0]?.partitions.length ?? 0) > 0;
+  const answer = await bus.cluster.metadata({ topics: [topic] }).catch(() => undefined);
+  return answer === undefined || (answer.topics[0]?.partitions.length ?? 0) > 0;
 }

@@ -91,13 +91,14 @@ export class LayeredTopic<K, V> {
     this.#events = events;
     this.#passedOn = [...(from?.partitions ?? [])];
     this.#refusals = new Refusals<K, V>(bus.outbox, (change) => events.refused(change));
-    const isCopy = hasServer(bus, topic.name);
+    const isOfServer = hasServer(bus, topic.name);
+    const isCopy = isOfServer && bus.mirrored !== undefined;
     const { signal } = this.#abort;
     const failed = (error: unknown): void => {
       if (!signal.aborted && !bus.cluster.isClosed) events.failed(asError(error));
     };
     // An outbox may report its records at once, and the caller needs this object before it gets events.
-    const watched = Promise.resolve().then(() => (isCopy ? this.#watch() : undefined));
+    const watched = Promise.resolve().then(() => (isOfServer ? this.#watch() : undefined));
     const ready = (): void =>
       void watched.then(() => signal.aborted || isRefused || events.ready(), failed);
     // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.

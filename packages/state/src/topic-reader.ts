@@ -4,7 +4,13 @@
  * of the topic's tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
-import { ClientError, LogTruncated, NoOffset } from '@odradek/client/errors';
+import {
+  AuthenticationFailed,
+  ClientClosed,
+  ClientError,
+  LogTruncated,
+  NoOffset,
+} from '@odradek/client/errors';
 import { listOffsets } from '@odradek/client/list-offsets';
 import type { StateBus } from './state-bus.ts';
 import { Absence } from './tombstones.ts';
@@ -36,6 +42,12 @@ const CHECK_MS = 30_000;
 /** The end of a log may consist of markers of transactions, for which no records arrive. */
 const SHORT_WAIT_MS = 50;
 const LATEST = -1;
+
+/** A failed login or a closed connection is like being offline: the application goes on with what it has. */
+const isRefusal = (error: unknown): error is ClientError =>
+  error instanceof ClientError &&
+  !error.retriable &&
+  !(error instanceof AuthenticationFailed || error instanceof ClientClosed);
 
 const readers = new WeakMap<Cluster, Map<string, TopicReader>>();
 
@@ -209,7 +221,7 @@ export class TopicReader {
   #pause(error: unknown): Promise<void> {
     const { host, isClosed } = this.#bus.cluster;
     const pauseMs = this.#retryMs;
-    if (!isClosed && error instanceof ClientError && !error.retriable) {
+    if (!isClosed && isRefusal(error)) {
       this.#retryMs = Math.min(RETRY_MS_MAX, 2 * pauseMs);
       for (const follower of this.#followers) follower.failed(error);
     }
