@@ -9,10 +9,14 @@ import { kafkaVersion } from './java.ts';
 type Line = readonly [question: string, answer: unknown];
 
 /** Drops what JSON cannot hold, so that a fresh answer is compared in the same form as a stored one. */
-const asStored = (answer: unknown): unknown =>
-  JSON.parse(
-    JSON.stringify(answer ?? null, (_, it: unknown) => (typeof it === 'bigint' ? `${it}` : it)),
-  );
+const asStored = (answer: unknown): unknown => JSON.parse(JSON.stringify(answer ?? null, inOrder));
+
+/** Kafka lists the parts of some answers in a random order, which must not change the file. */
+const inOrder = (_: string, value: unknown): unknown => {
+  if (typeof value === 'bigint') return `${value}`;
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+};
 
 export class KafkaAnswers {
   readonly #file: URL;
