@@ -111,6 +111,8 @@ export class RunningWork {
       .filter(({ awaited }) => awaited > 0)
       .map(({ awaited, description }) => `${awaited} of ${description}`);
     this.#end();
+    // Whoever cuts the connections and then waits for nothing, as a sign-out does, means to abandon the handlers.
+    if (timeoutMs === 0 && this.#cluster.isClosed) return;
     this.#cluster.report(
       new HandlersAbandoned(
         `the bus was closed although handlers were still running after ${timeoutMs} ms (${running.join(', ')}): their groups deliver the messages again. To wait longer, set closeTimeoutMs`,
