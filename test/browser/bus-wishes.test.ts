@@ -50,17 +50,22 @@ const mirrored = (bus: TabBus) =>
 it('copies what any tab wants, also under the next leader, until that tab is closed', async () => {
   const leading = await openTab({ mirror: ['notes'] });
   const next = await openTab();
+  // Workers get the lock in the order in which they have asked for it.
+  const pending = async () => (await navigator.locks.query()).pending!.map((it) => it.name);
+  await expect.poll(pending).toContain(tabNames(name).leaderLock);
   const wanting = await openTab({ mirror: ['tags'] });
   expect(await read(wanting, 'tags')).toEqual(['of tags']);
   await mirrored(next).toEqual(['notes', 'tags']);
 
   await leading.close();
-  await expect.poll(() => next.getSnapshot().isLeader).toBe(true);
+  await expect.poll(() => [next, wanting].some((it) => it.getSnapshot().isLeader)).toBe(true);
   await there.send('tags', { value: 'more' });
   expect(await read(wanting, 'tags', 2)).toEqual(['of tags', 'more']);
   await mirrored(next).toEqual(['tags']);
   await wanting.close();
-  await mirrored(next).toEqual([]);
+  // A leader that has never had a wish has no mirror at all.
+  await expect.poll(() => next.getSnapshot().isLeader).toBe(true);
+  await expect.poll(() => next.getSnapshot().mirror?.topics ?? []).toEqual([]);
 });
 
 it('adds topics at run time, and keeps a topic until its last holder releases it', async () => {

@@ -1,6 +1,6 @@
 /**
- * Runs the tests of the client with a real Apache Kafka. These tests need Java and Kafka's jars, so `npm test` skips
- * them. Run them with `npm run campaign -- --only apache-kafka`.
+ * Runs the tests of the client with a real Apache Kafka. These tests need Java and Kafka's jars, so only a campaign
+ * runs them: `npm run campaign -- --only apache-kafka`.
  */
 import { vi } from 'vitest';
 import { findKafka } from '../support/java.ts';

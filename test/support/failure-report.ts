@@ -31,17 +31,23 @@ export class FailureReport implements Reporter {
     this.#refusesSkipped = refusesSkipped;
   }
 
-  onTestRunEnd(modules: readonly TestModule[]): void {
+  onTestRunEnd(
+    modules: readonly TestModule[],
+    unhandled: readonly { readonly message?: string }[],
+  ): void {
     const tests = modules.flatMap((module) => [...module.children.allTests()]);
     const inState = (state: string): number =>
       tests.filter((test) => test.result().state === state).length;
     const failures = modules.flatMap(failuresIn);
     const shown = failures.slice(0, FAILURES_SHOWN_MAX).map(describe);
     if (failures.length > shown.length) shown.push(`and ${failures.length - shown.length} more`);
+    shown.push(
+      ...unhandled.map(({ message }) => `FAILED  an error that no test has handled: ${message}`),
+    );
     const skipped = inState('skipped');
     // Vitest also skips the tests of a file whose set-up has failed. Then the failure is what matters.
     if (this.#refusesSkipped && failures.length === 0) shown.push(...tests.flatMap(refuseSkipped));
-    const count = `${inState('passed')} passed, ${failures.length} failed`;
+    const count = `${inState('passed')} passed, ${failures.length + unhandled.length} failed`;
     process.stdout.write(
       `${['', ...shown, skipped > 0 ? `${count}, ${skipped} skipped` : count].join('\n')}\n`,
     );

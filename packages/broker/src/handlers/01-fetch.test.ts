@@ -187,9 +187,11 @@ describe('a fetch session', () => {
     const { client, connect, stop } = await withTopic();
     const { sessionId: id } = await ask(client, { session: [0, 0], from: { 0: 0 } });
     const overtaken = ask(client, { session: [id, 1], maxWaitMs: 600_000 });
-    await settle();
-    const next = ask(connect(), { session: [id, 2] });
-    expect(recordsByPartition(await next)).toEqual([]);
+    // The session accepts the next epoch only when the broker has read the request above.
+    const other = connect();
+    await expect
+      .poll(() => ask(other, { session: [id, 2] }))
+      .toMatchObject({ errorCode: ErrorCode.NONE, responses: [] });
     await produce(connect(), 'words', ['x']);
     expect((await overtaken).errorCode).toBe(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     await stop();

@@ -47,6 +47,8 @@ async function start(topicConfig: Readonly<Record<string, string>> = {}) {
     download.finish = resolve;
     download.fail = () => reject(new Error('offline'));
   });
+  // The download may fail before the broker has asked for it.
+  zstd.catch(() => {});
   let hasZstd = false;
   const ifLoaded: Compression['compress'] = (codec, bytes) => {
     if (codec === 'zstd' && !hasZstd)
