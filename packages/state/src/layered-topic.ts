@@ -94,13 +94,21 @@ export class LayeredTopic<K, V> {
     const isOfServer = hasServer(bus, topic.name);
     const isCopy = isOfServer && bus.mirrored !== undefined;
     const { signal } = this.#abort;
+    // State that was ready stays usable, because a live query never leaves its error state.
+    let wasReady = false;
     const failed = (error: unknown): void => {
-      if (!signal.aborted && !bus.cluster.isClosed) events.failed(asError(error));
+      if (signal.aborted || bus.cluster.isClosed) return;
+      if (wasReady) report(`the state of ${topic.name} is not updated`, error);
+      else events.failed(asError(error));
     };
     // An outbox may report its records at once, and the caller needs this object before it gets events.
     const watched = Promise.resolve().then(() => (isOfServer ? this.#watch() : undefined));
     const ready = (): void =>
-      void watched.then(() => signal.aborted || isRefused || events.ready(), failed);
+      void watched.then(() => {
+        if (signal.aborted || isRefused) return;
+        wasReady = true;
+        events.ready();
+      }, failed);
     // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.
     let isEndMeaningful = !isCopy || from !== undefined;
     let isRefused = false;

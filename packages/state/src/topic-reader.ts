@@ -4,13 +4,7 @@
  * of the topic's tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
-import {
-  AuthenticationFailed,
-  ClientClosed,
-  ClientError,
-  LogTruncated,
-  NoOffset,
-} from '@odradek/client/errors';
+import { BrokerError, LogTruncated, NoOffset } from '@odradek/client/errors';
 import { listOffsets } from '@odradek/client/list-offsets';
 import type { StateBus } from './state-bus.ts';
 import { Absence } from './tombstones.ts';
@@ -43,11 +37,10 @@ const CHECK_MS = 30_000;
 const SHORT_WAIT_MS = 50;
 const LATEST = -1;
 
-/** A failed login or a closed connection is like being offline: the application goes on with what it has. */
-const isRefusal = (error: unknown): error is ClientError =>
-  error instanceof ClientError &&
-  !error.retriable &&
-  !(error instanceof AuthenticationFailed || error instanceof ClientClosed);
+/** Every other failure may pass, like being offline, so the application goes on with what it has. */
+const isRefusal = (error: unknown): error is BrokerError =>
+  error instanceof BrokerError &&
+  /AUTHORIZATION_FAILED|INVALID_TOPIC_EXCEPTION/.test(error.errorName);
 
 const readers = new WeakMap<Cluster, Map<string, TopicReader>>();
 

@@ -3,7 +3,7 @@ import type { Message, Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';
 import { topic as describeTopic } from '@odradek/client/topic';
 import { asyncDispose } from '@odradek/ports';
-import { callGuarded, guardedOption, report } from './guarded.ts';
+import { callGuarded, guardedOption } from './guarded.ts';
 import { LayeredTopic } from './layered-topic.ts';
 import type { RefusedChange } from './refused-change.ts';
 import { formatsOf, Snapshots } from './snapshots.ts';
@@ -161,7 +161,6 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     const nowMs = (): number => bus.cluster.host.clock.wallTimeMs();
     const snapshot = await this.#snapshots?.load(this.#id!);
     if (snapshot !== undefined) this.#stored = snapshot.parts[0] as State;
-    let isReady = false;
     const layers = new LayeredTopic<K, V>(
       bus,
       this.#topic,
@@ -180,14 +179,8 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
         unsentAdded() {},
         unsentRemoved() {},
         changed: () => this.#changed(layers),
-        ready() {
-          isReady = true;
-          resolve();
-        },
-        failed: (error) => {
-          if (isReady) report(`the view of ${this.#topic.name} is not updated`, error);
-          reject(error);
-        },
+        ready: resolve,
+        failed: reject,
         refused: guardedOption(
           'onRefused',
           onRefused,

@@ -99,11 +99,11 @@ export class TopicAligner {
     await Promise.all(
       creations.map(async (creation) => {
         // The topic may have no leader yet. The next check tries again, and other topics are not affected.
-        const problem = await this.#create(creation, source.clusterId).catch((error: unknown) => {
-          if (isRetriable(error)) temporary.add(creation.source.name);
-          return reasonOf(error);
-        });
-        if (problem !== undefined) problems.set(creation.source.name, problem);
+        const problem = await this.#create(creation, source.clusterId).catch(reasonOf);
+        if (problem === undefined) return;
+        problems.set(creation.source.name, problem);
+        if (problem !== CONFLICT && !problem.includes('AUTHORIZATION_FAILED'))
+          temporary.add(creation.source.name);
       }),
     );
     for (const { old, source: topic } of continued) {
@@ -193,7 +193,3 @@ const firstEpochsOf = (topics: readonly SourceTopic[]): readonly NewEpoch[] =>
       leaderEpoch > 0 ? [{ topic: name, partition, atLeast: leaderEpoch }] : [],
     ),
   );
-
-/** The client's errors say whether the same call may succeed later. */
-const isRetriable = (error: unknown): boolean =>
-  error instanceof Error && 'retriable' in error && error.retriable === true;
