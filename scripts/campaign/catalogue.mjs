@@ -161,6 +161,12 @@ export const CAMPAIGNS = [
     rounds: 1_000_000,
   },
   {
+    name: 'parsers',
+    what: 'damaged and expensive inputs against the parsers that strangers reach, with budgets for memory and work',
+    test: 'test/fuzz/parsers/',
+    rounds: 20_000,
+  },
+  {
     name: 'apache-kafka',
     what: 'comparison with the responses, files and tools of Apache Kafka; needs Java and Maven',
     test: [
