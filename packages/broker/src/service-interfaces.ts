@@ -54,6 +54,10 @@ export interface ClientIdentity {
 
 /** Decides what the client of a connection may do (security/access/access-control.ts). */
 export interface AccessService {
+  /** Changes whenever an ACL or a user does. */
+  readonly version: number;
+  /** Calls the listener after each such change. The returned function removes it. */
+  onChange(listener: () => void): () => void;
   /** Whether `handle` does anything for requests of this API. */
   concerns(api: Pick<ServedApi, 'key'>): boolean;
   handle(
@@ -62,12 +66,20 @@ export interface AccessService {
     context: ClientIdentity,
     proceed: (request: unknown) => unknown,
   ): unknown;
+  /** The answer to a request that has waited, or what the client gets in its place because its rights have ended. */
+  release(
+    api: ServedApi,
+    request: unknown,
+    context: ClientIdentity,
+    checkedVersion: number,
+    answer: unknown,
+  ): unknown;
   mayDo(
     client: ClientIdentity,
     operation: Operation,
     resource: { readonly type: ResourceType; readonly name: string },
   ): boolean;
-  /** Undefined if the client may read all topics. */
+  /** The function answers by the ACLs at the time of its call. Undefined for a member of the cluster. */
   readableTopics(context: ClientIdentity, api: string): ((topic: string) => boolean) | undefined;
   /** Why a user may not join the cluster with a broker in a page. Undefined if the user may. */
   refusalOfMember(client: ClientIdentity): string | undefined;

@@ -253,11 +253,19 @@ export class ClientConnection {
     { handler, apiVersion, clientId, body }: DecodedRequest,
     pending: PendingRequest,
   ): unknown {
-    const { quota } = pending;
-    const { broker, serve } = this.#options;
+    const { access } = this.#options.broker;
     const login = this.#sasl?.answer(handler.key, apiVersion, body);
     if (login !== undefined) return login;
     const context = this.#contextOf(apiVersion, clientId, pending);
+    const checkedVersion = access.version;
+    const answer = this.#serve(handler, body, context);
+    if (!handler.isLongPoll || !(answer instanceof Promise)) return answer;
+    return answer.then((it) => access.release(handler, body, context, checkedVersion, it));
+  }
+
+  #serve(handler: Handler, body: unknown, context: RequestContext): unknown {
+    const { quota, apiVersion } = context;
+    const { broker, serve } = this.#options;
     // Most requests of most clusters. This path creates no functions.
     if (quota === undefined && !broker.access.concerns(handler))
       return serve(handler, body, context);
@@ -305,11 +313,14 @@ export class ClientConnection {
       clientId: clientId ?? '',
       clientHost: this.#clientHost,
       principal: this.#principal,
+      session: this.#sasl,
       quota: pending.quota,
       connection: this.#options.number,
       listenerName: this.#options.listenerName,
       onClosed: this.#longPolls.onEnd,
-      sender: pending.handler.isLongPoll ? this.#longPolls.senderOf(pending) : undefined,
+      sender: pending.handler.isLongPoll
+        ? this.#longPolls.senderOf(pending, this.#sasl)
+        : undefined,
     };
   }
 

@@ -2,7 +2,7 @@
  * Tracks the long polls of one connection: requests that wait at the broker, such as a Fetch when there are no new
  * records. When the connection is closing, this module tells them to stop waiting and return what they have.
  */
-import type { PartSender } from '../handlers/handler.ts';
+import type { PartSender, RequestContext } from '../handlers/handler.ts';
 import type { PendingRequest, ResponseQueue } from './response-queue.ts';
 
 export class LongPolls {
@@ -25,8 +25,8 @@ export class LongPolls {
    * If the client allows it, the broker streams the answer to a long poll as several responses, called parts. Returns
    * the object that sends the parts for this request.
    */
-  senderOf(request: PendingRequest): PartSender {
-    return new RequestParts(this, request);
+  senderOf(request: PendingRequest, session?: RequestContext['session']): PartSender {
+    return new RequestParts(this, request, session);
   }
 
   requestArrived(): void {
@@ -70,8 +70,10 @@ export class LongPolls {
 class RequestParts implements PartSender {
   readonly #polls: LongPolls;
   readonly #request: PendingRequest;
+  readonly #session: RequestContext['session'];
 
-  constructor(polls: LongPolls, request: PendingRequest) {
+  constructor(polls: LongPolls, request: PendingRequest, session: RequestContext['session']) {
+    this.#session = session;
     this.#polls = polls;
     this.#request = request;
   }
@@ -85,7 +87,8 @@ class RequestParts implements PartSender {
   }
 
   send(response: readonly Uint8Array[]): boolean {
-    return !this.#polls.hasEnded && this.#polls.responses.sendPart(this.#request, response);
+    if (this.#polls.hasEnded || this.#session?.hasEnded === true) return false;
+    return this.#polls.responses.sendPart(this.#request, response);
   }
 
   onInterrupted(listener: () => void): () => void {

@@ -165,7 +165,7 @@ const readOne = (
   return read instanceof Promise ? read.then(withheld) : withheld(read);
 };
 
-const unreadable = (errorCode: ErrorCode): PartitionRead => ({
+export const unreadable = (errorCode: ErrorCode): PartitionRead => ({
   errorCode,
   highWatermark: -1,
   lastStableOffset: -1,

@@ -15,6 +15,7 @@ import {
   clientOptions,
   followerOptions,
 } from './fetch-policies.ts';
+import { readRightOf, withoutForbidden } from './fetch-rights.ts';
 import { fetchInParts } from './fetch-in-parts.ts';
 import {
   NO_SESSION,
@@ -27,7 +28,7 @@ import {
   type FetchResponse,
 } from './fetch-response.ts';
 import { handler, type RequestContext } from './handler.ts';
-import { findPartition, topicNameOf } from './partitions.ts';
+import { findPartition } from './partitions.ts';
 
 type Request = Body<typeof fetchRequest>;
 
@@ -71,7 +72,7 @@ export const answerFetch = (
   const active = known && follower && activePartitions(broker, known, follower);
   const partitions = active?.partitions ?? known?.partitions();
   const targets = active?.targets ?? partitions?.map((it) => it.target) ?? requested;
-  const isReadable = broker.access.readableTopics(context, 'Fetch');
+  const mayRead = readRightOf(broker, context);
   const { quota } = context;
   const maxBytes = Math.min(
     request.maxBytes,
@@ -95,10 +96,7 @@ export const answerFetch = (
     reserveResponse: (bytes) => broker.budget.reserveResponse(bytes),
     releaseResponse: (bytes) => broker.budget.releaseResponse(bytes),
     replicaOf: (target) => {
-      // A session may contain topics that the client can no longer read.
-      const name = topicNameOf(broker, target);
-      if (name !== undefined && isReadable?.(name) === false)
-        return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      if (!mayRead(target)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       const relayed = isReplica ? undefined : broker.relay?.partition(target, isolation);
       if (relayed !== undefined) return relayed;
       const found = findPartition(broker, target.topicId, target.topic, target.partition);
@@ -108,7 +106,13 @@ export const answerFetch = (
       ? followerOptions(broker, nodeId(replicaId), partitions)
       : clientOptions(broker, request.rackId)),
   };
-  const respond = (it: readonly GatheredRead[], targets: readonly FetchTarget[]): FetchResponse => {
+  const respond = (
+    all: readonly GatheredRead[],
+    targets: readonly FetchTarget[],
+  ): FetchResponse => {
+    // This is no error: many clients authenticate again only before their next request.
+    if (context.session?.hasEnded === true) return throttledResponse(session, 0);
+    const it = withoutForbidden(all, targets, mayRead);
     if (isReplica) chargeFollower(broker, nodeId(replicaId), targets, it);
     const throttleTimeMs = quota?.fetched(it.reduce((sum, read) => sum + read.sizeBytes, 0)) ?? 0;
     if (throttleTimeMs > 0) return throttledResponse(session, throttleTimeMs);

@@ -12,8 +12,10 @@ import {
 } from '@odradek/protocol';
 import { EPOCH_FINAL, EPOCH_INITIAL } from '../fetch/fetch-session.ts';
 import { REQUEST_TIMEOUT_MS_MAX } from '../limits.ts';
+import { Operation, ResourceType } from '../security/acl.ts';
 import type { BrokerServices } from '../services.ts';
 import { acknowledgeAll, acknowledgementsIn } from '../shares/acknowledging.ts';
+import type { PartitionId } from '../shares/share-partitions.ts';
 import { SharePoll, type PolledPartition } from '../shares/share-poll.ts';
 import type { ShareSession } from '../shares/share-sessions.ts';
 import { handler, type RequestContext } from './handler.ts';
@@ -140,9 +142,17 @@ const poll = async (
   session: ShareSession,
   context: RequestContext,
 ): Promise<readonly PolledPartition[]> => {
-  const { shares, settings, budget, clock } = broker;
-  const isReadable = broker.access.readableTopics(context, 'ShareFetch');
+  const { shares, settings, budget, clock, access } = broker;
+  const isReadable = access.readableTopics(context, 'ShareFetch');
+  const mayRead = (id: PartitionId): boolean => {
+    const topicName = shares.partitions.topicName(id);
+    return topicName === undefined || isReadable?.(topicName) !== false;
+  };
   const { groupId, memberId } = session;
+  const checkedVersion = access.version;
+  const hasLostGroup = (): boolean =>
+    access.version !== checkedVersion &&
+    !access.mayDo(context, Operation.READ, { type: ResourceType.GROUP, name: groupId });
   const fetchBytesMax = settings.broker['fetch.max.bytes'];
   const maxBytes = Math.min(
     request.maxBytes,
@@ -167,10 +177,11 @@ const poll = async (
     },
     {
       clock,
-      open(id) {
-        const topicName = shares.partitions.topicName(id);
-        const mayRead = topicName === undefined || isReadable?.(topicName) !== false;
-        return mayRead ? shares.partitions.open(groupId, id) : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      open: (id) =>
+        mayRead(id) ? shares.partitions.open(groupId, id) : ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      rightTo(id) {
+        if (context.session?.hasEnded === true || hasLostGroup()) return 'ended';
+        return mayRead(id) ? 'held' : 'topicRefused';
       },
       reserveResponse: (bytes) => budget.reserveResponse(bytes),
       releaseResponse: (bytes) => budget.releaseResponse(bytes),

@@ -4,7 +4,6 @@
  * parts (fetch/answer-in-parts.ts).
  */
 import {
-  ErrorCode,
   encodeResponse,
   fetchResponse,
   offset,
@@ -22,7 +21,6 @@ import { ANSWER_PARTS_MS_MAX } from '../limits.ts';
 import type { FetchServices } from '../services.ts';
 import { responseWith, type FetchResponse } from './fetch-response.ts';
 import type { PartSender, RequestContext } from './handler.ts';
-import { topicNameOf } from './partitions.ts';
 
 export interface FetchInParts {
   readonly broker: FetchServices;
@@ -42,17 +40,7 @@ export const fetchInParts = (options: FetchInParts): Promise<FetchResponse> | un
   if (asked.answerPartsMs <= 0 || asked.minBytes > 1 || quota !== undefined) return undefined;
   // The first request of a session starts the session, so it needs a response of its own.
   if (sender === undefined || session.kind === 'full') return undefined;
-  /** Is called for each part, because the rights of the client can change in the meantime. */
-  const mayRead = (target: FetchTarget): boolean => {
-    const name = topicNameOf(broker, target);
-    return name === undefined || broker.access.readableTopics(context, 'Fetch')?.(name) !== false;
-  };
-  const host: GatherHost = {
-    ...options.host,
-    onClosed: (end) => sender.onInterrupted(end),
-    replicaOf: (target) =>
-      mayRead(target) ? options.host.replicaOf(target) : ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-  };
+  const host: GatherHost = { ...options.host, onClosed: (end) => sender.onInterrupted(end) };
   return answerInParts({
     request,
     forMs: Math.min(asked.answerPartsMs, ANSWER_PARTS_MS_MAX),
@@ -110,6 +98,7 @@ const follow = (
       fetchOffset: target.fetchOffset,
       leftBytes: bytes,
       send(answer) {
+        if (context.session?.hasEnded === true) return false;
         if (typeof host.replicaOf(target) === 'number') return false;
         let sessionId = 0;
         if (session.kind === 'incremental') {

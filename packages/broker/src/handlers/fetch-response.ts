@@ -87,7 +87,7 @@ export const responseWith = (
   ],
 });
 
-/** The client is over its quota. It gets no records, and the session does not change. */
+/** For a client that is over its quota, or whose login has ended. It gets no records, and the session does not change. */
 export const throttledResponse = (
   context: SessionContext,
   throttleTimeMs: number,

@@ -14,6 +14,8 @@ export interface RequestContext {
   readonly clientHost: string;
   /** The authenticated user. ANONYMOUS without authentication, and for requests of other brokers. */
   readonly principal: Principal;
+  /** The session of the client's login. Undefined without a login. After its end the client must get no data. */
+  readonly session?: { readonly hasEnded: boolean } | undefined;
   /** Undefined while the cluster has no quotas for clients, and for requests of other brokers. */
   readonly quota?: ClientQuota | undefined;
   /** Each connection has a higher number than all earlier ones. Undefined for requests of other brokers. */
@@ -40,7 +42,7 @@ export interface PartSender {
   readonly correlationId: number;
   /**
    * Sends an encoded response. Returns false and sends nothing if earlier requests of the connection have no response
-   * yet, or if the client reads slowly.
+   * yet, if the client reads slowly, or if its session has ended.
    */
   send(response: readonly Uint8Array[]): boolean;
   /** Whether the client has sent another request. The broker must then finish this one. */

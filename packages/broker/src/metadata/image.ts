@@ -28,6 +28,7 @@ import {
   type TopicNode,
 } from './nodes.ts';
 import { parsePath } from './paths.ts';
+import { RightsChanges } from './rights-changes.ts';
 
 export interface TopicImage {
   readonly name: string;
@@ -92,6 +93,7 @@ export class MetadataImage {
   /** The ACLs of `acls`, indexed for authorization. */
   readonly aclIndex = new AclIndex();
   readonly scramUsers = new ScramUsers();
+  readonly rights = new RightsChanges();
   readonly quotas = new QuotaTable();
   /** By name. */
   readonly links = new Map<string, LinkNode>();
@@ -139,6 +141,7 @@ export class MetadataImage {
     // changes.
     const fresh = new Map<string, PartitionAssignment[]>();
     for (const change of changes) this.#applyOne(change, delta, fresh);
+    this.rights.announce();
     return delta;
   }
 
@@ -204,6 +207,7 @@ export class MetadataImage {
         this.scramUsers.setDecoyKey(value && decodeNode<ScramNode>(value));
         return;
       case 'scramUser':
+        this.rights.note();
         this.scramUsers.set(
           at.mechanism,
           at.user,
@@ -222,6 +226,7 @@ export class MetadataImage {
   }
 
   #applyAcl(id: Uuid, acl: Acl | null): void {
+    this.rights.note();
     const known = this.acls.get(id);
     if (known !== undefined) this.aclIndex.remove(known);
     this.acls.delete(id);

@@ -87,7 +87,14 @@ export type AnswerPeer = (
 
 /** The decision about a member that identifies itself with a token. The channel is closed after `sessionMs`. */
 export type Admission =
-  | { readonly isAdmitted: true; readonly sessionMs: number }
+  | {
+      readonly isAdmitted: true;
+      readonly sessionMs: number;
+      /** Asked for each frame, because the timer for `sessionMs` can be late. */
+      hasEnded?(): boolean;
+      /** Calls the listener if the member has lost its right, or loses it. The returned function removes the listener. */
+      onWithdrawn?(listener: (reason: string) => void): () => void;
+    }
   /** The other side gets the reason. */
   | { readonly isAdmitted: false; readonly reason: string };
 
@@ -137,6 +144,8 @@ export class PeerChannel {
   #lastId = 0;
   #helloTimer: TimerHandle | undefined;
   #sessionTimer: TimerHandle | undefined;
+  #hasSessionEnded: (() => boolean) | undefined;
+  #stopWatchingRight: (() => void) | undefined;
   #isChecking = false;
   #liveness: Liveness | undefined;
   #isClosed = false;
@@ -237,7 +246,7 @@ export class PeerChannel {
   }
 
   #receive(bytes: Uint8Array): void {
-    if (this.#isClosed) return;
+    if (!this.#mayContinue()) return;
     const kind = bytes[0];
     const rest = bytes.subarray(KIND_BYTES);
     if (kind === FAREWELL) return this.#end(reasonIn(rest), false, this.#other === undefined);
@@ -274,9 +283,22 @@ export class PeerChannel {
     this.#welcome(hello);
     if (!this.isUp) return;
     this.#sessionTimer = this.#options.clock.setTimeout(
-      () => this.#end(`the token of node ${hello.nodeId} has ended`, true),
+      () => this.#endSession(),
       admission.sessionMs,
     );
+    this.#hasSessionEnded = admission.hasEnded;
+    this.#stopWatchingRight = admission.onWithdrawn?.((reason) => this.#end(reason, true));
+    if (this.#isClosed) this.#stopWatchingRight?.();
+  }
+
+  /** Closes the channel if the session of the other side has ended. */
+  #mayContinue(): boolean {
+    if (!this.#isClosed && this.#hasSessionEnded?.() === true) this.#endSession();
+    return !this.#isClosed;
+  }
+
+  #endSession(): void {
+    this.#end(`the token of node ${this.#other?.nodeId} has ended`, true);
   }
 
   #sendHello(): void {
@@ -353,7 +375,8 @@ export class PeerChannel {
   }
 
   #send(kind: number, chunks: readonly Uint8Array[]): void {
-    if (!this.#isClosed) this.#options.connection.send(frame([Uint8Array.of(kind), ...chunks]));
+    if (kind === FAREWELL || this.#mayContinue())
+      this.#options.connection.send(frame([Uint8Array.of(kind), ...chunks]));
   }
 
   #end(reason: string, isSent: boolean, isRefusal = false): void {
@@ -363,6 +386,7 @@ export class PeerChannel {
     const { clock, connection } = this.#options;
     if (this.#helloTimer !== undefined) clock.clearTimeout(this.#helloTimer);
     if (this.#sessionTimer !== undefined) clock.clearTimeout(this.#sessionTimer);
+    this.#stopWatchingRight?.();
     this.#liveness?.stop();
     connection.close();
     const openRequests = [...this.#openRequests.values()];

@@ -70,6 +70,35 @@ describe('a member with a token', () => {
     expect(asked).toEqual([undefined, undefined]);
   });
 
+  it('gets no answer after the end of its session, even before the timer has fired', async () => {
+    let hasEnded = false;
+    const { page } = pageAndServer(async () => ({
+      isAdmitted: true,
+      sessionMs: SESSION_MS,
+      hasEnded: () => hasEnded,
+    }));
+    await page.ask(nodeId(1), vote, BALLOT, 1_000);
+    hasEnded = true;
+    await expect(page.ask(nodeId(1), vote, BALLOT, 1_000)).rejects.toThrow('has ended');
+  });
+
+  it('loses its connection with its right', async () => {
+    const listeners = new Set<(reason: string) => void>();
+    const { page } = pageAndServer(async () => ({
+      isAdmitted: true,
+      sessionMs: SESSION_MS,
+      onWithdrawn(listener) {
+        listeners.add(listener);
+        return () => listeners.delete(listener);
+      },
+    }));
+    await page.ask(nodeId(1), vote, BALLOT, 1_000);
+    for (const listener of listeners) listener('no right any more');
+    await settle();
+    expect(page.states()).toMatchObject([{ reason: 'no right any more' }]);
+    expect(listeners.size).toBe(0);
+  });
+
   it('learns why it was refused, and reports the refused token when it asks for the next one', async () => {
     const admission: Admission = { isAdmitted: false, reason: 'not you' };
     const { page, clock, asked, logger } = pageAndServer(async () => admission);

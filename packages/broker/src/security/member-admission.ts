@@ -8,12 +8,13 @@ import { utf8Encode } from '@odradek/protocol';
 import type { AdmitPeer, Admission } from '../peers/peer-channel.ts';
 import type { AccessService } from '../service-interfaces.ts';
 import type { SaslMechanism } from './sasl/sasl-listener.ts';
+import { SessionTerm } from './sasl/session-term.ts';
 
 export interface MemberAdmissionOptions {
   /** OAUTHBEARER on the listener for brokers. Undefined if it is not enabled there: then no page is admitted. */
   readonly mechanism: SaslMechanism | undefined;
-  readonly access: Pick<AccessService, 'refusalOfMember' | 'memberWithoutLogin'>;
-  readonly clock: Pick<Clock, 'wallTimeMs'>;
+  readonly access: Pick<AccessService, 'refusalOfMember' | 'memberWithoutLogin' | 'onChange'>;
+  readonly clock: Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
 }
 
 const refused = (reason: string): Admission => ({ isAdmitted: false, reason });
@@ -42,10 +43,24 @@ export const memberAdmission =
         'the token of the page is invalid or has expired: the log of the broker has the reason',
       );
     const principal = { type: 'User', name: step.user };
-    const refusal = access.refusalOfMember({ principal, clientHost: host });
-    if (refusal !== undefined) return refused(`this page may not join the cluster: ${refusal}`);
-    const leftMs = (step.expiresAtMs ?? Infinity) - clock.wallTimeMs();
-    // A token may be accepted shortly after its end, because clocks differ.
-    const sessionMs = Math.max(1, Math.min(leftMs, mechanism.sessionMsMax || Infinity));
-    return { isAdmitted: true, sessionMs };
+    const refusalNow = (): string | undefined => {
+      const refusal = access.refusalOfMember({ principal, clientHost: host });
+      return refusal && `this page may not join the cluster: ${refusal}`;
+    };
+    const refusal = refusalNow();
+    if (refusal !== undefined) return refused(refusal);
+    const term = new SessionTerm(step, mechanism.sessionMsMax, clock);
+    return {
+      isAdmitted: true,
+      sessionMs: term.lifetimeMs,
+      hasEnded: () => term.hasEnded,
+      onWithdrawn(listener) {
+        const check = (): void => {
+          const reason = refusalNow();
+          if (reason !== undefined) listener(reason);
+        };
+        check();
+        return access.onChange(check);
+      },
+    };
   };

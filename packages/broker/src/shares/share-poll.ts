@@ -25,6 +25,8 @@ export interface PollHost {
   readonly clock: Clock;
   /** The share partition, or an error code if the member cannot read it here. */
   open(id: PartitionId): ServedPartition | ErrorCode;
+  /** Asked before records are acquired, because the rights of the member can end while the poll waits. */
+  rightTo?(id: PartitionId): 'held' | 'topicRefused' | 'ended';
   /**
    * Reserves up to `bytes` for the response and returns the number of reserved bytes. Release them with
    * `releaseResponse`.
@@ -143,6 +145,12 @@ export class SharePoll implements WaitingFetch {
     while (isEnough && this.#recordsLeft > 0 && (this.#bytesLeft > 0 || !this.#hasRecords)) {
       const polled = this.#next();
       if (polled === undefined) break;
+      const right = this.#host.rightTo?.(polled.id) ?? 'held';
+      if (right !== 'held') {
+        if (right === 'topicRefused') polled.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+        this.#isLast = true;
+        continue;
+      }
       const reserved = this.#host.reserveResponse(this.#bytesLeft);
       const taken = polled.source!.take({
         memberId,

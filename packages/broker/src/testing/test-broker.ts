@@ -7,6 +7,7 @@ import {
   silentLogger,
   type Clock,
   type Compression,
+  type CreateTokenVerifier,
   type Dial,
   type Logger,
   type Random,
@@ -78,6 +79,7 @@ export interface TestBrokerOptions {
   readonly seed?: number;
   /** Connects to the other voters in the configuration. */
   readonly dialPeer?: Dial;
+  readonly createTokenVerifier?: CreateTokenVerifier;
   /** The number of power losses so far. */
   readonly boots?: number;
 }
@@ -104,6 +106,7 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
     crc32c: crc32cJs,
     compression: options.compression ?? noCompression,
     bootId: `boot ${options.boots ?? 0}`,
+    ...(options.createTokenVerifier && { createTokenVerifier: options.createTokenVerifier }),
     ...(options.dialPeer && { dialPeer: options.dialPeer }),
   });
   const again = (cuts: number): Promise<TestBroker> =>

@@ -6,7 +6,7 @@
 import type { Clock, Logger } from '@odradek/ports';
 import { ApiKey, ErrorCode, type CreateAclsRequest, type Message } from '@odradek/protocol';
 import { parseAcl } from '../../handlers/acl-messages.ts';
-import type { Handler, RequestContext } from '../../handlers/handler.ts';
+import { CLOSE_CONNECTION, type Handler, type RequestContext } from '../../handlers/handler.ts';
 import type { Refusal } from '../../handlers/refusals.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { Settings } from '../../settings.ts';
@@ -17,6 +17,7 @@ import { canonicalHost } from '../host.ts';
 import { ANONYMOUS, formatPrincipal, parseSuperUsers } from '../principal.ts';
 import { refusedRequest } from './answers.ts';
 import { AuditLog } from './audit-log.ts';
+import { deliveries } from './deliveries.ts';
 import {
   CLUSTER,
   errorFor,
@@ -67,6 +68,16 @@ export class AccessControl {
     return this.#hasAuthorizer || this.#options.image.acls.size > 0;
   }
 
+  /** Changes whenever an ACL or a user does. */
+  get version(): number {
+    return this.#options.image.rights.version;
+  }
+
+  /** Calls the listener after each change of `version`. The returned function removes it. */
+  onChange(listener: () => void): () => void {
+    return this.#options.image.rights.listen(listener);
+  }
+
   /** Whether `handle` does anything for requests of this API. */
   concerns({ key }: Handler): boolean {
     return this.isActive || key === ApiKey.CreateAcls;
@@ -87,6 +98,29 @@ export class AccessControl {
     const rule = rules.get(handler.name);
     if (rule === undefined) return proceed(request);
     return rule.apply(this.#callOf(handler, context), request as Fields, proceed);
+  }
+
+  /**
+   * Returns the answer to a request that has waited, unless the client's rights have ended since `checkedVersion`. The
+   * handlers of fetches notice this themselves, and take no records. If an answer has records nevertheless, the
+   * connection is closed, because the sessions of fetches count them as delivered.
+   */
+  release(
+    handler: Handler,
+    request: unknown,
+    context: RequestContext,
+    checkedVersion: number,
+    answer: unknown,
+  ): unknown {
+    const delivery = deliveries.get(handler.key);
+    if (delivery === undefined || typeof answer !== 'object') return answer;
+    if (context.session?.hasEnded === true && delivery.hasData(answer as Fields))
+      return CLOSE_CONNECTION;
+    if (checkedVersion === this.version || !this.isActive) return answer;
+    const isReadable = this.readableTopics(context, handler.name);
+    for (const topic of delivery.topicsIn(answer as Fields, this.#options.image))
+      if (topic === undefined || isReadable?.(topic) === false) return CLOSE_CONNECTION;
+    return this.handle(handler, request, context, () => answer);
   }
 
   /** Whether a client has a right, for answers that depend on it. Writes nothing to the audit log. */
@@ -111,16 +145,23 @@ export class AccessControl {
     this.#audit.refused(formatPrincipal(ANONYMOUS), { host, api: JOINING, reason });
   }
 
-  /** For handlers that find the topics of a request themselves. Undefined if the client may read all topics. */
-  readableTopics(context: RequestContext, api: string): ((topic: string) => boolean) | undefined {
-    if (!this.isActive || context.member !== undefined) return undefined;
-    const requester = requesterOf(context);
-    const known = new Map<string, boolean>();
+  /**
+   * For handlers that find the topics of a request themselves. The function answers by the ACLs at the time of its
+   * call, so a request can keep it while it waits. Undefined for a member of the cluster.
+   */
+  readableTopics(context: Client, api: string): ((topic: string) => boolean) | undefined {
+    if (context.member !== undefined) return undefined;
+    let known: Map<string, boolean> | undefined;
+    let knownVersion = this.version;
     return (name) => {
+      if (!this.isActive) return true;
+      if (known === undefined || knownVersion !== this.version) known = new Map();
+      knownVersion = this.version;
       let isAllowed = known.get(name);
       if (isAllowed === undefined) {
         const resource = { type: ResourceType.TOPIC, name };
-        isAllowed = this.#refusalFor(requester, api, Operation.READ, resource) === undefined;
+        isAllowed =
+          this.#refusalFor(requesterOf(context), api, Operation.READ, resource) === undefined;
         known.set(name, isAllowed);
       }
       return isAllowed;

@@ -11,6 +11,8 @@ export type SaslStep =
       readonly user: string;
       /** The wall time at which the client's credentials expire. Undefined for credentials that do not expire. */
       readonly expiresAtMs?: number;
+      /** Whether the credentials were removed after the login. This ends the session. */
+      readonly isRevoked?: () => boolean;
       /** Set in a gateway that passes logins on. */
       readonly login?: ClientLogin;
     }

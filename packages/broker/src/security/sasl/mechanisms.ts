@@ -54,6 +54,7 @@ function scramOf(
       cryptography,
       newNonce: () => bytesToBase64(random.bytes(NONCE_BYTES)),
       find: (user) => scramUsers.get(mechanism.name, user),
+      watchRemoval: (user) => scramUsers.watchRemoval(mechanism.name, user),
       decoyOf: (user) => scramUsers.decoy(cryptography, mechanism, user),
     });
 }

@@ -14,6 +14,7 @@ import {
 import { ANONYMOUS, type ClientLogin, type Principal } from '../principal.ts';
 import { NO_TOKEN, failed, type SaslExchange, type SaslStep } from './exchange.ts';
 import type { SaslListener } from './sasl-listener.ts';
+import { SessionTerm } from './session-term.ts';
 
 export class SaslReply {
   /** The body of SaslHandshake or SaslAuthenticate. */
@@ -68,9 +69,7 @@ interface Chosen {
 interface Session {
   readonly mechanism: string;
   readonly user: string;
-  readonly startedMs: number;
-  /** Undefined for a session without a limit. */
-  readonly endsMs: number | undefined;
+  readonly term: SessionTerm;
   readonly login: ClientLogin | undefined;
 }
 
@@ -89,14 +88,19 @@ export class SaslSession {
     return this.#chosen?.isRaw === true;
   }
 
+  /** Whether the client has no session at the moment. It can begin a new one by authenticating again. */
+  get hasEnded(): boolean {
+    return this.#session?.term.hasEnded !== false;
+  }
+
   /** Why a request may not be handled now. Undefined if it may. */
   refusalOf(apiKey: number): string | undefined {
     if (this.#session !== undefined) {
-      const { endsMs } = this.#session;
-      const hasEnded = endsMs !== undefined && this.#options.clock.monotonicMs() >= endsMs;
-      return hasEnded && !TO_AUTHENTICATE_AGAIN.has(apiKey)
-        ? 'the session has ended, and the client has not authenticated again'
-        : undefined;
+      const { term } = this.#session;
+      if (!term.hasEnded || TO_AUTHENTICATE_AGAIN.has(apiKey)) return undefined;
+      return term.isRevoked
+        ? 'the session has ended, because the credentials of its login were removed'
+        : 'the session has ended, and the client has not authenticated again';
     }
     this.#requests += 1;
     if (this.#requests > REQUESTS_MAX)
@@ -124,9 +128,9 @@ export class SaslSession {
 
   get #mayBegin(): boolean {
     if (this.#session === undefined) return true;
-    const { startedMs, endsMs } = this.#session;
+    const { startedMs, lifetimeMs } = this.#session.term;
     const ageMs = this.#options.clock.monotonicMs() - startedMs;
-    return endsMs !== undefined && ageMs >= REAUTHENTICATION_INTERVAL_MS_MIN;
+    return lifetimeMs !== Infinity && ageMs >= REAUTHENTICATION_INTERVAL_MS_MIN;
   }
 
   async #handshake(version: number, mechanism: string): Promise<SaslReply> {
@@ -198,24 +202,18 @@ export class SaslSession {
   }
 
   /** Returns the time until the client must authenticate again, or 0. */
-  #begin(
-    mechanism: string,
-    { user, login, expiresAtMs = Infinity }: Extract<SaslStep, { kind: 'authenticated' }>,
-  ): number {
+  #begin(mechanism: string, step: Extract<SaslStep, { kind: 'authenticated' }>): number {
     const { clock, listener, onAuthenticated } = this.#options;
+    const { user, login } = step;
     const before = this.#session;
-    const startedMs = clock.monotonicMs();
-    const sessionMsMax = listener.mechanisms.get(mechanism)!.sessionMsMax || Infinity;
-    // A token may be accepted shortly after its end, because clocks differ.
-    const lifetimeMs = Math.max(1, Math.min(expiresAtMs - clock.wallTimeMs(), sessionMsMax));
-    const endsMs = lifetimeMs === Infinity ? undefined : startedMs + lifetimeMs;
+    const term = new SessionTerm(step, listener.mechanisms.get(mechanism)!.sessionMsMax, clock);
     this.#chosen = undefined;
     if (before?.login !== undefined && login !== undefined) before.login.secret = login.secret;
     const kept = before?.login ?? login;
-    this.#session = { mechanism, user, startedMs, endsMs, login: kept };
+    this.#session = { mechanism, user, term, login: kept };
     if (before === undefined)
       onAuthenticated({ type: 'User', name: user, ...(kept && { login: kept }) });
-    return endsMs === undefined ? 0 : Math.ceil(lifetimeMs);
+    return term.lifetimeMs === Infinity ? 0 : Math.ceil(term.lifetimeMs);
   }
 
   /** All failed logins take the same time, so that the time does not reveal the reason. */

@@ -15,8 +15,14 @@ import {
 
 const DECOY_SALT_BYTES = 16;
 
+/** Lasts from the creation of a credential to its removal. A new password keeps it. */
+interface Account {
+  credential: ScramCredential;
+  isRemoved: boolean;
+}
+
 export class ScramUsers {
-  readonly #byMechanism = new Map<string, Map<string, ScramCredential>>();
+  readonly #byMechanism = new Map<string, Map<string, Account>>();
   /** A random key that the cluster stores beside the users. Undefined until the first user is created. */
   #decoyKey: Uint8Array | undefined;
 
@@ -27,7 +33,13 @@ export class ScramUsers {
   }
 
   get(mechanism: string, user: string): ScramCredential | undefined {
-    return this.#byMechanism.get(mechanism)?.get(user);
+    return this.#byMechanism.get(mechanism)?.get(user)?.credential;
+  }
+
+  /** Returns a function that tells whether the user was removed since this call, even if the name is in use again. */
+  watchRemoval(mechanism: string, user: string): () => boolean {
+    const account = this.#byMechanism.get(mechanism)?.get(user);
+    return () => account?.isRemoved !== false;
   }
 
   setDecoyKey(node: ScramNode | null): void {
@@ -46,8 +58,12 @@ export class ScramUsers {
       users = new Map();
       this.#byMechanism.set(mechanism, users);
     }
-    if (credential === null) users.delete(user);
-    else users.set(user, credential);
+    const account = users.get(user);
+    if (credential === null) {
+      if (account !== undefined) account.isRemoved = true;
+      users.delete(user);
+    } else if (account === undefined) users.set(user, { credential, isRemoved: false });
+    else account.credential = credential;
   }
 
   /**
@@ -59,7 +75,8 @@ export class ScramUsers {
     { name, hash }: ScramMechanism,
     user: string,
   ): Promise<ScramCredential> {
-    const [typical] = this.#byMechanism.get(name)?.values() ?? [];
+    const [first] = this.#byMechanism.get(name)?.values() ?? [];
+    const typical = first?.credential;
     const key = this.#decoyKey ?? utf8Encode('no user exists');
     const bytes = await cryptography.hmac(hash, key, utf8Encode(`${name} ${user}`));
     const salt = bytes.slice(0, typical?.salt.length ?? DECOY_SALT_BYTES);

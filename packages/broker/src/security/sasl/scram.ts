@@ -23,6 +23,8 @@ export interface ScramOptions {
   /** Random printable characters without a comma. */
   readonly newNonce: () => string;
   readonly find: (user: string) => ScramCredential | undefined;
+  /** Returns a function that tells whether the user was removed since this call. */
+  readonly watchRemoval?: (user: string) => () => boolean;
   /** A credential that no password matches, for users that do not exist. */
   readonly decoyOf: (user: string) => Promise<ScramCredential>;
 }
@@ -69,7 +71,7 @@ export class ScramExchange implements SaslExchange {
   }
 
   async #verify(message: string, challenged: Challenged): Promise<SaslStep> {
-    const { cryptography, mechanism } = this.#options;
+    const { cryptography, mechanism, find, watchRemoval } = this.#options;
     const { first, isKnown, credential, nonce, serverFirst } = challenged;
     const final = parseClientFinal(message);
     if (final === undefined) return failed('the last SCRAM message is malformed');
@@ -86,6 +88,15 @@ export class ScramExchange implements SaslExchange {
     if (!equalsInConstantTime(storedKey, credential.storedKey) || !isKnown)
       return failed('the user name or the password is wrong');
     const reply = formatServerFinal(await hmac(mechanism.hash, credential.serverKey, signed));
-    return { kind: 'authenticated', token: utf8Encode(reply), user: first.user };
+    // A client can take its time between its two messages.
+    const current = find(first.user);
+    if (current === undefined || !equalsInConstantTime(current.storedKey, credential.storedKey))
+      return failed('the user was removed or got a new password during the login');
+    return {
+      kind: 'authenticated',
+      token: utf8Encode(reply),
+      user: first.user,
+      ...(watchRemoval && { isRevoked: watchRemoval(first.user) }),
+    };
   }
 }
