@@ -30,10 +30,11 @@ export async function pageLibrary() {
  * import other files.
  */
 async function workerProgram() {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     entryPoints: [join(root, 'packages/web/src/entries/package.worker.ts')],
     bundle: true,
     write: false,
+    metafile: true,
     minify: true,
     format: 'iife',
     platform: 'browser',
@@ -43,9 +44,23 @@ async function workerProgram() {
     legalComments: 'none',
     logLevel: 'warning',
     absWorkingDir: root,
-    plugins: [withoutBundlersWorkers()],
+    plugins: [withoutBundlersWorkers(), patternsInPage()],
   });
+  if (Object.keys(metafile.inputs).some((path) => path.includes('/re2js/')))
+    throw new Error('the program for workers contains re2js, which must be loaded on demand');
   return { code: outputFiles[0].text };
+}
+
+/** A worker cannot import re2js on demand, so its page compares subscription patterns for it. */
+function patternsInPage() {
+  return {
+    name: 'patterns-in-page',
+    setup({ onResolve }) {
+      onResolve({ filter: /\/topic-patterns\/load-engine\.ts$/ }, () => ({
+        path: join(root, 'packages/web/src/entries/patterns-in-page.ts'),
+      }));
+    },
+  };
 }
 
 function parts(program) {

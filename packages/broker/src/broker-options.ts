@@ -2,6 +2,7 @@
  * Defines the options for creating a broker. They are supplied by the host, the program in which the broker runs. Also
  * defines `BrokerFailure`, the error that a broker reports when it cannot continue.
  */
+import type { LoadPatternEngine } from '@odradek/coordinator';
 import type {
   Clock,
   Compression,
@@ -54,6 +55,8 @@ export interface BrokerOptions {
   readonly bootId?: string;
   /** The limit of the heap. It determines how many partitions the broker accepts. Omitted if unknown. */
   readonly heapBytes?: number;
+  /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */
+  readonly loadPatternEngine?: LoadPatternEngine;
   /** For simulations only. */
   readonly probe?: Probe;
 }

@@ -17,3 +17,4 @@ export type * from './metrics/types.ts';
 export { AMQP_SERVER, ANONYMOUS, type Principal } from './security/principal.ts';
 export { plainLoginIn } from './security/sasl/plain.ts';
 export type { SaslListener } from './security/sasl/sasl-listener.ts';
+export type { Compare, Comparison, LoadPatternEngine } from '@odradek/coordinator';

@@ -24,6 +24,12 @@ import type { Shards } from './shards.ts';
 /** From this version on, a member creates its own id. */
 const OWN_ID_SINCE = 1;
 
+/** Clients send the heartbeat again after this error. */
+const PATTERN_UNKNOWN = refusal(
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  'the broker cannot look up the topics of a new regular expression now',
+);
+
 export class ConsumerGroupRequests {
   readonly #host: CoordinatorHost;
   readonly #shards: Shards;
@@ -35,22 +41,45 @@ export class ConsumerGroupRequests {
 
   /** Resolves when the effect of the request is committed. */
   heartbeat(request: HeartbeatRequest, context: HeartbeatContext): Promise<HeartbeatReply> {
-    return new Promise((resolve) => {
-      const { errorCode, shard } = this.#shards.of(request.groupId, 'allowEmptyId');
-      if (shard === undefined)
-        return resolve(
-          refusedHeartbeat(refusal(errorCode, 'this broker does not coordinate the group')),
-        );
-      const isJoining = request.memberEpoch === JOINING_EPOCH;
-      const needsId = isJoining && context.apiVersion < OWN_ID_SINCE && request.memberId === '';
-      const identified = needsId ? { ...request, memberId: newUuid(this.#host.random) } : request;
-      const { consumer } = shard.families;
-      const upgrade = isJoining ? this.#upgradeOf(shard, request.groupId) : undefined;
-      if (typeof upgrade === 'object') return resolve(refusedHeartbeat(upgrade));
-      consumer.heartbeat(identified, context, resolve, upgrade);
-      if (upgrade !== undefined && !consumer.isEmpty(request.groupId))
-        shard.replaceClassic(request.groupId);
+    return new Promise((resolve, reject) => {
+      const { groupId, subscribedTopicRegex: pattern } = request;
+      const { shard } = this.#shards.of(groupId, 'allowEmptyId');
+      const isNewPattern =
+        shard !== undefined &&
+        pattern !== null &&
+        pattern !== '' &&
+        shard.families.consumer.state(groupId)?.topics.hasPattern(pattern) !== true;
+      if (!isNewPattern) return this.#answer(request, context, resolve);
+      this.#shards.patterns.whenKnown(pattern, (isKnown) => {
+        try {
+          if (isKnown) this.#answer(request, context, resolve);
+          else resolve(refusedHeartbeat(PATTERN_UNKNOWN));
+        } catch (error) {
+          reject(error);
+        }
+      });
     });
+  }
+
+  #answer(
+    request: HeartbeatRequest,
+    context: HeartbeatContext,
+    answer: (reply: HeartbeatReply) => void,
+  ): void {
+    const { errorCode, shard } = this.#shards.of(request.groupId, 'allowEmptyId');
+    if (shard === undefined)
+      return answer(
+        refusedHeartbeat(refusal(errorCode, 'this broker does not coordinate the group')),
+      );
+    const isJoining = request.memberEpoch === JOINING_EPOCH;
+    const needsId = isJoining && context.apiVersion < OWN_ID_SINCE && request.memberId === '';
+    const identified = needsId ? { ...request, memberId: newUuid(this.#host.random) } : request;
+    const { consumer } = shard.families;
+    const upgrade = isJoining ? this.#upgradeOf(shard, request.groupId) : undefined;
+    if (typeof upgrade === 'object') return answer(refusedHeartbeat(upgrade));
+    consumer.heartbeat(identified, context, answer, upgrade);
+    if (upgrade !== undefined && !consumer.isEmpty(request.groupId))
+      shard.replaceClassic(request.groupId);
   }
 
   /** For members with the classic protocol. Undefined if the group is not a consumer group with members. */

@@ -13,7 +13,8 @@ import type { CoordinatorHost } from './host.ts';
 import type { CoordinatorRecord } from './records/records.ts';
 import { ShareGroupActors } from './share-groups/share-group-actors.ts';
 import { ShareGroups } from './share-groups/share-groups.ts';
-import { TopicPatterns } from './topic-patterns/topic-patterns.ts';
+import { loadPatternEngine } from './topic-patterns/load-engine.ts';
+import { TopicPatterns, type PatternHost } from './topic-patterns/topic-patterns.ts';
 
 /** What the groups need from their partition. */
 export interface PartitionServices extends Pick<
@@ -39,9 +40,15 @@ export class FamilyFactory {
   readonly #consumerActors: ConsumerGroupActors;
   readonly #shareActors: ShareGroupActors;
 
-  constructor(host: CoordinatorHost) {
+  constructor(host: CoordinatorHost, subscribers: Pick<PatternHost, 'isUsed' | 'onChanged'>) {
     this.#host = host;
-    this.patterns = new TopicPatterns(() => host.topicNames());
+    this.patterns = new TopicPatterns({
+      ...subscribers,
+      clock: host.clock,
+      logger: host.logger,
+      loadEngine: host.loadPatternEngine ?? loadPatternEngine,
+      topicNames: () => host.topicNames(),
+    });
     this.#consumerActors = new ConsumerGroupActors(host.clock);
     this.#shareActors = new ShareGroupActors(host.clock);
     this.#topics = {

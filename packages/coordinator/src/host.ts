@@ -4,6 +4,7 @@ import type { Clock, Compression, Logger, Random } from '@odradek/ports';
 import type { GroupConfig } from './config.ts';
 import type { RecordBytes } from './records/records.ts';
 import type { ShareGroupHost } from './share-groups/services.ts';
+import type { LoadPatternEngine } from './topic-patterns/pattern-engine.ts';
 import type { TransactionMarker } from './transactions/host.ts';
 import type { ProducerIdentity } from './transactions/metadata.ts';
 
@@ -39,6 +40,8 @@ export interface CoordinatorHost {
   isPaused?(topic: string): boolean;
   /** All topics. Patterns may select internal ones, too, as in Kafka. */
   topicNames(): Iterable<string>;
+  /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */
+  readonly loadPatternEngine?: LoadPatternEngine | undefined;
   /** For share groups. Without it there are none. */
   readonly shareGroups?: ShareGroupHost;
 }

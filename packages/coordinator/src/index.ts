@@ -58,3 +58,4 @@ export type { ShareStateApi, ShareStateSummary } from './share-state/state-clien
 export { parseSharePartitionKey } from './share-state/state-partition.ts';
 export { TransactionCoordinator } from './transactions/transaction-coordinator.ts';
 export type { TransactionDescription } from './transactions/transaction-coordinator.ts';
+export type { Compare, Comparison, LoadPatternEngine } from './topic-patterns/pattern-engine.ts';

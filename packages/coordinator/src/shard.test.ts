@@ -24,7 +24,7 @@ it('restores a group from the log after a violated invariant', async () => {
   const broker = new FakeBroker(seededRandom(1), { initialRebalanceDelayMs: 0 });
   const shard = new Shard(0, 1, broker, {
     actors: new GroupActors(broker.clock),
-    families: new FamilyFactory(broker),
+    families: new FamilyFactory(broker, { isUsed: () => false, onChanged: () => {} }),
   });
   shard.activate();
   const replies: JoinGroupReply[] = [];

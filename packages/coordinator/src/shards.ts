@@ -12,6 +12,7 @@ import { replayLog } from './load.ts';
 import { partitionFor } from './partition-for.ts';
 import { decodeRecord } from './records/records.ts';
 import { Shard } from './shard.ts';
+import type { TopicPatterns } from './topic-patterns/topic-patterns.ts';
 
 export class Shards {
   readonly #host: CoordinatorHost;
@@ -24,7 +25,16 @@ export class Shards {
   constructor(host: CoordinatorHost) {
     this.#host = host;
     this.#actors = new GroupActors(host.clock);
-    this.#families = new FamilyFactory(host);
+    this.#families = new FamilyFactory(host, {
+      isUsed: (pattern) => [...this].some((it) => it.families.consumer.hasPattern(pattern)),
+      onChanged: (pattern) => {
+        for (const { families } of this) families.consumer.patternChanged(pattern);
+      },
+    });
+  }
+
+  get patterns(): TopicPatterns {
+    return this.#families.patterns;
   }
 
   get isClosed(): boolean {
@@ -82,16 +92,14 @@ export class Shards {
     this.#isClosed = true;
     if (this.#expiryTimer !== undefined) this.#host.clock.clearTimeout(this.#expiryTimer);
     for (const partition of [...this.#shards.keys()]) this.unload(partition);
+    this.patterns.close();
   }
 
   /** Topics were created, or have more partitions. */
   topicsChanged(topics: Iterable<string>): void {
     for (const topic of topics) {
-      const patterns = this.#families.patterns.topicChanged(topic);
-      for (const { families } of this.#shards.values()) {
-        families.consumer.topicChanged(topic);
-        for (const pattern of patterns) families.consumer.patternChanged(pattern);
-      }
+      this.patterns.topicChanged(topic);
+      for (const { families } of this.#shards.values()) families.consumer.topicChanged(topic);
     }
   }
 
@@ -110,7 +118,7 @@ export class Shards {
 
   topicsDeleted(topics: ReadonlySet<string>): void {
     for (const topic of topics) {
-      this.#families.patterns.topicDeleted(topic);
+      this.patterns.topicDeleted(topic);
       for (const { families } of this.#shards.values()) families.consumer.topicChanged(topic);
     }
     for (const shard of this.#shards.values()) shard.forgetTopics(topics);

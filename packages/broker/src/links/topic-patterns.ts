@@ -22,20 +22,14 @@ export const topicSelector = (patterns: readonly string[]): ((topic: string) => 
 
 /** Whether a name can match both patterns. */
 export const overlap = (one: string, other: string): boolean => {
-  // `reached[n]` is true if the characters of `one` so far and the first `n` characters of `other` can match the same
-  // text.
-  let reached = [true];
-  for (let n = 1; n <= other.length; n++) reached[n] = reached[n - 1]! && other[n - 1] === '*';
-  for (const character of one) {
-    const next = [reached[0]! && character === '*'];
-    for (let n = 1; n <= other.length; n++)
-      next[n] =
-        character === '*' || other[n - 1] === '*'
-          ? reached[n]! || next[n - 1]!
-          : reached[n - 1]! && character === other[n - 1];
-    reached = next;
-  }
-  return reached[other.length]!;
+  if (!isPattern(one)) return matches(other, one);
+  if (!isPattern(other)) return matches(one, other);
+  // A name has room for the middle parts of both patterns, so only their beginnings and ends can disagree.
+  for (let at = 0; one[at] !== '*' && other[at] !== '*'; at++)
+    if (one[at] !== other[at]) return false;
+  for (let at = -1; one.at(at) !== '*' && other.at(at) !== '*'; at--)
+    if (one.at(at) !== other.at(at)) return false;
+  return true;
 };
 
 /** The time grows with the length of the name, however many `*` the pattern has. */

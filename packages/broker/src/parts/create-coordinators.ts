@@ -96,6 +96,7 @@ const createGroupCoordinator = (
     partitionCount: (topic) => image.topics.get(topic)?.partitions.length ?? 0,
     isPaused: (topic) => settings.topic(topic)['odradek.paused'],
     topicNames: () => image.topics.keys(),
+    loadPatternEngine: options.loadPatternEngine,
   });
 };
 

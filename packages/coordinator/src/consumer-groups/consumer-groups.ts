@@ -136,7 +136,11 @@ export class ConsumerGroups implements GroupFamily {
     this.#refresh(this.#index.groupsAfterChangeOf(topic));
   }
 
-  /** Called when a new topic matches the pattern. */
+  hasPattern(pattern: string): boolean {
+    return this.#index.hasPattern(pattern);
+  }
+
+  /** Called when the pattern has been looked up, and when a new topic matches it. */
   patternChanged(pattern: string): void {
     this.#refresh(this.#index.groupsWithPattern(pattern));
   }

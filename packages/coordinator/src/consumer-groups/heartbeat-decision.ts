@@ -35,6 +35,8 @@ import type { TopicSource } from './topic-source.ts';
 
 /** A member that waits for a new target, or for partitions of others, asks again after this time. */
 const EARLY_HEARTBEAT_MS = 1_000;
+/** How much of a client's text an error message repeats. */
+const QUOTED_LENGTH_MAX = 200;
 
 export interface HeartbeatOptions extends AssignmentOptions {
   readonly patterns: PatternSource;
@@ -87,9 +89,12 @@ function refuse(
     ? undefined
     : refusal(
         ErrorCode.INVALID_REGULAR_EXPRESSION,
-        `the regular expression ${pattern} is not valid: ${fault}`,
+        `the regular expression ${shortened(pattern)} is not valid: ${shortened(fault)}`,
       );
 }
+
+const shortened = (text: string): string =>
+  text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}...` : text;
 
 /** Looks up the patterns of the group, and begins a new epoch if its topics have changed. */
 export function updateEpoch(
@@ -99,8 +104,9 @@ export function updateEpoch(
   { patterns, topics, nowMs, isRefreshDue: isRefresh }: HeartbeatOptions,
 ): void {
   const { state } = draft;
+  // A group that was loaded from the log keeps its stored topics until its patterns have been looked up.
   const selected = (pattern: string): readonly string[] =>
-    patterns.topicsOf(pattern).filter(maySee);
+    (patterns.topicsOf(pattern) ?? state.patterns.get(pattern)?.topics ?? []).filter(maySee);
   const changed = decidePatterns(state, selected, { isRefresh, nowMs });
   draft.apply(changed);
   draft.apply(

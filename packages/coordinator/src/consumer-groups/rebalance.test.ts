@@ -143,6 +143,19 @@ describe('a subscription by a regular expression', () => {
     expect(owners([member!, second!])).toEqual([...ALL, 'worlds-0']);
   });
 
+  it('keeps its topics after a restart, and then finds the new ones', async () => {
+    const broker = await startBroker();
+    const [member] = await stableGroup(broker, 1, () => ({ pattern: 'w.*s' }));
+    const { epoch } = member!;
+    broker.addTopic('worlds', 1);
+    await broker.restart();
+    await member!.heartbeat();
+    expect([member!.epoch, member!.owned]).toEqual([epoch, ALL]);
+    await member!.heartbeat();
+    await untilStable(broker, [member!]);
+    expect(member!.owned).toEqual([...ALL, 'worlds-0']);
+  });
+
   it('can be combined with names, and changed', async () => {
     const broker = await startBroker();
     broker.addTopic('numbers', 1);
@@ -169,7 +182,7 @@ describe('a subscription by a regular expression', () => {
     const broker = await startBroker();
     const { errorCode, errorMessage } = await new TestMember(broker, { pattern: '(' }).heartbeat();
     expect(errorCode).toBe(ErrorCode.INVALID_REGULAR_EXPRESSION);
-    expect(errorMessage).toBe('the regular expression ( is not valid: missing )');
+    expect(errorMessage).toBe('the regular expression ( is not valid: missing closing ): `(`');
     const [member] = await stableGroup(broker, 1, () => ({ pattern: 'w.*' }));
     const changed = await member!.send({ subscribedTopicRegex: '[' });
     expect(changed.errorCode).toBe(ErrorCode.INVALID_REGULAR_EXPRESSION);

@@ -55,4 +55,8 @@ export class TopicIndex implements TopicListener {
   groupsWithPattern(pattern: string): Iterable<string> {
     return this.#patterns.get(pattern) ?? [];
   }
+
+  hasPattern(pattern: string): boolean {
+    return this.#patterns.has(pattern);
+  }
 }

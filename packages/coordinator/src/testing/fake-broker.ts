@@ -12,6 +12,8 @@ import type { GroupConfig } from '../config.ts';
 import { GroupCoordinator } from '../group-coordinator.ts';
 import type { CoordinatorHost } from '../host.ts';
 import type { RecordBytes } from '../records/records.ts';
+import type { LoadPatternEngine } from '../topic-patterns/pattern-engine.ts';
+import { createPatternEngine } from '../topic-patterns/re2-engine.ts';
 import type { TransactionMarker } from '../transactions/host.ts';
 import type { ProducerIdentity } from '../transactions/metadata.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -77,6 +79,8 @@ export class FakeBroker implements CoordinatorHost {
   isPaused(topic: string): boolean {
     return this.paused.has(topic);
   }
+
+  readonly loadPatternEngine: LoadPatternEngine = async () => createPatternEngine();
 
   topicNames(): Iterable<string> {
     return this.topics.keys();

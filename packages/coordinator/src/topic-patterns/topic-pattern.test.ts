@@ -1,9 +1,9 @@
 import { runs } from '@odradek/ports/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { compileCost } from './compile-cost.ts';
 import { PatternError } from './pattern-error.ts';
 import { TopicPattern } from './topic-pattern.ts';
-import { TopicPatterns } from './topic-patterns.ts';
 
 const selected = (pattern: string, topics: readonly string[]): readonly string[] => {
   const expression = new TopicPattern(pattern);
@@ -37,20 +37,20 @@ describe('a topic pattern', () => {
   });
 
   it.each([
-    ['(', 'missing )'],
+    ['(', 'missing closing )'],
     ['a)', 'unexpected )'],
-    ['[a', 'missing ]'],
-    ['[z-a]', 'invalid range'],
-    ['*a', 'nothing to repeat'],
-    ['a**', 'cannot be repeated'],
-    ['a{3,2}', 'invalid repetition {3,2}'],
-    ['a{1001}', 'invalid repetition {1001}'],
-    ['\\1', 'the escape \\1 does not exist'],
-    ['(?=a)', 'unsupported expression'],
-    ['(?<!a)b', 'unsupported expression'],
-    ['a\\', 'ends too early'],
-    ['[[:nonsense:]]', 'the character class [:nonsense:] does not exist'],
-    ['\\p{Nonsense}', 'the character class \\p{Nonsense} does not exist'],
+    ['[a', 'missing closing ]'],
+    ['[z-a]', 'invalid character class range'],
+    ['*a', 'missing argument to repetition'],
+    ['a**', 'invalid nested repetition'],
+    ['a{3,2}', 'invalid repeat count: `{3,2}`'],
+    ['a{1001}', 'invalid repeat count: `{1001}`'],
+    ['\\1', 'invalid escape sequence: `\\1`'],
+    ['(?=a)', 'unsupported Perl syntax'],
+    ['(?<!a)b', 'invalid named capture'],
+    ['a\\', 'trailing backslash'],
+    ['[[:nonsense:]]', 'invalid character class range: `[:nonsense:]`'],
+    ['\\p{Nonsense}', 'invalid character class range: `\\p{Nonsense}`'],
   ])('%s is refused with a reason', (pattern, reason) => {
     expect(() => new TopicPattern(pattern)).toThrow(PatternError);
     expect(() => new TopicPattern(pattern)).toThrow(reason);
@@ -94,38 +94,71 @@ describe('a topic pattern', () => {
     expect(new TopicPattern('(a?){200}a{200}').matches(long)).toBe(true);
     expect(() => new TopicPattern('((a{100}){100}){100}')).toThrow('too large');
     expect(() => new TopicPattern('('.repeat(5_000) + ')'.repeat(5_000))).toThrow(PatternError);
-    const topics = Array.from({ length: 10_000 }, (_, index) =>
-      index.toString(2).replaceAll('0', 'b').replaceAll('1', 'a').padEnd(240, 'a'),
+  });
+
+  it.each([
+    '((((){1000}){1000}){1000}){1000}',
+    '(){1000}'.repeat(100),
+    `(${'a'.repeat(900)})(?s){1000}`,
+    `(${'a'.repeat(900)})\\Q\\E{1000}`,
+    `(?i)${'[B-\\x{1e942}]'.repeat(50)}`,
+    '\\pL'.repeat(3_000),
+  ])('is refused before a long compilation (%#)', (pattern) => {
+    expect(() => new TopicPattern(pattern)).toThrow('the expression is too large');
+  });
+
+  it('may list hundreds of topics', () => {
+    const topics = Array.from({ length: 300 }, (_, index) => `${index}-orders-of-the-last-year`);
+    expect(selected(topics.join('|'), [...topics, 'other'])).toEqual(topics);
+  });
+
+  it('is never larger than its estimate', () => {
+    const atom = fc.constantFrom(
+      ...'ab.^|',
+      '',
+      '[)]',
+      '[]a]',
+      '\\)',
+      '\\Q)a\\E',
+      '\\Q\\E',
+      '(?i)',
+      '\\x41',
+      '\\pL',
     );
-    expect(() => selected('(a|b)*a(a|b){900}', topics)).toThrow('too much time');
-  });
-});
-
-describe('the topics of a pattern', () => {
-  it('follow the topics of the cluster', () => {
-    const topics = new Set(['orders-eu', 'words']);
-    const patterns = new TopicPatterns(() => topics);
-    expect(patterns.topicsOf('orders-.*')).toEqual(['orders-eu']);
-    expect(patterns.topicChanged('orders-us')).toEqual(['orders-.*']);
-    expect(patterns.topicChanged('orders-us')).toEqual([]);
-    expect(patterns.topicChanged('words-2')).toEqual([]);
-    patterns.topicDeleted('orders-eu');
-    expect(patterns.topicsOf('orders-.*')).toEqual(['orders-us']);
-  });
-
-  it('are none if the pattern is invalid', () => {
-    const patterns = new TopicPatterns(() => ['words']);
-    expect(patterns.faultOf('(')).toMatch(/./);
-    expect(patterns.topicsOf('(')).toEqual([]);
-    expect(patterns.faultOf('w.*')).toBeUndefined();
-  });
-
-  it('are looked up again after many other patterns', () => {
-    const topics = new Set(['words']);
-    const patterns = new TopicPatterns(() => topics);
-    patterns.topicsOf('w.*');
-    for (let index = 0; index < 1_000; index++) patterns.topicsOf(`other-${index}`);
-    topics.add('worlds');
-    expect(patterns.topicsOf('w.*')).toEqual(['words', 'worlds']);
+    const times = fc.constantFrom(
+      '',
+      '',
+      '*',
+      '+?',
+      '?',
+      '{0}',
+      '{9}',
+      '{3,}',
+      '{2,7}',
+      '{09}',
+      '{,3}',
+    );
+    const { sequence } = fc.letrec<{ sequence: string; part: string }>((tie) => ({
+      sequence: fc
+        .array(fc.tuple(tie('part'), times), { maxLength: 3 })
+        .map((it) => it.flat().join('')),
+      part: fc.oneof(
+        { maxDepth: 3 },
+        atom,
+        fc
+          .tuple(fc.constantFrom('(', '(?:', '(?P<n>'), tie('sequence'))
+          .map((it) => `${it.join('')})`),
+      ),
+    }));
+    fc.assert(
+      fc.property(sequence, (text) => {
+        try {
+          expect(new TopicPattern(text).size).toBeLessThanOrEqual(compileCost(text) + 3);
+        } catch (error) {
+          if (!(error instanceof PatternError)) throw error;
+        }
+      }),
+      { numRuns: runs(1_000) },
+    );
   });
 });

@@ -4,6 +4,7 @@
  * the broker restarts.
  */
 import { Broker, type ConfigEntry } from '@odradek/broker';
+import { createPatternEngine } from '@odradek/broker/pattern-engine';
 import {
   CompressionError,
   type Compression,
@@ -108,6 +109,7 @@ export class BrokerNode {
       logger: traceLogger(trace, process, this.machine),
       crc32c: crc32cJs,
       compression: noCompression,
+      loadPatternEngine: async () => createPatternEngine(),
       bootId: `boot ${this.#boots}`,
       dialPeer: network.dialFrom(process),
       isReachable: this.#options.isTab !== true,
