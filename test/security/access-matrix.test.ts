@@ -7,76 +7,13 @@
  */
 import { handlers } from '@odradek/broker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CLUSTER_NAME, ResourceType } from '../../packages/broker/src/security/acl.ts';
-import type { AccessRule, Right } from '../../packages/broker/src/security/access/rule.ts';
-import { accessTable } from '../../packages/broker/src/security/access/table.ts';
+import { ResourceType } from '../../packages/broker/src/security/acl.ts';
 import { kafkaToCompare } from '../support/java.ts';
 import { KafkaAnswers } from '../support/kafka-answers.ts';
-import {
-  apiOf,
-  startKafka,
-  startOdradek,
-  type Acl,
-  type SecuredCluster,
-} from './access-matrix/clusters.ts';
-import { outcomeOf, type Outcome } from './access-matrix/outcome.ts';
-import { ALLOWED, requests } from './access-matrix/requests.ts';
-
-const ALLOW = 3;
-const LITERAL = 3;
-
-const rules: Readonly<Record<string, AccessRule>> = accessTable;
-const cases = handlers.flatMap(({ name, versions, request, response }) =>
-  [...new Set(versions)].map((version) => {
-    const rights = rules[name]!.rights(version);
-    return { name, version, rights, api: apiOf(request, response), user: `${name}-${version}` };
-  }),
-);
-type Case = (typeof cases)[number];
-
-const allowedBy = ({ name }: Case) => {
-  const { topic, group } = requests[name]!;
-  return {
-    [ResourceType.TOPIC]: topic ?? ALLOWED.topic,
-    [ResourceType.GROUP]: group ?? ALLOWED.group,
-    [ResourceType.TRANSACTIONAL_ID]: ALLOWED.transactionalId,
-    [ResourceType.CLUSTER]: CLUSTER_NAME,
-  } as Readonly<Record<number, string>>;
-};
-
-const aclFor = (each: Case, { operation, type }: Right): Acl => ({
-  resourceType: type,
-  resourceName: allowedBy(each)[type]!,
-  resourcePatternType: LITERAL,
-  principal: `User:${each.user}`,
-  host: '*',
-  operation,
-  permissionType: ALLOW,
-});
-
-const users = ['nobody', ...cases.map((it) => it.user)];
-const acls = cases.flatMap((it) => it.rights.map((right) => aclFor(it, right)));
-
-const ask = async (cluster: SecuredCluster, each: Case, user?: string): Promise<Outcome> => {
-  const client = await cluster.connect(user);
-  const body = requests[each.name]!.body(each.version, cluster.world);
-  try {
-    return outcomeOf(await client.request(each.api, each.version, body as never), cluster.world);
-  } finally {
-    client.close();
-  }
-};
-
-/**
- * Sends the request as a client that has not logged in, as a user without rights, as a user with exactly the rights of
- * the access table, and as a super user.
- */
-const askAll = async (cluster: SecuredCluster, each: Case) => ({
-  anonymous: await ask(cluster, each),
-  withoutRights: await ask(cluster, each, 'nobody'),
-  withRights: await ask(cluster, each, each.user),
-  superUser: await ask(cluster, each, 'admin'),
-});
+import { acls, allowedBy, askAll, cases, comparable, users } from './access-matrix/cases.ts';
+import { startKafka, startOdradek, type SecuredCluster } from './access-matrix/clusters.ts';
+import type { Outcome } from './access-matrix/outcome.ts';
+import { requests } from './access-matrix/requests.ts';
 
 const isRefusal = (text: string): boolean =>
   /AUTHORIZATION_FAILED|OPERATION_NOT_ATTEMPTED/.test(text);
@@ -173,49 +110,13 @@ describe.each(cases)('$name v$version', (each) => {
   });
 });
 
-/** These responses differ between Odradek and Apache Kafka, but not because of rights. */
-const DIFFERENCES: ReadonlySet<string> = new Set([
-  // The brokers return different errors for markers in unknown partitions.
-  'WriteTxnMarkers absent/0',
-  // Odradek checks the producer before the partitions.
-  'TxnOffsetCommit absent/0',
-  // Apache Kafka also returns the operations for topics that do not exist.
-  'DescribeTopicPartitions absent operations',
-  // Apache Kafka adds an error that names no user.
-  'DescribeUserScramCredentials ',
-  // In Apache Kafka, a quorum that is configured with controller.quorum.voters cannot change.
-  'AddRaftVoter ',
-  'RemoveRaftVoter ',
-  // The answer contains an allowed partition only if its state is already loaded.
-  'ShareFetch words',
-  'ShareFetch words/0',
-  'ShareFetch hidden, superUser',
-  'ShareFetch hidden/0, superUser',
-]);
 /** The APIs from this key on are Odradek's own. */
 const OWN_KEYS_MIN = 20_000;
-
-/** The tests above have created these groups and topics in Odradek, but not in Apache Kafka. */
-const LEFT_OVER = new Set(['altered', 'heard', '__share_group_state']);
 
 it('Apache Kafka gives the same answers', async () => {
   const kafka = await kafkaToCompare();
   const stored = new KafkaAnswers(new URL('access-matrix/', import.meta.url));
   const other = kafka && (await startKafka(kafka, users, acls));
-  const comparable = (name: string, answers: Readonly<Record<string, Outcome>>): object =>
-    Object.fromEntries(
-      Object.entries(answers).map(([user, outcome]) => [
-        user,
-        Object.fromEntries(
-          Object.entries(outcome).filter(
-            ([path]) =>
-              !DIFFERENCES.has(`${name} ${path}`) &&
-              !DIFFERENCES.has(`${name} ${path}, ${user}`) &&
-              !LEFT_OVER.has(path),
-          ),
-        ),
-      ]),
-    );
   try {
     for (const each of cases) {
       if (each.api.request.info.key! >= OWN_KEYS_MIN) continue;

@@ -40,6 +40,11 @@ export class KafkaAnswers {
     expect.soft(asStored(answers[0]), `${question} ${detail}`).toEqual(known.get(question));
   }
 
+  /** The stored answer, for a test that compares only a part of it. */
+  answerTo(question: string): unknown {
+    return this.#stored.get(question);
+  }
+
   /** Replaces the file with the answers that Kafka gave in this run, if it ran. */
   save(): void {
     if (this.#fresh.size > 0)

@@ -1,11 +1,9 @@
 /**
- * Determines which operations a client may perform on a topic, a group or the cluster (KIP-430). Responses contain the
- * result as a bit field. Bit n is set if the client may perform the operation with the code n in Kafka's AclOperation.
+ * The operations that exist for a topic, a group and the cluster, as the bit fields of responses (KIP-430). Bit n
+ * stands for the operation with the code n in Kafka's AclOperation. Handlers answer with all of them, and the access
+ * rules remove those that the client may not perform (security/access/operations-rule.ts).
  */
-import { Operation, ResourceType } from './security/acl.ts';
-import type { ClientIdentity as Client } from './service-interfaces.ts';
-import { CLUSTER, type Resource } from './security/access/rule.ts';
-import type { BrokerServices } from './services.ts';
+import { Operation } from './security/acl.ts';
 
 const { READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, IDEMPOTENT_WRITE } = Operation;
 const { CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS } = Operation;
@@ -13,51 +11,17 @@ const { CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS } = Operation;
 /** The value for clients that did not ask for the operations. */
 export const OPERATIONS_NOT_ASKED = -2147483648;
 
-const TOPIC_OPERATIONS: readonly Operation[] = [
-  READ,
-  WRITE,
-  CREATE,
-  DELETE,
-  ALTER,
-  DESCRIBE,
-  DESCRIBE_CONFIGS,
-  ALTER_CONFIGS,
-];
-const CLUSTER_OPERATIONS: readonly Operation[] = [
+export const bitsOf = (operations: readonly Operation[]): number =>
+  operations.reduce((bits: number, it) => bits | (1 << it), 0);
+
+const ON_ALL: readonly Operation[] = [DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS];
+
+export const TOPIC_OPERATIONS: number = bitsOf([...ON_ALL, READ, WRITE, CREATE, DELETE, ALTER]);
+export const GROUP_OPERATIONS: number = bitsOf([...ON_ALL, READ, DELETE]);
+export const CLUSTER_OPERATIONS: number = bitsOf([
+  ...ON_ALL,
   CREATE,
   ALTER,
-  DESCRIBE,
   CLUSTER_ACTION,
-  DESCRIBE_CONFIGS,
-  ALTER_CONFIGS,
   IDEMPOTENT_WRITE,
-];
-const GROUP_OPERATIONS: readonly Operation[] = [
-  READ,
-  DELETE,
-  DESCRIBE,
-  DESCRIBE_CONFIGS,
-  ALTER_CONFIGS,
-];
-
-const operationsOn = (
-  { access }: Pick<BrokerServices, 'access'>,
-  client: Client,
-  resource: Resource,
-  operations: readonly Operation[],
-): number =>
-  operations.reduce((sum, it) => (access.mayDo(client, it, resource) ? sum + 2 ** it : sum), 0);
-
-type Broker = Pick<BrokerServices, 'access'>;
-
-export const topicOperations = (broker: Broker, client: Client, name: string): number =>
-  operationsOn(broker, client, { type: ResourceType.TOPIC, name }, TOPIC_OPERATIONS);
-
-export const groupOperations = (broker: Broker, client: Client, name: string): number =>
-  operationsOn(broker, client, { type: ResourceType.GROUP, name }, GROUP_OPERATIONS);
-
-/** A client that may not describe the cluster gets no operation, as in Kafka. */
-export const clusterOperations = (broker: Broker, client: Client): number =>
-  broker.access.mayDo(client, DESCRIBE, CLUSTER)
-    ? operationsOn(broker, client, CLUSTER, CLUSTER_OPERATIONS)
-    : 0;
+]);

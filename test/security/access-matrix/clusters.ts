@@ -27,12 +27,14 @@ export type Acl = Body<typeof createAclsRequest>['creations'][number];
 
 export interface SecuredCluster {
   readonly world: World;
+  /** The port of the listener with logins. */
+  readonly port: number;
   /** Without a user the client does not log in. */
   connect(user?: string): Promise<WireClient>;
   dispose(): Promise<void>;
 }
 
-const COMMON = {
+export const COMMON = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users': 'User:admin;User:broker',
   'sasl.enabled.mechanisms': 'PLAIN',
@@ -153,6 +155,7 @@ const prepared = async ({ port, openPort, acls, dispose }: Started): Promise<Sec
   admin.close();
   return {
     world: { words: idOf('words'), hidden: idOf('hidden'), nodeId: brokers[0]!.nodeId },
+    port,
     connect: (user) =>
       user === undefined
         ? WireClient.connect({ host: '127.0.0.1', port: openPort })

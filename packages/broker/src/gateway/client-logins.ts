@@ -5,11 +5,11 @@
  */
 import type { Clock } from '@odradek/ports';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';
-import type { ClientLogin } from '../security/principal.ts';
-import type { Upstream } from './upstream.ts';
+import { ClientLogin } from '../security/principal.ts';
+import { LoginRefusedError, type Upstream } from './upstream.ts';
 import type { UserParts } from './user-parts.ts';
 
-/** Connects to the cluster with a login. Each new connection uses the current secret of the login. */
+/** Connects to the cluster with a login. */
 export type ConnectAs = (login: ClientLogin) => Upstream;
 
 export interface ClientLoginsOptions {
@@ -19,9 +19,10 @@ export interface ClientLoginsOptions {
 }
 
 interface User {
-  readonly login: ClientLogin;
   readonly parts: UserParts;
   usedMs: number;
+  /** The cluster has refused the login since it last accepted it. */
+  isRefused: boolean;
 }
 
 /** After this time without requests, the connections of a user are closed. */
@@ -37,24 +38,36 @@ export class ClientLogins {
     this.#options = options;
   }
 
-  /** Lets the cluster check a login. Rejects with the reason if the cluster refuses the login. */
+  /**
+   * Lets the cluster check a login. Rejects with the reason if the cluster refuses the login.
+   *
+   * Each check opens a new connection. An open one only proves that the login was valid earlier: since then the token
+   * may have expired, or the password may have changed.
+   */
   async check(login: ClientLogin): Promise<void> {
-    if (this.#users.has(keyOf(login))) {
-      this.partsOf(login);
-      return;
-    }
-    const upstream = this.#options.connectAs(login);
+    const key = keyOf(login);
+    const upstream = this.#connect(login);
     try {
       await upstream.ask('any', METADATA, { topics: [] }, { connectionName: 'login' });
     } catch (error) {
       upstream.close();
       throw error;
     }
-    this.#add(login, upstream);
+    const known = this.#users.get(key);
+    if (known === undefined) {
+      this.#add(key, upstream);
+      return;
+    }
+    upstream.close();
+    known.isRefused = false;
+    known.usedMs = this.#options.clock.monotonicMs();
   }
 
-  partsOf(login: ClientLogin): UserParts {
-    const user = this.#users.get(keyOf(login)) ?? this.#add(login, this.#options.connectAs(login));
+  /** Undefined if the cluster no longer accepts the login. */
+  partsOf(login: ClientLogin): UserParts | undefined {
+    const key = keyOf(login);
+    const user = this.#users.get(key) ?? this.#add(key, this.#connect(login));
+    if (user.isRefused) return undefined;
     user.usedMs = this.#options.clock.monotonicMs();
     return user.parts;
   }
@@ -75,16 +88,28 @@ export class ClientLogins {
     this.#users.clear();
   }
 
-  #add(login: ClientLogin, upstream: Upstream): User {
-    const user = {
-      login,
-      parts: this.#options.createParts(upstream),
-      usedMs: this.#options.clock.monotonicMs(),
+  /**
+   * The connections keep the present secret. When a client renews its token, the secret of its login changes, but
+   * other clients that still have the old token must not act with the new one.
+   */
+  #connect({ mechanism, username, secret }: ClientLogin): Upstream {
+    const login = new ClientLogin(mechanism, username, secret);
+    const upstream = this.#options.connectAs(login);
+    const noteRefusal = (error: unknown): never => {
+      const user = error instanceof LoginRefusedError ? this.#users.get(keyOf(login)) : undefined;
+      if (user !== undefined) user.isRefused = true;
+      throw error;
     };
-    this.#users.set(keyOf(login), user);
+    return { ...upstream, ask: (...request) => upstream.ask(...request).catch(noteRefusal) };
+  }
+
+  #add(key: string, upstream: Upstream): User {
+    const { createParts, clock } = this.#options;
+    const user = { parts: createParts(upstream), usedMs: clock.monotonicMs(), isRefused: false };
+    this.#users.set(key, user);
     return user;
   }
 }
 
 const keyOf = ({ mechanism, username, secret }: ClientLogin): string =>
-  `${mechanism}\n${username}\n${secret}`;
+  `${mechanism} ${username.length} ${username}${secret}`;

@@ -144,3 +144,6 @@ const holdMsOf = ({ key }: Handler, request: Fields): number =>
   key === ApiKey.SyncGroup
     ? SYNC_GROUP_MS
     : Math.max(0, ...HOLD_FIELDS.map((name) => Number(request[name] ?? 0)));
+
+/** Whether the request is sent with the client's own login, so that the cluster decides about its rights. */
+export const isForwarded = ({ context }: Call): boolean => context.principal.login !== undefined;

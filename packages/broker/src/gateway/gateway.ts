@@ -19,7 +19,7 @@ import type { ConfigEntry } from '../config/index.ts';
 import { Connections } from '../connection/connections.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { FollowedPartitions } from '../fetch/followed-partitions.ts';
-import type { RequestContext } from '../handlers/handler.ts';
+import { CLOSE_CONNECTION, type RequestContext } from '../handlers/handler.ts';
 import { MetadataImage } from '../metadata/image.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
 import { brokerMetrics } from '../metrics/broker-metrics.ts';
@@ -28,14 +28,15 @@ import type { MetricFamily } from '../metrics/types.ts';
 import { createRequestBudget } from '../parts/create-services.ts';
 import { periodically, type PeriodicTask } from '../periodically.ts';
 import { ClientQuotas } from '../quotas/client-quotas.ts';
-import { AccessControl } from '../security/access/access-control.ts';
 import type { Fields } from '../security/access/rule.ts';
 import type { ClientLogin } from '../security/principal.ts';
 import type { ConnectionServices, FetchServices } from '../services.ts';
 import { Settings } from '../settings.ts';
+import { checkAccessSettings } from './access-settings.ts';
 import { parseAcls } from './acls.ts';
 import { Capabilities } from './capabilities.ts';
 import { ClientLogins, type ConnectAs } from './client-logins.ts';
+import { GatewayAccess } from './gateway-access.ts';
 import { gatewayMachine } from './gateway.machine.ts';
 import { KnownCluster } from './known-cluster.ts';
 import { PausedTopics } from './paused-topics.ts';
@@ -85,11 +86,15 @@ export class Gateway {
   #listeners: readonly ListenerAddress[] = [];
 
   constructor(options: GatewayOptions) {
-    const { upstream, connectAs, clock, random, logger, acls = '' } = options;
+    const { upstream, connectAs, clock, random, logger, acls } = options;
     this.#options = options;
-    this.#image.apply(parseAcls(acls, random));
+    this.#image.apply(parseAcls(acls ?? '', random));
     this.settings = new Settings(options.entries, this.#image);
-    this.#services = this.#createServices();
+    checkAccessSettings(
+      this.settings,
+      acls === undefined ? undefined : this.#image.acls.size,
+      logger,
+    );
     const cluster = new KnownCluster({
       image: this.#image,
       upstream,
@@ -97,6 +102,7 @@ export class Gateway {
       nodeId: NODE_ID,
       onContact: (failure) => void this.#contacted(failure),
     });
+    this.#services = this.#createServices(cluster);
     const paused = this.settings.broker['odradek.gateway.paused.topics'];
     this.#common = {
       clock,
@@ -114,12 +120,12 @@ export class Gateway {
     });
     this.#connections = new Connections({
       broker: this.#services,
-      serve: (api, request, context) =>
-        routeOf.get(api.name)!(this.#partsOf(context), {
-          api,
-          request: request as Fields,
-          context,
-        }),
+      serve: (api, request, context) => {
+        const parts = this.#partsOf(context);
+        // The client connects again, and learns at its login that the cluster refuses it.
+        if (parts === undefined) return CLOSE_CONNECTION;
+        return routeOf.get(api.name)!(parts, { api, request: request as Fields, context });
+      },
       metrics: this.#metrics,
       clock,
       logger,
@@ -238,11 +244,11 @@ export class Gateway {
     return this.settings.broker['max.connections'];
   }
 
-  #partsOf({ principal: { login } }: RequestContext): UserParts {
+  #partsOf({ principal: { login } }: RequestContext): UserParts | undefined {
     return login === undefined ? this.#own : this.#logins.partsOf(login);
   }
 
-  #createServices(): ConnectionServices & Omit<FetchServices, 'relay'> {
+  #createServices(cluster: KnownCluster): ConnectionServices & Omit<FetchServices, 'relay'> {
     const { clock, random, cryptography, createTokenVerifier, logger } = this.#options;
     const image = this.#image;
     const { settings } = this;
@@ -258,7 +264,7 @@ export class Gateway {
         checkLogin: (login: ClientLogin) => this.#logins.check(login),
       }),
       handlers: servedApis,
-      access: new AccessControl({ image, settings, clock, logger }),
+      access: new GatewayAccess({ image, settings, clock, logger }, cluster),
       quotas: new ClientQuotas({ image, settings, clock }),
       budget: createRequestBudget(settings),
       fetchSessions: new FetchSessions(

@@ -3,6 +3,6 @@
  * this module.
  */
 export { Gateway, type GatewayOptions } from './gateway.ts';
-export type * from './upstream.ts';
+export * from './upstream.ts';
 export { PeerError, RequestNotSentError } from '../peers/peer-channel.ts';
 export { ClientLogin } from '../security/principal.ts';

@@ -19,6 +19,7 @@ import type { MetadataImage, NodeChange, TopicImage } from '../metadata/image.ts
 import { encodeNode, type BrokerNode, type ListenerAddress } from '../metadata/nodes.ts';
 import { CLUSTER_PATH, brokerPath, partitionPath, topicPath } from '../metadata/paths.ts';
 import { PeerError } from '../peers/peer-channel.ts';
+import type { Fields } from '../security/access/rule.ts';
 import type { Upstream, UpstreamApi, UpstreamBroker } from './upstream.ts';
 
 export interface KnownClusterOptions {
@@ -31,11 +32,19 @@ export interface KnownClusterOptions {
   readonly onContact: (failure: unknown) => void;
 }
 
-/** The name of a topic, or its id if the name is empty. */
-export interface TopicKey {
-  readonly name: string;
-  readonly id: Uuid;
-}
+/**
+ * Names a topic. A topic's name may look like the id of another topic, so the two are never looked up in the same
+ * place.
+ */
+export type TopicKey = { readonly name: string } | { readonly id: Uuid };
+
+/** The key of a topic in a request or a response. As in the access rules, the name counts unless it is empty. */
+export const keyOf = ({ name, topic, topicId }: Fields): TopicKey => {
+  const written = (name || topic) as string | null | undefined;
+  return written || topicId === undefined || topicId === ZERO_UUID
+    ? { name: written ?? '' }
+    : { id: topicId as Uuid };
+};
 
 const METADATA: UpstreamApi = {
   request: metadataRequest,
@@ -87,29 +96,33 @@ export class KnownCluster {
     return () => this.#upstreams.delete(upstream);
   }
 
-  /** A topic by name or id. */
-  topic(key: string | Uuid): TopicImage | undefined {
-    const topic = this.image.topics.get(key) ?? this.image.topicsById.get(key as Uuid);
+  topic(key: TopicKey): TopicImage | undefined {
+    const topic = 'id' in key ? this.image.topicsById.get(key.id) : this.image.topics.get(key.name);
     if (topic !== undefined) this.#usedMs.set(topic.name, this.#options.clock.monotonicMs());
     return topic;
   }
 
   /** The topics that the image lacks. Undefined if it has all of them. */
   missingIn(keys: readonly TopicKey[]): readonly TopicKey[] | undefined {
-    const missing = keys.filter(({ name, id }) => this.topic(name || id) === undefined);
+    const missing = keys.filter((key) => this.topic(key) === undefined);
     return missing.length === 0 ? undefined : missing;
   }
 
-  /** Gets the metadata of topics. Topics that do not exist are left out. */
-  async learn(keys: readonly TopicKey[]): Promise<void> {
-    const asked = keys.map(({ name, id }) =>
-      name === '' ? { name: null, topicId: id } : { name, topicId: ZERO_UUID },
-    );
+  /**
+   * Gets the metadata of topics. Topics that do not exist are left out. Resolves with false if the cluster does not
+   * answer.
+   */
+  async learn(keys: readonly TopicKey[]): Promise<boolean> {
+    const ids = keys.flatMap((it) => ('id' in it ? { name: null, topicId: it.id } : []));
+    const names = keys.flatMap((it) => ('id' in it ? [] : { name: it.name, topicId: ZERO_UUID }));
     try {
-      this.update(await this.#ask(asked));
+      // Apache Kafka ignores the names in a request that has ids.
+      for (const asked of [ids, names]) if (asked.length > 0) this.update(await this.#ask(asked));
+      return true;
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
       this.outdated();
+      return false;
     }
   }
 
@@ -207,6 +220,8 @@ export class KnownCluster {
       errorCode === ErrorCode.UNKNOWN_TOPIC_ID;
     if (errorCode !== ErrorCode.NONE || name === null)
       return isGone && known !== undefined ? [{ path: topicPath(known.name), value: null }] : [];
+    // Without ids, all topics would be the same topic to the readers.
+    if (topicId === ZERO_UUID) return [];
     const changes: NodeChange[] = [];
     const isSame = known?.topicId === topicId;
     if (known !== undefined && !isSame) changes.push({ path: topicPath(name), value: null });

@@ -2,7 +2,7 @@
  * A gateway is a proxy between Kafka clients and a cluster. This module forwards the requests that must go to partition
  * leaders, such as Produce. A request whose partitions have different leaders is split, and the responses are merged.
  */
-import { ApiKey, ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
+import { ApiKey, ErrorCode, type NodeId } from '@odradek/protocol';
 import { Relay, copiedRecords } from '../cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -10,7 +10,7 @@ import { refusedPart } from '../security/access/answers.ts';
 import type { Fields } from '../security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call } from './forwarder.ts';
-import type { KnownCluster, TopicKey } from './known-cluster.ts';
+import { keyOf, type KnownCluster, type TopicKey } from './known-cluster.ts';
 import { sharedConnection } from './connection-names.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -84,11 +84,11 @@ export class Leaders {
     return {
       throttleTimeMs: 0,
       [answered]: (part[asked] as readonly Fields[]).map((topic) => {
-        const { name, id } = keyOf(topic);
+        const key = keyOf(topic);
         const errorCode =
-          cluster.topic(name || id) !== undefined
+          cluster.topic(key) !== undefined
             ? ErrorCode.LEADER_NOT_AVAILABLE
-            : name
+            : 'name' in key
               ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
               : ErrorCode.UNKNOWN_TOPIC_ID;
         const errorMessage = 'the partition has no leader, or does not exist';
@@ -100,11 +100,6 @@ export class Leaders {
 
 const LISTS = ['topics', 'topics'] as const;
 const PRODUCE_LISTS = ['topicData', 'responses'] as const;
-
-export const keyOf = (topic: Fields): TopicKey => ({
-  name: (topic['name'] ?? topic['topic'] ?? '') as string,
-  id: topic['topicId'] as Uuid,
-});
 
 export const topicsIn = ({ api, request }: Call): readonly TopicKey[] =>
   (request[api.key === ApiKey.Produce ? 'topicData' : 'topics'] as readonly Fields[]).map(keyOf);

@@ -10,7 +10,6 @@ import {
   ErrorCode,
   type ConsumerGroupDescribeResponse,
   type ConsumerGroupHeartbeatResponse,
-  type Uuid,
 } from '@odradek/protocol';
 import { copiedRecords } from '../cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
@@ -18,8 +17,8 @@ import { nameSelector } from '../links/topic-patterns.ts';
 import { refusedPart } from '../security/access/answers.ts';
 import type { Fields } from '../security/access/rule.ts';
 import type { Call } from './forwarder.ts';
-import type { KnownCluster } from './known-cluster.ts';
-import { keyOf, topicsIn } from './leaders.ts';
+import { keyOf, type KnownCluster } from './known-cluster.ts';
+import { topicsIn } from './leaders.ts';
 
 type Assignment = ConsumerGroupHeartbeatResponse['assignment'];
 
@@ -105,7 +104,12 @@ export class PausedTopics {
       if (member === undefined) return answer;
       ({ assignment } = member);
     }
-    this.#remember(memberId);
+    const missing = this.#cluster.missingIn((assignment?.topicPartitions ?? []).map(keyOf));
+    if (missing !== undefined) await this.#cluster.learn(missing);
+    // While a topic is unknown, each heartbeat asks for the assignment again.
+    if (missing === undefined || this.#cluster.missingIn(missing) === undefined)
+      this.#remember(memberId);
+    else this.#members.delete(memberId as string);
     if (assignment === null) return answer;
     const topicPartitions = assignment.topicPartitions.filter(
       (it) => !this.#has(it as unknown as Fields),
@@ -113,9 +117,11 @@ export class PausedTopics {
     return { ...answer, assignment: { topicPartitions } };
   }
 
+  /** An unknown id may belong to a paused topic, so it counts as paused. */
   #has(topic: Fields): boolean {
-    const { name, id } = keyOf(topic);
-    return this.#isPaused(name || (this.#cluster.topic(id as Uuid)?.name ?? ''));
+    const key = keyOf(topic);
+    const name = 'name' in key ? key.name : this.#cluster.topic(key)?.name;
+    return name === undefined || this.#isPaused(name);
   }
 
   #knows(memberId: unknown): boolean {

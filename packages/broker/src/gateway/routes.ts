@@ -6,28 +6,26 @@ import {
   ErrorCode,
   type ApiVersionsRequest,
   type Body,
-  type DescribeConfigsRequest,
   type ShareAcknowledgeRequest,
   type ShareFetchRequest,
-  type Uuid,
   type fetchRequest,
   type metadataResponse,
 } from '@odradek/protocol';
 import { answerFetch } from '../handlers/01-fetch.ts';
 import { timeIfWanted } from '../handlers/18-api-versions.ts';
-import { describeResource } from '../handlers/32-describe-configs.ts';
 import { consumerGroupDescribe } from '../handlers/69-consumer-group-describe.ts';
 import { addressesOf } from '../handlers/addresses.ts';
-import { ResourceType } from '../handlers/config-resources.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
 import type { ServedApiName } from '../handlers/index.ts';
-import type { Fields } from '../security/access/rule.ts';
+import { afterwards, type Fields } from '../security/access/rule.ts';
 import type { FetchServices } from '../services.ts';
 import type { Capabilities } from './capabilities.ts';
 import { CoordinatorKind } from './coordinators.ts';
-import type { Call, Forwarder } from './forwarder.ts';
-import type { KnownCluster } from './known-cluster.ts';
+import { isForwarded, type Call, type Forwarder } from './forwarder.ts';
+import { withoutHiddenTopics } from './hidden-topics.ts';
+import { keyOf, type KnownCluster } from './known-cluster.ts';
 import type { Leaders } from './leaders.ts';
+import { configsOfResources, describeCluster, findCoordinator } from './own-answers.ts';
 import type { PausedTopics } from './paused-topics.ts';
 import type { GatewayShares } from './queues/shares.ts';
 import type { SharedReads } from './reads/shared-reads.ts';
@@ -49,12 +47,22 @@ type Lists = readonly [asked: string, answered: string];
 
 const { GROUP, TRANSACTION } = CoordinatorKind;
 
+/** For APIs that the gateway refuses itself if its own metadata lacks a partition. */
+const hidingTopics =
+  (route: Route): Route =>
+  (parts, call) =>
+    isForwarded(call)
+      ? afterwards(route(parts, call), (answer) =>
+          withoutHiddenTopics(parts.forwarder, call, answer),
+        )
+      : route(parts, call);
+
 const toAny: Route = ({ forwarder }, call) => forwarder.toAny(call);
 const toAll =
   (answered: string): Route =>
   ({ forwarder }, call) =>
     forwarder.toAll(call, answered);
-const toLeaders: Route = ({ leaders }, call) => leaders.send(call);
+const toLeaders: Route = hidingTopics(({ leaders }, call) => leaders.send(call));
 const toGroup: Route = ({ forwarder }, call) =>
   forwarder.toCoordinator(call, GROUP, call.request['groupId'] as string);
 const toTransaction =
@@ -114,9 +122,27 @@ const produce: Route = ({ leaders, pausedTopics }, call) =>
 const newProducerId: Route = (parts, call) =>
   call.request['transactionalId'] === null ? toAny(parts, call) : toTransaction()(parts, call);
 
+/**
+ * The gateway asks its cluster at least in this version. Earlier versions lack the ids of topics, and cannot forbid the
+ * creation of a topic.
+ */
+const METADATA_VERSION_MIN = 10;
+
+const inNewerVersion = ({ api, request, context }: Call): Call => {
+  const isForAll =
+    context.apiVersion === 0 && (request['topics'] as readonly Fields[]).length === 0;
+  return {
+    api,
+    request: isForAll ? { ...request, topics: null } : request,
+    context: { ...context, apiVersion: Math.max(context.apiVersion, METADATA_VERSION_MIN) },
+  };
+};
+
 /** Clients see the gateway as the only broker, and as the leader of all partitions. */
 const metadata: Route = async ({ cluster, forwarder, services }, call) => {
-  const answer = (await forwarder.toAny(call)) as unknown as Body<typeof metadataResponse>;
+  const answer = (await forwarder.toAny(inNewerVersion(call))) as unknown as Body<
+    typeof metadataResponse
+  >;
   // Without brokers the request has failed. An empty list of topics would be wrong, and the client can ask another
   // gateway.
   if (answer.brokers.length === 0) return CLOSE_CONNECTION;
@@ -139,53 +165,11 @@ const metadata: Route = async ({ cluster, forwarder, services }, call) => {
   };
 };
 
-/** The gateway finds the coordinator for each request, so clients always use the gateway. */
-const findCoordinator: Route = ({ services }, { request, context }) => {
-  const [address] = addressesOf(services, context.listenerName);
-  const found = { ...address, errorCode: ErrorCode.NONE, errorMessage: null };
-  const keys = (request['coordinatorKeys'] ?? []) as readonly string[];
-  return { ...found, coordinators: keys.map((key) => ({ ...found, key })) };
-};
-
-const describeCluster: Route = ({ services, cluster }, { context }) => ({
-  errorCode: ErrorCode.NONE,
-  endpointType: ENDPOINT_BROKERS,
-  clusterId: cluster.image.clusterId,
-  controllerId: services.nodeId,
-  brokers: addressesOf(services, context.listenerName).map(({ nodeId, ...address }) => ({
-    brokerId: nodeId,
-    ...address,
-  })),
-});
-const ENDPOINT_BROKERS = 1;
-
-/** The gateway describes its own configuration. The cluster describes all other configurations. */
-const configsOfResources: Route = async ({ forwarder, services }, call) => {
-  const { resources, includeSynonyms, includeDocumentation } =
-    call.request as unknown as DescribeConfigsRequest;
-  const isOwn = ({ resourceType, resourceName }: (typeof resources)[number]): boolean =>
-    resourceType === ResourceType.BROKER && resourceName === String(services.nodeId);
-  const own = resources
-    .filter(isOwn)
-    .map((it) => describeResource(services, it, includeSynonyms, includeDocumentation));
-  const others = resources.filter((it) => !isOwn(it));
-  if (others.length === 0) return { results: own };
-  const answer = await forwarder.toAny({
-    ...call,
-    request: { ...call.request, resources: others },
-  });
-  return { ...answer, results: [...own, ...(answer['results'] as typeof own)] };
-};
-
 const fetch: Route = ({ cluster, services, reads }, { request, context }) => {
   const asked = request as Body<typeof fetchRequest>;
   const read = (): object | Promise<object> => answerFetch(services, asked, context);
   const answer = (): unknown => (asked.wantsContact ? reads.withContact(read) : read());
-  const keys = asked.topics.map(({ topic, topicId }) => ({
-    name: topic ?? '',
-    id: topicId as Uuid,
-  }));
-  const missing = cluster.missingIn(keys);
+  const missing = cluster.missingIn(asked.topics.map(keyOf));
   return missing === undefined ? answer() : cluster.learn(missing).then(answer);
 };
 
@@ -194,8 +178,8 @@ const fetch: Route = ({ cluster, services, reads }, { request, context }) => {
  * the gateway.
  */
 export const ROUTES: Partial<Record<ServedApiName, Route>> = {
-  Produce: produce,
-  Fetch: fetch,
+  Produce: hidingTopics(produce),
+  Fetch: hidingTopics(fetch),
   ListOffsets: toLeaders,
   Metadata: metadata,
   OffsetCommit: toGroup,

@@ -3,9 +3,14 @@ import { handlers } from '../handlers/index.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ROUTES, type Route } from './routes.ts';
 
-export const routeOf: ReadonlyMap<string, Route> = new Map(Object.entries(ROUTES));
+/** The client's connection answers the SASL requests of a login itself. Their handlers refuse all others. */
+const outsideOfLogin: Route = (_, { api, request, context }) =>
+  api.handle(undefined as never, request as never, context);
 
-/** The SASL requests have no route, because the client's connection answers them itself. */
-export const servedApis: readonly Handler[] = handlers.filter(
-  ({ name }) => routeOf.has(name) || name.startsWith('Sasl'),
-);
+export const routeOf: ReadonlyMap<string, Route> = new Map([
+  ...Object.entries(ROUTES),
+  ['SaslHandshake', outsideOfLogin],
+  ['SaslAuthenticate', outsideOfLogin],
+]);
+
+export const servedApis: readonly Handler[] = handlers.filter(({ name }) => routeOf.has(name));

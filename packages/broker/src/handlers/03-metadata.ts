@@ -11,9 +11,9 @@ import {
   type Uuid,
 } from '@odradek/protocol';
 import {
+  CLUSTER_OPERATIONS,
   OPERATIONS_NOT_ASKED,
-  clusterOperations,
-  topicOperations,
+  TOPIC_OPERATIONS,
 } from '../authorized-operations.ts';
 import { topicNameProblem } from '../controller/topic-name.ts';
 import { PARTITIONS_PER_REQUEST_MAX } from '../limits.ts';
@@ -27,8 +27,6 @@ import { handler } from './handler.ts';
 const TOPIC_ID_VERSION = 12;
 
 type Requested = { readonly name: string | null; readonly topicId: Uuid };
-/** The operations that the client may perform on a topic, as a bit field. */
-type OperationsOn = (topic: string) => number;
 type Response = Input<typeof metadataResponse>;
 type TopicResponse = Response['topics'][number];
 
@@ -43,13 +41,12 @@ export const metadata = handler({
     // Version 0 requests all topics with an empty list, later versions with null.
     const isAll =
       request.topics === null || (context.apiVersion === 0 && request.topics.length === 0);
-    const operationsOn = (topic: string): number =>
-      request.includeTopicAuthorizedOperations
-        ? topicOperations(broker, context, topic)
-        : OPERATIONS_NOT_ASKED;
+    const operations = request.includeTopicAuthorizedOperations
+      ? TOPIC_OPERATIONS
+      : OPERATIONS_NOT_ASKED;
+    // Before version 4 the request lacks this field, whose default is true.
     const mayCreate =
-      (context.apiVersion < 4 || request.allowAutoTopicCreation) &&
-      broker.settings.broker['auto.create.topics.enable'];
+      request.allowAutoTopicCreation && broker.settings.broker['auto.create.topics.enable'];
     const requested = isAll ? [] : eachOnce(request.topics!);
     const numPartitions = broker.settings.broker['num.partitions'];
     const isTooMuch =
@@ -61,14 +58,14 @@ export const metadata = handler({
     const find = (each: Requested): TopicResponse | Promise<TopicResponse> => {
       if (each.name === null && context.apiVersion < TOPIC_ID_VERSION)
         return absent('', each.topicId, ErrorCode.INVALID_REQUEST);
-      const found = findTopic(broker, each, admitsTopic, operationsOn);
+      const found = findTopic(broker, each, admitsTopic, operations);
       // Kafka's controller refuses such a request, too. No topic is created.
       return isTooMuch && isMissing(found)
         ? { ...found, errorCode: ErrorCode.POLICY_VIOLATION }
         : found;
     };
     const topics = isAll
-      ? [...broker.image.topics.values()].map((it) => describe(broker, it, operationsOn))
+      ? [...broker.image.topics.values()].map((it) => describe(broker, it, operations))
       : // Missing topics are created concurrently.
         await Promise.all(requested.map(find));
     return {
@@ -78,7 +75,7 @@ export const metadata = handler({
       controllerId: broker.nodeId,
       topics,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? clusterOperations(broker, context)
+        ? CLUSTER_OPERATIONS
         : OPERATIONS_NOT_ASKED,
       errorCode: ErrorCode.NONE,
     };
@@ -111,20 +108,20 @@ const findTopic = (
   broker: BrokerServices,
   { name, topicId }: Requested,
   admitsTopic: () => boolean,
-  operationsOn: OperationsOn,
+  operations: number,
 ): TopicResponse | Promise<TopicResponse> => {
   if (name === null) {
     const topic = broker.image.topicsById.get(topicId);
     return topic === undefined
       ? absent(null, topicId, ErrorCode.UNKNOWN_TOPIC_ID)
-      : describe(broker, topic, operationsOn);
+      : describe(broker, topic, operations);
   }
   const known = broker.image.topics.get(name);
-  if (known !== undefined) return describe(broker, known, operationsOn);
+  if (known !== undefined) return describe(broker, known, operations);
   if (topicNameProblem(name) !== null)
     return absent(name, ZERO_UUID, ErrorCode.INVALID_TOPIC_EXCEPTION);
   return admitsTopic()
-    ? create(broker, name, operationsOn)
+    ? create(broker, name, operations)
     : absent(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 };
 
@@ -132,7 +129,7 @@ const findTopic = (
 const create = async (
   broker: BrokerServices,
   name: string,
-  operationsOn: OperationsOn,
+  operations: number,
 ): Promise<TopicResponse> => {
   const errorCode = await broker.internalTopics.autoCreate(name);
   const made = broker.image.topics.get(name);
@@ -143,7 +140,7 @@ const create = async (
       errorCode === ErrorCode.NONE ? ErrorCode.LEADER_NOT_AVAILABLE : errorCode,
     );
   }
-  return describe(broker, made, operationsOn);
+  return describe(broker, made, operations);
 };
 
 const absent = (name: string | null, topicId: Uuid, errorCode: ErrorCode): TopicResponse => ({
@@ -157,7 +154,7 @@ const absent = (name: string | null, topicId: Uuid, errorCode: ErrorCode): Topic
 const describe = (
   broker: BrokerServices,
   topic: TopicImage,
-  operationsOn: OperationsOn,
+  operations: number,
 ): TopicResponse => ({
   errorCode: ErrorCode.NONE,
   name: topic.name,
@@ -172,5 +169,5 @@ const describe = (
     isrNodes: it.isr,
     offlineReplicas: broker.replicas.offlineAmong(topic.name, partitionIndex, it.replicas),
   })),
-  topicAuthorizedOperations: operationsOn(topic.name),
+  topicAuthorizedOperations: operations,
 });

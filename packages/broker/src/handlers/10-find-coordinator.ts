@@ -8,8 +8,6 @@ import { parseSharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, findCoordinatorRequest, findCoordinatorResponse } from '@odradek/protocol';
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../internal-topics.ts';
 import type { PartitionAssignment } from '@odradek/replication';
-import { CLUSTER } from '../security/access/rule.ts';
-import { Operation } from '../security/acl.ts';
 import type { BrokerServices } from '../services.ts';
 import { addressOn } from './addresses.ts';
 import { handler, type RequestContext } from './handler.ts';
@@ -73,7 +71,7 @@ const leaderOf = async (
   keyType: number,
   context: RequestContext,
 ): Promise<PartitionAssignment | Refusal> => {
-  const { groups, transactions, shareStates, internalTopics, image, access } = broker;
+  const { groups, transactions, shareStates, internalTopics, image } = broker;
   const partitionOf = async (
     creation: Promise<ErrorCode>,
     topic: string,
@@ -94,8 +92,6 @@ const leaderOf = async (
     case KEY_TYPE_SHARE: {
       if (context.apiVersion < SHARE_SINCE)
         return invalid(`share groups need version ${SHARE_SINCE} of this request`);
-      if (!access.mayDo(context, Operation.CLUSTER_ACTION, CLUSTER))
-        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null };
       const sharePartition = parseSharePartitionKey(key);
       return sharePartition === undefined
         ? invalid('the key must be "group:topic id:partition"')

@@ -1,6 +1,6 @@
 /** DescribeGroups: returns the state, the protocol, the members and the assignments of groups. */
 import { ErrorCode, describeGroupsRequest, describeGroupsResponse } from '@odradek/protocol';
-import { groupOperations } from '../authorized-operations.ts';
+import { GROUP_OPERATIONS } from '../authorized-operations.ts';
 import { handler } from './handler.ts';
 import { memberContext } from './member-context.ts';
 
@@ -15,9 +15,7 @@ export const describeGroups = handler({
     return {
       ...described,
       groups: described.groups.map((it) =>
-        it.errorCode === ErrorCode.NONE
-          ? { ...it, authorizedOperations: groupOperations(broker, context, it.groupId) }
-          : it,
+        it.errorCode === ErrorCode.NONE ? { ...it, authorizedOperations: GROUP_OPERATIONS } : it,
       ),
     };
   },

@@ -9,7 +9,7 @@ import {
   type DescribeClusterRequest,
   type Input,
 } from '@odradek/protocol';
-import { OPERATIONS_NOT_ASKED, clusterOperations } from '../authorized-operations.ts';
+import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from '../authorized-operations.ts';
 import { addressesOf } from './addresses.ts';
 import type { BrokerServices } from '../services.ts';
 import { handler, type RequestContext } from './handler.ts';
@@ -51,7 +51,7 @@ export const describeCluster = handler({
         isFenced: false,
       })),
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? clusterOperations(broker, context)
+        ? CLUSTER_OPERATIONS
         : OPERATIONS_NOT_ASKED,
     };
   },
@@ -83,7 +83,7 @@ const describeController = (
     controllerId: nodeId,
     brokers: [{ brokerId: nodeId, ...address, rack: null, isFenced: false }],
     clusterAuthorizedOperations: includeClusterAuthorizedOperations
-      ? clusterOperations(broker, context)
+      ? CLUSTER_OPERATIONS
       : OPERATIONS_NOT_ASKED,
   };
 };

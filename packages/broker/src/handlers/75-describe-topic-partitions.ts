@@ -11,7 +11,7 @@ import {
   describeTopicPartitionsResponse,
   type Input,
 } from '@odradek/protocol';
-import { topicOperations } from '../authorized-operations.ts';
+import { TOPIC_OPERATIONS } from '../authorized-operations.ts';
 import { leaderForClients } from './current-leader.ts';
 import { handler } from './handler.ts';
 
@@ -23,7 +23,7 @@ export const describeTopicPartitions = handler({
   request: describeTopicPartitionsRequest,
   response: describeTopicPartitionsResponse,
   versions: [0, 0],
-  handle(broker, request, context) {
+  handle(broker, request) {
     const all = request.topics.length === 0;
     const names = all
       ? [...broker.image.topics.keys()]
@@ -69,7 +69,7 @@ export const describeTopicPartitions = handler({
           lastKnownElr: lastKnownElrOf(it),
           offlineReplicas: broker.replicas.offlineAmong(name, first + i, it.replicas),
         })),
-        topicAuthorizedOperations: topicOperations(broker, context, name),
+        topicAuthorizedOperations: TOPIC_OPERATIONS,
       });
       room -= last - first;
       if (last < topic.partitions.length)

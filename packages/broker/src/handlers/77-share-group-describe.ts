@@ -4,7 +4,7 @@ import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
 } from '@odradek/protocol';
-import { groupOperations } from '../authorized-operations.ts';
+import { GROUP_OPERATIONS } from '../authorized-operations.ts';
 import { handler } from './handler.ts';
 
 export const shareGroupDescribe = handler({
@@ -12,14 +12,12 @@ export const shareGroupDescribe = handler({
   request: shareGroupDescribeRequest,
   response: shareGroupDescribeResponse,
   versions: [1, 1],
-  handle(broker, request, context) {
+  handle(broker, request) {
     const { groups } = broker.groups.shareGroups.describe(request);
     if (!request.includeAuthorizedOperations) return { groups };
     return {
       groups: groups.map((it) =>
-        it.errorCode === ErrorCode.NONE
-          ? { ...it, authorizedOperations: groupOperations(broker, context, it.groupId) }
-          : it,
+        it.errorCode === ErrorCode.NONE ? { ...it, authorizedOperations: GROUP_OPERATIONS } : it,
       ),
     };
   },

@@ -3,14 +3,11 @@
  * records that are neither acknowledged nor archived yet.
  */
 import {
-  ZERO_UUID,
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
   type Input,
 } from '@odradek/protocol';
-import { Operation } from '../security/acl.ts';
 import { handler } from './handler.ts';
-import { TOPIC_REFUSAL, byAccess } from './topic-access.ts';
 
 type Topic = Input<typeof describeShareGroupOffsetsResponse>['groups'][number]['topics'][number];
 
@@ -25,39 +22,15 @@ export const describeShareGroupOffsets = handler({
   response: describeShareGroupOffsetsResponse,
   isLongPoll: true,
   versions: [0, 1],
-  async handle(broker, request, context) {
-    const split = request.groups.map(({ groupId, topics }) => ({
-      groupId,
-      isForAll: topics === null,
-      ...byAccess(broker, context, Operation.DESCRIBE, topics ?? []),
-    }));
-    const { groups } = await broker.groups.shareGroups.describeOffsets({
-      groups: split.map(({ groupId, isForAll, allowed }) => ({
-        groupId,
-        topics: isForAll ? null : allowed,
-      })),
-    });
+  async handle(broker, request) {
+    const { groups } = await broker.groups.shareGroups.describeOffsets(request);
     return {
-      groups: groups.map((group, index) => {
-        // If the client asks for all topics, topics that it may not describe are left out without an error. So the
-        // client does not learn that they exist.
-        const visible = byAccess(broker, context, Operation.DESCRIBE, group.topics).allowed;
-        const refused = split[index]!.refused.map(({ topicName, partitions }) => ({
-          topicName,
-          topicId: ZERO_UUID,
-          partitions: partitions.map((partitionIndex) => ({
-            partitionIndex,
-            startOffset: -1,
-            leaderEpoch: 0,
-            ...TOPIC_REFUSAL,
-          })),
-        }));
-        if (!request.includeGivenUp)
-          return { ...group, topics: [...visible.map(asInKafka), ...refused] };
+      groups: groups.map((group) => {
+        if (!request.includeGivenUp) return { ...group, topics: group.topics.map(asInKafka) };
         const { deadLetterTopics } = broker.shares;
         const deadLetterTopic = deadLetterTopics.nameFor(group.groupId);
         const deadLetterProblem = deadLetterTopics.problemOf(deadLetterTopic) ?? '';
-        return { ...group, topics: [...visible, ...refused], deadLetterTopic, deadLetterProblem };
+        return { ...group, deadLetterTopic, deadLetterProblem };
       }),
     };
   },

@@ -2,7 +2,12 @@
  * A gateway accepts requests from clients and forwards them to a Kafka cluster. This file implements the gateway's
  * connection to that cluster (`Upstream`), using Odradek's client library.
  */
-import { PeerError, RequestNotSentError, type Upstream } from '@odradek/broker/gateway';
+import {
+  LoginRefusedError,
+  PeerError,
+  RequestNotSentError,
+  type Upstream,
+} from '@odradek/broker/gateway';
 import {
   AuthenticationFailed,
   ClientClosed,
@@ -43,10 +48,12 @@ export function createUpstream(cluster: Cluster): Upstream {
 }
 
 /** Errors of requests that no broker has received. */
-const UNSENT = [AuthenticationFailed, ClientClosed, NoBrokerReachable, UnsupportedApi];
+const UNSENT = [ClientClosed, NoBrokerReachable, UnsupportedApi];
 
 function asPeerError(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
+  if (error instanceof AuthenticationFailed)
+    return new LoginRefusedError(error.message, { cause: error });
   const isUnsent = UNSENT.some((it) => error instanceof it);
   return new (isUnsent ? RequestNotSentError : PeerError)(error.message, { cause: error });
 }

@@ -49,7 +49,7 @@ interface PendingFetch {
 
 /** The name of the connections of a member. */
 export const connectionNameOf = ({ groupId, memberId }: ShareMemberId): string =>
-  `queue-${groupId}-${memberId}`;
+  `queue-${JSON.stringify([groupId, memberId])}`;
 
 /** Ends a session. The leader releases all records that the member has not finished. */
 const FINAL = -1;

@@ -40,6 +40,8 @@ export interface Outcome {
 export class ShareMember {
   /** The epoch of the next request. */
   nextEpoch = 1;
+  /** Set once a leader has answered that the member's user has no right on the group. */
+  isRefused = false;
   readonly #parts: ShareMemberParts;
   readonly #id: ShareMemberId;
   readonly #partitions = new Map<string, PartitionId>();
@@ -48,6 +50,7 @@ export class ShareMember {
   /** Whether the last records show that their leader counts only the deliveries that the member starts. */
   #countsOnlyStarts = false;
   #hadRecords = false;
+  #isClosed = false;
 
   constructor(parts: ShareMemberParts, id: ShareMemberId) {
     this.#parts = parts;
@@ -56,6 +59,11 @@ export class ShareMember {
 
   get lockMs(): number {
     return this.#lockMs;
+  }
+
+  /** The partitions of the member's share session. */
+  get partitions(): readonly PartitionId[] {
+    return [...this.#partitions.values()];
   }
 
   update(added: readonly PartitionId[], forgotten: readonly PartitionId[]): void {
@@ -85,16 +93,20 @@ export class ShareMember {
   }
 
   /**
-   * Fetches from all leaders of the member's partitions. If the member wants fewer records than there are leaders, the
+   * Fetches from all leaders of these partitions. If the member wants fewer records than there are leaders, the
    * leaders take turns.
    *
    * Resolves as soon as one leader returns records, or when the time is over. The other leaders' responses are kept for
    * the member's next fetch. But if the member wants only as many records as it can start, and every delivery uses up
    * an attempt, no record may wait here. Then all leaders answer before the member gets its response.
    */
-  async fetch(plan: FetchPlan, version: number): Promise<Response['responses']> {
+  async fetch(
+    readable: readonly PartitionId[],
+    plan: FetchPlan,
+    version: number,
+  ): Promise<Response['responses']> {
     const wanted = new Map<NodeId, PartitionId[]>();
-    for (const id of this.#partitions.values()) {
+    for (const id of readable) {
       const leader = this.#leaderOf(id);
       if (leader === undefined) this.#parts.cluster.outdated();
       else wanted.set(leader, [...(wanted.get(leader) ?? []), id]);
@@ -113,6 +125,8 @@ export class ShareMember {
     // While the queue has records, the member does not wait for leaders that have none.
     let quickRounds = keepsNothing && this.#hadRecords ? Math.ceil(wanted.size / asked) : 0;
     for (; ; quickRounds -= 1) {
+      // A new session at a leader would acquire records for a member that has gone.
+      if (this.#isClosed || this.isRefused) return [];
       const turnMs = quickRounds > 0 ? 0 : TURN_MS;
       const round = isLimited ? { ...share, maxWaitMs: Math.min(plan.maxWaitMs, turnMs) } : share;
       const sessions = this.#inTurn(wanted).slice(0, asked);
@@ -128,6 +142,7 @@ export class ShareMember {
   }
 
   async close(version: number): Promise<void> {
+    this.#isClosed = true;
     const sessions = [...this.#sessions.values()];
     this.#sessions.clear();
     await Promise.allSettled(sessions.map((it) => it.close(version)));
@@ -135,7 +150,7 @@ export class ShareMember {
   }
 
   #leaderOf({ topicId, partition }: PartitionId): NodeId | undefined {
-    const leader = this.#parts.cluster.topic(topicId)?.partitions[partition]?.leader;
+    const leader = this.#parts.cluster.topic({ id: topicId })?.partitions[partition]?.leader;
     return leader === undefined || leader < 0 ? undefined : leader;
   }
 
@@ -179,7 +194,8 @@ export class ShareMember {
     if (answer instanceof PeerError || answer.errorCode !== ErrorCode.NONE) {
       // The leader does not know the session, or cannot be reached. The next fetch begins a new session.
       this.#sessions.delete(session.leader);
-      this.#parts.cluster.outdated();
+      if (isRefusal(answer)) this.isRefused = true;
+      else this.#parts.cluster.outdated();
       return [];
     }
     this.#lockMs = answer.acquisitionLockTimeoutMs;
@@ -212,7 +228,7 @@ export class ShareMember {
       const answer = await session.acknowledge(topics, options);
       if (answer.errorCode !== ErrorCode.NONE) {
         this.#sessions.delete(session.leader);
-        return all(ErrorCode.INVALID_RECORD_STATE);
+        return all(isRefusal(answer) ? answer.errorCode : ErrorCode.INVALID_RECORD_STATE);
       }
       return answer.responses.flatMap(({ topicId, partitions }) =>
         partitions.map(({ partitionIndex, errorCode }) => ({
@@ -227,6 +243,9 @@ export class ShareMember {
     }
   }
 }
+
+const isRefusal = (answer: { readonly errorCode: ErrorCode } | PeerError): boolean =>
+  'errorCode' in answer && answer.errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED;
 
 /**
  * If the member wants fewer records than there are leaders, the gateway asks only some leaders at a time. After this

@@ -8,6 +8,7 @@ import {
   type Input,
   type ShareAcknowledgeRequest,
   type ShareFetchRequest,
+  type Uuid,
   type shareAcknowledgeResponse,
   type shareFetchResponse,
 } from '@odradek/protocol';
@@ -15,12 +16,13 @@ import { EPOCH_FINAL, EPOCH_INITIAL, epochAfter } from '../../fetch/fetch-sessio
 import type { RequestContext } from '../../handlers/handler.ts';
 import { byTopicId, senderProblem } from '../../handlers/share-messages.ts';
 import type { AccessService } from '../../service-interfaces.ts';
-import { partitionKey } from '../../shares/share-partitions.ts';
+import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts';
 import type { FetchPlan, Topics } from './leader-session.ts';
 import { NO_LEADER, ShareMember, type Outcome, type ShareMemberParts } from './share-member.ts';
 
 type FetchResponse = Input<typeof shareFetchResponse>;
 type AcknowledgeResponse = Input<typeof shareAcknowledgeResponse>;
+type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number];
 type Sender = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch'>;
 
 export interface GatewaySharesOptions extends ShareMemberParts {
@@ -40,21 +42,26 @@ export class GatewayShares {
     const { apiVersion: version } = context;
     const member = this.#memberOf(request, context);
     if (!(member instanceof ShareMember)) return { ...member, ...NOTHING };
-    const { allowed, refused } = this.#divide(request.topics, context, 'ShareFetch');
     const isFinal = request.shareSessionEpoch === EPOCH_FINAL;
     if (!isFinal)
       member.update(
-        allowed.flatMap(({ topicId, partitions }) =>
+        request.topics.flatMap(({ topicId, partitions }) =>
           partitions.map(({ partitionIndex }) => ({ topicId, partition: partitionIndex })),
         ),
         request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
           partitions.map((partition) => ({ topicId, partition })),
         ),
       );
-    const { isRenewAck } = request;
-    const outcomes = [...refused, ...(await member.acknowledge(allowed, { isRenewAck, version }))];
+    const ids = [...request.topics, ...member.partitions].map((it) => it.topicId);
+    const errorOf = await this.#errorsOf(ids, context, 'ShareFetch');
+    const outcomes = await acknowledged(member, request, errorOf, version);
     if (isFinal) this.#close(request, version);
-    const fetched = isFinal || isRenewAck ? [] : await member.fetch(planOf(request), version);
+    const fetched =
+      isFinal || request.isRenewAck ? [] : await fetchedBy(member, request, errorOf, version);
+    if (member.isRefused) {
+      void this.#close(request, version);
+      return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED, errorMessage: null, ...NOTHING };
+    }
     return {
       errorCode: ErrorCode.NONE,
       acquisitionLockTimeoutMs: member.lockMs,
@@ -70,9 +77,9 @@ export class GatewayShares {
     const { apiVersion: version } = context;
     const member = this.#memberOf(request, context);
     if (!(member instanceof ShareMember)) return { ...member, responses: [], nodeEndpoints: [] };
-    const { allowed, refused } = this.#divide(request.topics, context, 'ShareAcknowledge');
-    const { isRenewAck } = request;
-    const outcomes = [...refused, ...(await member.acknowledge(allowed, { isRenewAck, version }))];
+    const ids = request.topics.map((it) => it.topicId);
+    const errorOf = await this.#errorsOf(ids, context, 'ShareAcknowledge');
+    const outcomes = await acknowledged(member, request, errorOf, version);
     if (request.shareSessionEpoch === EPOCH_FINAL) await this.#close(request, version);
     return {
       errorCode: ErrorCode.NONE,
@@ -123,31 +130,67 @@ export class GatewayShares {
     await known.member.close(version);
   }
 
-  /** The topics that the client may read, and errors for the others. */
-  #divide(
-    topics: Topics,
-    context: RequestContext,
-    api: string,
-  ): { readonly allowed: Topics; readonly refused: readonly Outcome[] } {
-    const isReadable = this.#options.access.readableTopics(context, api);
-    if (isReadable === undefined) return { allowed: topics, refused: [] };
-    const mayRead = ({ topicId }: Topics[number]): boolean => {
-      const name = this.#options.cluster.topic(topicId)?.name;
-      return name === undefined || isReadable(name);
-    };
-    return {
-      allowed: topics.filter(mayRead),
-      refused: topics
-        .filter((it) => !mayRead(it))
-        .flatMap(({ topicId, partitions }) =>
-          partitions.map(({ partitionIndex }) => ({
-            id: { topicId, partition: partitionIndex },
-            errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-          })),
-        ),
+  /** Without the name of a topic, the client's right cannot be checked. So an id that stays unknown is refused. */
+  async #errorsOf(ids: readonly Uuid[], context: RequestContext, api: string): Promise<ErrorOf> {
+    const { cluster, access } = this.#options;
+    const missing = cluster.missingIn([...new Set(ids)].map((id) => ({ id })));
+    if (missing !== undefined) await cluster.learn(missing);
+    const isReadable = access.readableTopics(context, api);
+    return (id) => {
+      const name = cluster.topic({ id })?.name;
+      if (name === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+      return isReadable?.(name) === false ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE;
     };
   }
 }
+
+/** Why the client cannot read a topic, or NONE. */
+type ErrorOf = (topicId: Uuid) => ErrorCode;
+
+async function acknowledged(
+  member: ShareMember,
+  { topics, isRenewAck }: { readonly topics: Topics; readonly isRenewAck: boolean },
+  errorOf: ErrorOf,
+  version: number,
+): Promise<readonly Outcome[]> {
+  const allowed = topics.filter((it) => errorOf(it.topicId) === ErrorCode.NONE);
+  const refused = topics.flatMap(({ topicId, partitions }) => {
+    const errorCode = errorOf(topicId);
+    return partitions
+      .filter((it) => errorCode !== ErrorCode.NONE && it.acknowledgementBatches.length > 0)
+      .map((it) => ({ id: { topicId, partition: it.partitionIndex }, errorCode }));
+  });
+  return [...refused, ...(await member.acknowledge(allowed, { isRenewAck, version }))];
+}
+
+/**
+ * Every partition of the session is checked with each request, and so are the records that were kept from an earlier
+ * one. Any user with a right on the group can continue a session.
+ */
+async function fetchedBy(
+  member: ShareMember,
+  request: ShareFetchRequest,
+  errorOf: ErrorOf,
+  version: number,
+): Promise<FetchResponse['responses']> {
+  const isReadable = ({ topicId }: { readonly topicId: Uuid }): boolean =>
+    errorOf(topicId) === ErrorCode.NONE;
+  const { partitions } = member;
+  const refused = partitions
+    .filter((id) => !isReadable(id))
+    .map((id) => ({ id, answer: withoutRecords(id, errorOf(id.topicId)) }));
+  const fetched = await member.fetch(partitions.filter(isReadable), planOf(request), version);
+  return [...fetched.filter(isReadable), ...byTopicId(refused)];
+}
+
+const withoutRecords = ({ partition }: PartitionId, errorCode: ErrorCode): PartitionAnswer => ({
+  partitionIndex: partition,
+  errorCode,
+  acknowledgeErrorCode: ErrorCode.NONE,
+  currentLeader: NO_LEADER,
+  records: [],
+  acquiredRecords: [],
+});
 
 const planOf = ({
   maxRecords,
@@ -168,7 +211,7 @@ const planOf = ({
 });
 
 const keyOf = ({ groupId, memberId }: Pick<Sender, 'groupId' | 'memberId'>): string =>
-  `${groupId}/${memberId}`;
+  JSON.stringify([groupId, memberId]);
 
 const NOTHING = { acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 
@@ -188,14 +231,7 @@ function joined(
   );
   const others = [...codes.values()].map(({ id, errorCode }) => ({
     id,
-    answer: {
-      partitionIndex: id.partition,
-      errorCode: errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? errorCode : ErrorCode.NONE,
-      acknowledgeErrorCode: errorCode,
-      currentLeader: NO_LEADER,
-      records: [],
-      acquiredRecords: [],
-    },
+    answer: { ...withoutRecords(id, ErrorCode.NONE), acknowledgeErrorCode: errorCode },
   }));
   return byTopicId([...answers, ...others]);
 }

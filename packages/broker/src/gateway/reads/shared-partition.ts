@@ -304,6 +304,7 @@ export class SharedPartition implements ReadablePartition {
     const [answer] = await waitingConnections.use((connectionName) =>
       reader.fetch(leader.leader, [wanted], isolation, { connectionName, maxWaitMs: 0 }),
     );
+    if (answer!.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.forget();
     if (answer!.errorCode === ErrorCode.NONE && epoch === this.#leaderEpoch) {
       this.#store(answer!, fetchOffset);
       this.#follow();

@@ -44,7 +44,9 @@ export class SharedReads {
 
   partition(target: FetchTarget, isolation: Isolation): ReadablePartition {
     const { cluster } = this.#parts.reader;
-    const topic = cluster.topic(target.topicId ?? target.topic);
+    const topic = cluster.topic(
+      target.topicId === null ? { name: target.topic } : { id: target.topicId },
+    );
     if (topic?.partitions[target.partition] === undefined) {
       const isById = topic === undefined && target.topicId !== null;
       return absent(

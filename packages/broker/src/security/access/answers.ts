@@ -10,6 +10,7 @@ import type { AccessCall, Fields, List } from './rule.ts';
 const IDENTITY: ReadonlySet<string> = new Set([
   'name',
   'topic',
+  'topicName',
   'topicId',
   'index',
   'partition',
@@ -45,6 +46,7 @@ const UNKNOWN: Fields = {
   committedOffset: -1,
   highWatermark: -1,
   lowWatermark: -1,
+  startOffset: -1,
   nodeId: -1,
   port: -1,
 };

@@ -10,6 +10,7 @@ import { elementOf, refusedItem } from './answers.ts';
 import {
   afterwards,
   inOrder,
+  isVisibleTopic,
   sinceVersion,
   topicOf,
   type AccessCall,
@@ -61,10 +62,9 @@ const withRefused = (
   { allowed, refused }: SplitTopics,
 ): Fields => {
   if (answer['errorCode'] !== ErrorCode.NONE) return answer;
-  const topics = (answer['topics'] as List).filter((it) => {
-    const topic = allowed === null && topicOf(it, call, answer);
-    return typeof topic !== 'object' || call.mayDo(Operation.DESCRIBE, topic);
-  });
+  const topics = (answer['topics'] as List).filter(
+    (it) => allowed !== null || isVisibleTopic(call, it),
+  );
   return { ...answer, topics: [...topics, ...refused] };
 };
 

@@ -4,9 +4,10 @@
  * authorized parts to the handler, and answers the others with an error. table.ts lists the rules of all APIs.
  */
 import { ErrorCode, ZERO_UUID, type Message, type Uuid } from '@odradek/protocol';
+import { CLOSE_CONNECTION } from '../../handlers/handler.ts';
 import type { Refusal } from '../../handlers/refusals.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
-import { CLUSTER_NAME, ResourceType, type Operation } from '../acl.ts';
+import { CLUSTER_NAME, Operation, ResourceType } from '../acl.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 export type List = readonly unknown[];
@@ -60,9 +61,20 @@ const ERRORS: Readonly<Record<ResourceType, ErrorCode>> = {
 
 export const errorFor = (type: ResourceType): ErrorCode => ERRORS[type];
 
-/** Calls `then` with the answer of a handler: at once, or when the promise of the handler resolves. */
-export const afterwards = (answer: unknown, then: (answer: Fields) => unknown): unknown =>
-  answer instanceof Promise ? answer.then(then) : then(answer as Fields);
+/**
+ * Calls `then` with the answer of a handler: at once, or when the promise of the handler resolves. If the handler
+ * closes the connection, there is no answer.
+ */
+export const afterwards = (answer: unknown, then: (answer: Fields) => unknown): unknown => {
+  if (answer instanceof Promise) return answer.then((it) => afterwards(it, then));
+  return answer === CLOSE_CONNECTION ? answer : then(answer as Fields);
+};
+
+/** A rule that needs no right, and only removes from the answer what the client may not see. */
+export const onAnswer = (change: (call: AccessCall, answer: Fields) => Fields): AccessRule => ({
+  rights: () => [],
+  apply: (call, request, proceed) => afterwards(proceed(request), (it) => change(call, it)),
+});
 
 /** Applies several rules. Each one gets the part of the request that the previous one has passed on. */
 export const inOrder = (...rules: readonly AccessRule[]): AccessRule => ({
@@ -99,16 +111,25 @@ export type ResourceOf = (
  * but the rights for it were not checked.
  */
 export const topicOf: ResourceOf = (part, { image }) => {
-  const { name, topic, topicId } = (typeof part === 'string' ? { name: part } : part) as {
+  const { name, topic, topicName, topicId } = (
+    typeof part === 'string' ? { name: part } : part
+  ) as {
     readonly name?: string | null;
     readonly topic?: string;
+    readonly topicName?: string;
     readonly topicId?: Uuid;
   };
-  const written = name || topic;
+  const written = name || topic || topicName;
   if (written) return { type: ResourceType.TOPIC, name: written };
   if (topicId === undefined || topicId === ZERO_UUID) return undefined;
   const known = image.topicsById.get(topicId);
   return known === undefined
     ? ErrorCode.UNKNOWN_TOPIC_ID
     : { type: ResourceType.TOPIC, name: known.name };
+};
+
+/** Whether the client may see a topic of an answer. A topic whose id is unknown is hidden. */
+export const isVisibleTopic = (call: AccessCall, answered: unknown): boolean => {
+  const topic = topicOf(answered, call, {});
+  return typeof topic === 'object' && call.mayDo(Operation.DESCRIBE, topic);
 };

@@ -188,8 +188,9 @@ export const onlyVisible = (options: {
 });
 
 /**
- * The handler checks the right itself, with `AccessControl.readableTopics`, because a fetch session can contain topics
- * that are not in the request.
+ * The handler checks the right itself, with `AccessControl.readableTopics`, because a fetch session or a share session
+ * can contain topics that are not in the request. A gateway does not call the handlers of most APIs, so every other
+ * check must be a rule.
  */
 export const inHandler = (operation: Operation, type: ResourceType): AccessRule => ({
   ...open,

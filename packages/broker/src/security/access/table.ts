@@ -5,6 +5,14 @@
 import { CLEANUP_KEYS } from '../../config/cleanup-keys.ts';
 import type { ServedApiName } from '../../handlers/index.ts';
 import { Operation, ResourceType } from '../acl.ts';
+import {
+  changedShareOffsets,
+  describedShareOffsets,
+  topicsOfDescribedGroups,
+  topicsOfMember,
+} from './group-rules.ts';
+import { metadataOfTopics } from './metadata-rule.ts';
+import { operationsOnCluster, operationsOnGroups, operationsOnTopics } from './operations-rule.ts';
 import { offsetsOfGroups } from './offset-fetch-rule.ts';
 import {
   CLUSTER,
@@ -16,12 +24,7 @@ import {
 } from './rule.ts';
 import { inHandler, onCluster, onEach, onNamed, onParts, onlyVisible, open } from './rules.ts';
 import { idempotentWrites, insideOfParts } from './other-rules.ts';
-import {
-  deletedTopicOf,
-  metadataOfTopics,
-  pagesOfTopics,
-  withVisibleConfigs,
-} from './topic-rules.ts';
+import { deletedTopicOf, pagesOfTopics, withVisibleConfigs } from './topic-rules.ts';
 
 const { READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE } = Operation;
 const { CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS } = Operation;
@@ -77,13 +80,30 @@ const described: ResourceOf = (part, call, request) => {
 
 /**
  * The resource types of the coordinators that clients can find with FindCoordinator. The index is Kafka's key type.
- * Other key types are not supported here.
  */
 const COORDINATORS: readonly (ResourceType | undefined)[] = [GROUP, TRANSACTIONAL_ID];
 const coordinated: ResourceOf = (key, _call, { keyType }) => {
   const type = COORDINATORS[keyType as number];
   return type === undefined ? undefined : { type, name: key as string };
 };
+/** Only brokers look for the coordinator that stores the state of a share partition. */
+const KEY_TYPE_SHARE = 2;
+const sharedState: ResourceOf = (_key, _call, { keyType }) =>
+  keyType === KEY_TYPE_SHARE ? CLUSTER : undefined;
+const onCoordinators = (operation: Operation, resourceOf: ResourceOf): AccessRule =>
+  onParts({
+    operation,
+    type: GROUP,
+    parts: ['coordinatorKeys', 'coordinators'],
+    resourceOf,
+    order: 'as requested',
+  });
+
+const describedGroups = inOrder(
+  onGroups(DESCRIBE, ['groupIds', 'groups'], 'refused first'),
+  topicsOfDescribedGroups,
+  operationsOnGroups,
+);
 
 /**
  * For access rights, a node of the coordination tree counts as a topic whose name is the path, such as
@@ -96,28 +116,32 @@ export const accessTable = {
   Produce: inOrder(inTransaction(), onTopics(WRITE, ['topicData', 'responses'])),
   Fetch: inHandler(READ, TOPIC),
   ListOffsets: onTopics(DESCRIBE, ['topics', 'topics']),
-  Metadata: metadataOfTopics,
+  Metadata: inOrder(operationsOnCluster, metadataOfTopics, operationsOnTopics),
   OffsetCommit: inOrder(
     onGroup(READ),
     onTopics(READ, ['topics', 'topics'], { order: 'refused first' }),
   ),
   OffsetFetch: offsetsOfGroups,
   FindCoordinator: sinceVersion(
-    4,
-    onParts({
-      operation: DESCRIBE,
-      type: GROUP,
-      parts: ['coordinatorKeys', 'coordinators'],
-      resourceOf: coordinated,
-      order: 'as requested',
+    6,
+    inOrder(onCoordinators(DESCRIBE, coordinated), {
+      ...onCoordinators(CLUSTER_ACTION, sharedState),
+      rights: () => [],
     }),
-    onNamed(DESCRIBE, GROUP, 'key', coordinated),
+    sinceVersion(
+      4,
+      onCoordinators(DESCRIBE, coordinated),
+      onNamed(DESCRIBE, GROUP, 'key', coordinated),
+    ),
   ),
   JoinGroup: onGroup(READ),
   Heartbeat: onGroup(READ),
   LeaveGroup: onGroup(READ),
   SyncGroup: onGroup(READ),
-  DescribeGroups: onGroups(DESCRIBE, ['groups', 'groups'], 'refused first'),
+  DescribeGroups: inOrder(
+    onGroups(DESCRIBE, ['groups', 'groups'], 'refused first'),
+    operationsOnGroups,
+  ),
   ListGroups: onlyVisible({
     operation: DESCRIBE,
     type: GROUP,
@@ -184,7 +208,7 @@ export const accessTable = {
   DescribeUserScramCredentials: onCluster(DESCRIBE),
   AlterUserScramCredentials: onCluster(ALTER),
   DescribeQuorum: onCluster(DESCRIBE),
-  DescribeCluster: open,
+  DescribeCluster: operationsOnCluster,
   DescribeProducers: onTopics(READ, ['topics', 'topics'], { order: 'as requested' }),
   UnregisterBroker: onCluster(ALTER),
   DescribeTransactions: inOrder(
@@ -203,12 +227,12 @@ export const accessTable = {
     answered: 'transactionStates',
     name: 'transactionalId',
   }),
-  ConsumerGroupHeartbeat: inOrder(onGroup(READ), inHandler(DESCRIBE, TOPIC)),
-  ConsumerGroupDescribe: onGroups(DESCRIBE, ['groupIds', 'groups'], 'refused first'),
+  ConsumerGroupHeartbeat: inOrder(onGroup(READ), topicsOfMember),
+  ConsumerGroupDescribe: describedGroups,
   ListConfigResources: onCluster(DESCRIBE_CONFIGS),
-  DescribeTopicPartitions: pagesOfTopics,
-  ShareGroupHeartbeat: inOrder(onGroup(READ), inHandler(DESCRIBE, TOPIC)),
-  ShareGroupDescribe: onGroups(DESCRIBE, ['groupIds', 'groups'], 'refused first'),
+  DescribeTopicPartitions: inOrder(pagesOfTopics, operationsOnTopics),
+  ShareGroupHeartbeat: inOrder(onGroup(READ), topicsOfMember),
+  ShareGroupDescribe: describedGroups,
   ShareFetch: inOrder(onGroup(READ), inHandler(READ, TOPIC)),
   ShareAcknowledge: inOrder(onGroup(READ), inHandler(READ, TOPIC)),
   AddRaftVoter: onCluster(ALTER),
@@ -226,10 +250,10 @@ export const accessTable = {
       resourceOf: (group) => ({ type: GROUP, name: (group as { groupId: string }).groupId }),
       order: 'as requested',
     }),
-    inHandler(DESCRIBE, TOPIC),
+    describedShareOffsets,
   ),
-  AlterShareGroupOffsets: inOrder(onGroup(READ), inHandler(READ, TOPIC)),
-  DeleteShareGroupOffsets: inOrder(onGroup(DELETE), inHandler(READ, TOPIC)),
+  AlterShareGroupOffsets: inOrder(onGroup(READ), changedShareOffsets('allowed first')),
+  DeleteShareGroupOffsets: inOrder(onGroup(DELETE), changedShareOffsets('refused first')),
   OpenTreeSession: idempotentWrites,
   RenewTreeSession: idempotentWrites,
   CloseTreeSession: idempotentWrites,

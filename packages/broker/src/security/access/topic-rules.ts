@@ -1,20 +1,17 @@
 /**
- * Defines the access rules for the APIs that describe, create and delete topics. The rules hide a topic from clients
+ * Defines the access rules for DescribeTopicPartitions, CreateTopics and DeleteTopics. The rules hide a topic from clients
  * that do not have the right to describe it.
  */
-import { ErrorCode, ZERO_UUID, type Uuid } from '@odradek/protocol';
-import type { Refusal } from '../../handlers/refusals.ts';
+import { ErrorCode } from '@odradek/protocol';
 import { Operation, ResourceType } from '../acl.ts';
 import { emptyAnswer, refusedPart } from './answers.ts';
 import {
-  CLUSTER,
   afterwards,
   topicOf,
   type AccessCall,
   type AccessRule,
   type Fields,
   type List,
-  type Resource,
   type ResourceOf,
 } from './rule.ts';
 
@@ -23,67 +20,6 @@ const describing = { operation: Operation.DESCRIBE, type: TOPIC };
 
 const mayDescribe = (call: AccessCall, name: string): boolean =>
   call.mayDo(Operation.DESCRIBE, { type: TOPIC, name });
-
-/** Since this version of Metadata the client chooses whether missing topics are created. Older versions create them. */
-const CREATION_IS_CHOSEN_SINCE = 4;
-
-const isRequestForAll = ({ topics }: Fields, { apiVersion }: AccessCall): boolean =>
-  topics === null || (apiVersion === 0 && (topics as List).length === 0);
-
-/**
- * Metadata: if the client asks for all topics, those that it may not describe are left out. If it names such a topic,
- * it gets an error for this topic. To create a missing topic, the client also needs CREATE, on the cluster or the
- * topic.
- */
-export const metadataOfTopics: AccessRule = {
-  rights: () => [describing],
-  apply(call, request, proceed) {
-    if (isRequestForAll(request, call))
-      return afterwards(proceed(request), (answer) => ({
-        ...answer,
-        topics: (answer['topics'] as readonly { readonly name: string }[]).filter(({ name }) =>
-          mayDescribe(call, name),
-        ),
-      }));
-    const allowed: unknown[] = [];
-    const refused: Fields[] = [];
-    for (const part of request['topics'] as List) {
-      const topic = topicOf(part, call, request);
-      const refusal =
-        typeof topic !== 'object'
-          ? undefined
-          : (call.refusalFor(Operation.DESCRIBE, topic) ?? creationRefusal(call, request, topic));
-      if (refusal === undefined) allowed.push(part);
-      else refused.push(refusedPart(call.response, 'topics', part, refusal));
-    }
-    if (refused.length === 0) return proceed(request);
-    // In version 0 an empty list requests all topics. A request for an invalid name returns none.
-    const topics = allowed.length > 0 ? allowed : call.apiVersion === 0 ? [NO_TOPIC] : [];
-    return afterwards(proceed({ ...request, topics }), (answer) => ({
-      ...answer,
-      topics: allowed.length > 0 ? [...(answer['topics'] as List), ...refused] : refused,
-    }));
-  },
-};
-
-const NO_TOPIC: { readonly name: string; readonly topicId: Uuid } = {
-  name: '',
-  topicId: ZERO_UUID,
-};
-
-const creationRefusal = (
-  call: AccessCall,
-  request: Fields,
-  topic: Resource,
-): Refusal | undefined => {
-  const isCreation =
-    !call.image.topics.has(topic.name) &&
-    call.createsTopics &&
-    (call.apiVersion < CREATION_IS_CHOSEN_SINCE || request['allowAutoTopicCreation'] === true);
-  return isCreation && !call.mayDo(Operation.CREATE, CLUSTER)
-    ? call.refusalFor(Operation.CREATE, topic)
-    : undefined;
-};
 
 interface Cursor {
   readonly topicName: string;
