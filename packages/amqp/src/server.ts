@@ -52,6 +52,7 @@ export class AmqpServer {
         onBytes(chunk, owned) {
           if (isBroken) return;
           socket.received();
+          peer.checkLogin();
           input.push(owned ? chunk : chunk.slice());
           try {
             read();

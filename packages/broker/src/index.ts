@@ -16,5 +16,7 @@ export { LATENCY_BUCKETS_MS } from './metrics/request-metrics.ts';
 export type * from './metrics/types.ts';
 export { AMQP_SERVER, ANONYMOUS, type Principal } from './security/principal.ts';
 export { plainLoginIn } from './security/sasl/plain.ts';
+export { SessionTerm } from './security/sasl/session-term.ts';
+export type { AccessService } from './service-interfaces.ts';
 export type { SaslListener } from './security/sasl/sasl-listener.ts';
 export type { Compare, Comparison, LoadPatternEngine } from '@odradek/coordinator';

@@ -13,6 +13,8 @@ export type LoginStep =
       readonly user: User;
       /** The server closes the connection after this time, for example because a token expires. */
       readonly lifetimeMs?: number | undefined;
+      /** Whether the login has expired, or its user was removed. The server asks before it reads and delivers. */
+      readonly hasEnded?: () => boolean;
     }
   /** `reason` is for the log. The client does not get it. */
   | { readonly kind: 'failed'; readonly reason: string };

@@ -10,7 +10,7 @@ import type { Lease, User } from '../store/clients.ts';
 import type { Owner } from '../store/definitions.ts';
 import type { Caller } from '../store/queue-catalog.ts';
 import type { Input } from './input.ts';
-import type { LoginExchange, Logins } from './logins.ts';
+import type { LoginExchange, LoginStep, Logins } from './logins.ts';
 import type { Socket } from './socket.ts';
 
 /** The side of a connection that speaks one version of AMQP. */
@@ -26,6 +26,10 @@ export interface Protocol {
 /** Stored messages count with this many more bytes, so that empty messages also lead to backpressure. */
 const MESSAGE_OVERHEAD_BYTES = 256;
 
+const LOGIN_ENDED = 'the login has expired: connect again';
+
+type LoginTerm = Pick<Extract<LoginStep, { kind: 'authenticated' }>, 'lifetimeMs' | 'hasEnded'>;
+
 export class Peer implements Caller {
   readonly services: Services;
   readonly socket: Socket;
@@ -35,7 +39,8 @@ export class Peer implements Caller {
   protocol: Protocol | undefined;
   #lease: Lease | undefined;
   #timer: TimerHandle | undefined;
-  #lifetimeMs: number | undefined;
+  #loginEndsMs: number | undefined;
+  #hasLoginEnded: (() => boolean) | undefined;
   #linkCount = 0;
   #storingCount = 0;
   #whenStored: (() => void)[] = [];
@@ -66,15 +71,24 @@ export class Peer implements Caller {
     return logins.mechanisms.includes(mechanism) ? logins.begin(mechanism) : undefined;
   }
 
-  loggedIn(user: User, lifetimeMs?: number): void {
+  loggedIn(user: User, { lifetimeMs, hasEnded }: LoginTerm = {}): void {
     if (this.#isReleased) return;
     this.#lease = this.services.clients.lease(user);
-    this.#lifetimeMs = lifetimeMs;
+    if (lifetimeMs !== undefined)
+      this.#loginEndsMs = this.services.clock.monotonicMs() + lifetimeMs;
+    this.#hasLoginEnded = hasEnded;
+  }
+
+  /** Ends the connection if its login has ended. The timer for this can fire after the next message has arrived. */
+  checkLogin(): void {
+    if (!this.#isFailed && this.#hasLoginEnded?.() === true)
+      this.fail(new AmqpError('forced', LOGIN_ENDED));
   }
 
   opened(): void {
     if (this.#isFailed) return;
-    this.#failAfter(this.#lifetimeMs, 'forced', 'the login has expired: connect again');
+    const leftMs = this.#loginEndsMs && this.#loginEndsMs - this.services.clock.monotonicMs();
+    this.#failAfter(leftMs && Math.max(0, leftMs), 'forced', LOGIN_ENDED);
   }
 
   /** Counts a new consumer or link with 1, and one that has ended with -1. */

@@ -15,6 +15,11 @@ export class ConsumerRotation {
     return this.#receivers.length;
   }
 
+  /** A copy, so receivers can be removed during a loop. */
+  get all(): readonly Receiver[] {
+    return [...this.#receivers];
+  }
+
   get hasExclusive(): boolean {
     return this.#receivers.some((it) => it.isExclusive === true);
   }

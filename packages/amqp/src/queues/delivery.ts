@@ -5,6 +5,7 @@
 import type { AmqpError } from '../errors.ts';
 import type { Message } from '../message/message.ts';
 import type { Selector } from '../selector/selector.ts';
+import type { Lease } from '../store/clients.ts';
 import type { Taken } from './feed.ts';
 
 /**
@@ -28,8 +29,16 @@ export interface Delivery {
   isRedelivered: boolean;
 }
 
+/** The connection of a receiver. */
+export interface Reader {
+  readonly lease: Lease;
+  /** Ends the connection if its login has ended. */
+  checkLogin(): void;
+}
+
 /** A consumer of AMQP 0-9-1, or a link of AMQP 1.0 on which the server sends. */
 export interface Receiver {
+  readonly reader: Reader;
   /** How many messages it can take now. */
   readonly credit: number;
   readonly selector: Selector | undefined;

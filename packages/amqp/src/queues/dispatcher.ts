@@ -9,11 +9,13 @@ import type { Delivery, Outcome, Receiver } from './delivery.ts';
 import type { Feed, FeedOutcome, Taken } from './feed.ts';
 import { HeldMessages } from './held-messages.ts';
 import type { QueuePolicy } from './queue-policy.ts';
+import type { ReadRights } from './read-rights.ts';
 import { WaitingMessages } from './waiting-messages.ts';
 
 export interface DispatcherOptions {
   readonly feed: Feed;
   readonly policy: QueuePolicy;
+  readonly rights: ReadRights;
   readonly clock: Clock;
   /** For how long the dispatcher stays without consumers. */
   readonly lingerMs: number;
@@ -130,7 +132,19 @@ export class Dispatcher {
     }
   }
 
+  #endRefusedReceivers(): void {
+    for (const receiver of this.#receivers.all) {
+      const refusal = this.#options.rights.refusalOf(receiver);
+      if (refusal === undefined) continue;
+      // Closing gives the fetched messages back at once, so that the consumers of other users get them.
+      if (this.#receivers.size === 1) return void this.close(refusal);
+      this.detach(receiver);
+      receiver.ended(refusal);
+    }
+  }
+
   #dispatch(): void {
+    this.#endRefusedReceivers();
     if (this.isClosed) return;
     const nowMs = this.#options.clock.wallTimeMs();
     this.#waiting.offerEach(

@@ -5,7 +5,7 @@
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
-import type { Clients, Lease } from '../store/clients.ts';
+import type { Backend, Clients, Lease } from '../store/clients.ts';
 import type { Queue } from '../store/definitions.ts';
 import { InTurn } from '../store/in-turn.ts';
 import type { Publisher } from '../store/publisher.ts';
@@ -13,11 +13,13 @@ import { assertMay } from '../store/rights.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { Feed } from './feed.ts';
 import { NO_POLICY, queuePolicyOf, type QueuePolicy } from './queue-policy.ts';
+import { ReadRights } from './read-rights.ts';
 import { ShareFeed } from './share-feed.ts';
 import { backlogOf } from './share-offsets.ts';
 import { TopicFeed, type Start } from './topic-feed.ts';
 
 export interface DispatcherParts {
+  readonly backend: Pick<Backend, 'rights'>;
   readonly clients: Clients;
   readonly publisher: Publisher;
   readonly clock: Clock;
@@ -27,6 +29,8 @@ export interface DispatcherParts {
 interface Opened {
   readonly feed: Feed;
   readonly policy: QueuePolicy;
+  /** The group through which the feed reads. */
+  readonly group?: string;
 }
 
 interface Entry {
@@ -54,7 +58,8 @@ export class Dispatchers {
     const { topic } = queue;
     return this.#open(lease, topic, topic, QUEUE_LINGER_MS, async (own) => {
       const feed = await ShareFeed.open(own.client, topic, topic, { fromStart: true });
-      return { feed, policy: queuePolicyOf({ ...this.#parts, queue, feed, lease: own }) };
+      const policy = queuePolicyOf({ ...this.#parts, queue, feed, lease: own });
+      return { feed, policy, group: topic };
     });
   }
 
@@ -62,7 +67,7 @@ export class Dispatchers {
   ofShareGroup(lease: Lease, topic: string, group: string): Promise<Dispatcher> {
     return this.#open(lease, topic, group, QUEUE_LINGER_MS, async ({ client }) => {
       const feed = await ShareFeed.open(client, topic, group, { fromStart: false });
-      return { feed, policy: { ...NO_POLICY, ahead: () => feed.ahead } };
+      return { feed, policy: { ...NO_POLICY, ahead: () => feed.ahead }, group };
     });
   }
 
@@ -70,6 +75,7 @@ export class Dispatchers {
     return this.#open(lease, topic, group, 0, async ({ client }) => ({
       feed: await TopicFeed.ofGroup(client, topic, group),
       policy: NO_POLICY,
+      group,
     }));
   }
 
@@ -144,7 +150,7 @@ export class Dispatchers {
     lingerMs: number,
     open: (own: Lease) => Promise<Opened>,
   ): Promise<Dispatcher> {
-    const { clients, clock } = this.#parts;
+    const { backend, clients, clock } = this.#parts;
     const key = `${topic}/${name}`;
     const userName = lease.user.name;
     await assertMay(lease, 'read', topic);
@@ -168,7 +174,8 @@ export class Dispatchers {
           own.release();
         });
       };
-      const dispatcher = new Dispatcher({ ...opened, clock, lingerMs, onClosing });
+      const rights = new ReadRights(backend.rights, topic, opened.group);
+      const dispatcher = new Dispatcher({ ...opened, rights, clock, lingerMs, onClosing });
       const entry: Entry = { name, userName, dispatcher };
       this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(entry));
       return dispatcher;

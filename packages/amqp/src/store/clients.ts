@@ -15,11 +15,20 @@ export interface User {
   readonly password?: string;
 }
 
+/** The ACLs of the broker in which the server runs. */
+export interface Rights {
+  /** Changes whenever an ACL does. */
+  readonly version: number;
+  mayRead(user: User, kind: 'topic' | 'group', name: string): boolean;
+}
+
 /** Connects to the Kafka cluster. The AMQP server closes each `Cluster` when it does not need it any more. */
 export interface Backend {
   connectAs(user: User): Cluster;
   /** Connects with the server's own rights, to store definitions and to remove temporary queues. */
   connectAsServer(): Cluster;
+  /** A gateway does not know the ACLs of its cluster. */
+  readonly rights?: Rights;
 }
 
 /** An unused client stays open for this time, because many programs connect for each message. */

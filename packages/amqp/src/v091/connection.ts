@@ -139,7 +139,7 @@ export class Connection091 implements Protocol {
       this.#phase = 'connection.secure-ok';
       return this.#send('connection.secure', { challenge: step.token });
     }
-    this.#peer.loggedIn(step.user, step.lifetimeMs);
+    this.#peer.loggedIn(step.user, step);
     this.#phase = 'connection.tune-ok';
     const heartbeat = HEARTBEAT_MS / 1000;
     this.#send('connection.tune', {

@@ -70,7 +70,7 @@ export class Consumers implements ConsumerHost {
     peer.countLink(1);
     const consumer = new QueueConsumer(
       this,
-      { ...method, consumerTag, queue, dispatcher },
+      { ...method, consumerTag, queue, dispatcher, reader: peer },
       this.#prefetch,
     );
     this.#byTag.set(consumerTag, consumer);
@@ -90,7 +90,7 @@ export class Consumers implements ConsumerHost {
     if (queue.settings.isStream)
       throw new AmqpError('precondition-failed', `'${queue.name}' is a stream: use basic.consume`);
     const dispatcher = await dispatchers.ofQueue(peer.lease, queue);
-    const getter = new Getter();
+    const getter = new Getter(peer);
     dispatcher.attach(getter);
     let messageCount = 0;
     try {

@@ -1,6 +1,6 @@
 /** The two ways in which an AMQP 0-9-1 channel gets messages from a queue: through a consumer, or with basic.get. */
 import type { AmqpError } from '../errors.ts';
-import type { Delivery, Receiver } from '../queues/delivery.ts';
+import type { Delivery, Reader, Receiver } from '../queues/delivery.ts';
 import type { Dispatcher } from '../queues/dispatcher.ts';
 import type { Queue } from '../store/definitions.ts';
 import type { Recipient } from './unacknowledged.ts';
@@ -13,6 +13,7 @@ export interface ConsumerHost {
 }
 
 interface ConsumerFields {
+  readonly reader: Reader;
   readonly consumerTag: string;
   readonly queue: Queue;
   readonly dispatcher: Dispatcher;
@@ -22,6 +23,7 @@ interface ConsumerFields {
 
 export class QueueConsumer implements Recipient, Receiver {
   readonly selector = undefined;
+  readonly reader: Reader;
   readonly queue: Queue;
   readonly dispatcher: Dispatcher;
   readonly noAck: boolean;
@@ -35,6 +37,7 @@ export class QueueConsumer implements Recipient, Receiver {
     this.#host = host;
     this.#tag = fields.consumerTag;
     this.#prefetch = prefetch;
+    this.reader = fields.reader;
     this.queue = fields.queue;
     this.dispatcher = fields.dispatcher;
     this.noAck = fields.noAck;
@@ -57,9 +60,14 @@ export class QueueConsumer implements Recipient, Receiver {
 /** Takes a single message for basic.get. */
 export class Getter implements Receiver {
   readonly selector = undefined;
+  readonly reader: Reader;
   credit = 1;
   delivery: Delivery | undefined;
   error: unknown;
+
+  constructor(reader: Reader) {
+    this.reader = reader;
+  }
 
   deliver(delivery: Delivery): void {
     this.delivery = delivery;

@@ -94,7 +94,7 @@ export class Handshake {
       this.#phase = 'sasl-response';
       return this.#send(composite('sasl-challenge', { challenge: step.token }));
     }
-    this.#peer.loggedIn(step.user, step.lifetimeMs);
+    this.#peer.loggedIn(step.user, step);
     this.#phase = 'second header';
     const additionalData = step.token.length > 0 ? step.token : undefined;
     this.#send(composite('sasl-outcome', { code: ubyte(OUTCOME_OK), additionalData }));

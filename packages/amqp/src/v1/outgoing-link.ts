@@ -4,7 +4,7 @@
  */
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { changed } from '../message/message.ts';
-import type { Delivery, Outcome, Receiver } from '../queues/delivery.ts';
+import type { Delivery, Outcome, Reader, Receiver } from '../queues/delivery.ts';
 import type { Dispatcher } from '../queues/dispatcher.ts';
 import { drain } from '../queues/drain.ts';
 import { STREAM_OFFSET } from '../queues/stream-offset.ts';
@@ -51,6 +51,10 @@ export class OutgoingLink implements Link, Receiver {
     this.#credit = new LinkCredit(session, handle);
     this.#isSettled = numberIn(attach.sndSettleMode) === SETTLED;
     this.#messageBytesMax = numberIn(attach.maxMessageSize) || Infinity;
+  }
+
+  get reader(): Reader {
+    return this.#session.peer;
   }
 
   get credit(): number {

@@ -2,8 +2,16 @@
  * Creates the Kafka clients through which a broker's AMQP server reads and writes the topics of its own cluster. Each
  * client acts either on behalf of a logged-in AMQP user or as the AMQP server itself.
  */
-import type { Backend, User } from '@odradek/amqp';
-import { AMQP_SERVER, type AdvertisedListener, type Broker, type Principal } from '@odradek/broker';
+import type { Backend, Rights, User } from '@odradek/amqp';
+import {
+  AMQP_SERVER,
+  Operation,
+  ResourceType,
+  type AccessService,
+  type AdvertisedListener,
+  type Broker,
+  type Principal,
+} from '@odradek/broker';
 import { Cluster } from '@odradek/client';
 import type { Connection, Dial } from '@odradek/ports';
 import { createClientHost } from '../client-host.ts';
@@ -41,8 +49,24 @@ export function createBrokerBackend({ broker, listener, dialPeer }: BrokerBacken
     };
     return new Cluster({ ...host, dial }, { bootstrap: [listener], clientId: 'odradek-amqp' });
   };
-  return { connectAs: connect, connectAsServer: () => connect(undefined) };
+  const { access } = broker.attach((services) => ({ access: services.access, stop() {} }));
+  return {
+    connectAs: connect,
+    connectAsServer: () => connect(undefined),
+    rights: rightsIn(access),
+  };
 }
+
+const rightsIn = (access: AccessService): Rights => ({
+  get version(): number {
+    return access.version;
+  },
+  mayRead: (user, kind, name) =>
+    access.mayDo({ principal: principalOf(user.name), clientHost: user.host }, Operation.READ, {
+      type: kind === 'topic' ? ResourceType.TOPIC : ResourceType.GROUP,
+      name,
+    }),
+});
 
 /** Accepts a connection from the AMQP server of another broker. The caller has checked that it comes from a broker. */
 export function acceptPeerClient(

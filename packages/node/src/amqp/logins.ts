@@ -1,6 +1,6 @@
 /** Checks the logins of AMQP clients. The SASL mechanisms and the users are the same as on a Kafka listener. */
 import type { LoginExchange, LoginStep, Logins, User } from '@odradek/amqp';
-import { ANONYMOUS, type SaslListener } from '@odradek/broker';
+import { ANONYMOUS, SessionTerm, type SaslListener } from '@odradek/broker';
 import type { Clock, Connection } from '@odradek/ports';
 
 const NO_TOKEN = new Uint8Array(0);
@@ -30,13 +30,13 @@ export function saslLogins(listener: SaslListener, host: string, clock: Clock): 
       if (step.kind !== 'authenticated') return step;
       if (step.user === ANONYMOUS.name)
         return { kind: 'failed', reason: `the user name ${ANONYMOUS.name} is reserved` };
-      const leftMs = (step.expiresAtMs ?? Infinity) - clock.wallTimeMs();
-      const lifetimeMs = Math.min(leftMs, mechanism.sessionMsMax || Infinity);
+      const term = new SessionTerm(step, mechanism.sessionMsMax, clock);
       return {
         kind: 'authenticated',
         token: step.token,
         user: { name: step.user, host },
-        lifetimeMs: lifetimeMs === Infinity ? undefined : Math.max(1, lifetimeMs),
+        lifetimeMs: term.lifetimeMs === Infinity ? undefined : term.lifetimeMs,
+        hasEnded: () => term.hasEnded,
       };
     };
     return delayingFailures({ next }, listener.failureDelayMs, clock);

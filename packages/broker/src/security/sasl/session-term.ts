@@ -9,6 +9,7 @@ export class SessionTerm {
   readonly startedMs: number;
   /** Infinity for a session without a time limit. */
   readonly lifetimeMs: number;
+  readonly #endsMs: number;
   readonly #isRevoked: (() => boolean) | undefined;
   readonly #clock: TermClock;
 
@@ -19,11 +20,11 @@ export class SessionTerm {
     clock: TermClock,
   ) {
     this.startedMs = clock.monotonicMs();
-    // A token may be accepted shortly after its end, because clocks differ.
-    this.lifetimeMs = Math.max(
-      1,
-      Math.min(expiresAtMs - clock.wallTimeMs(), sessionMsMax || Infinity),
-    );
+    const leftMs = Math.min(expiresAtMs - clock.wallTimeMs(), sessionMsMax || Infinity);
+    this.#endsMs = this.startedMs + leftMs;
+    // A token may be accepted shortly after its end, because clocks differ. Its session has ended, but the protocol
+    // cannot say so: a lifetime of 0 means no limit.
+    this.lifetimeMs = leftMs > Number.MAX_SAFE_INTEGER ? Infinity : Math.max(1, leftMs);
     this.#isRevoked = isRevoked;
     this.#clock = clock;
   }
@@ -35,9 +36,7 @@ export class SessionTerm {
 
   /** Reads the clock and needs no timer, because a timer can fire after the next record has arrived. */
   get hasEnded(): boolean {
-    const isLimited = this.lifetimeMs !== Infinity;
-    return (
-      (isLimited && this.#clock.monotonicMs() >= this.startedMs + this.lifetimeMs) || this.isRevoked
-    );
+    if (this.#endsMs !== Infinity && this.#clock.monotonicMs() >= this.#endsMs) return true;
+    return this.isRevoked;
   }
 }
