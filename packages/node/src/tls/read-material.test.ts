@@ -94,6 +94,7 @@ describe('the certificate of a listener', () => {
       { 'ssl.keystore.location': pem, 'ssl.truststore.location': file('empty.pem', own.key) },
       /empty.pem: there is no certificate in it/,
     ],
+    [{ 'ssl.keystore.location': '/dev/null' }, /use a regular file/],
     [{ 'ssl.keystore.location': pem, 'ssl.cipher.suites': 'TLS_X' }, /has no cipher suite TLS_X/],
   ])('is refused with %j', async (config: Readonly<Record<string, string>>, message) => {
     const error = await read(config).catch((it: Error) => it);

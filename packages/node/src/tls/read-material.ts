@@ -1,7 +1,13 @@
 /** Converts a listener's ssl.* settings to Node's TLS options. If a setting is wrong, the error says what to change. */
 import { X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
+import { stat } from 'node:fs/promises';
 import type { BrokerConfig } from '@odradek/broker';
-import type { TlsMaterial } from '@odradek/transport/tls';
+import {
+  DerError,
+  ITERATIONS_MAX,
+  iterationsOfKey,
+  type TlsMaterial,
+} from '@odradek/transport/tls';
 import { BrokerConfigError } from '../running-broker.ts';
 import { opensslCipher } from './cipher-suites.ts';
 import { parsePemStore, readStore, type StoreContent } from './store-file.ts';
@@ -21,12 +27,17 @@ export type StoreConfig = Pick<
   | 'ssl.truststore.certificates'
 >;
 
+const STORE_BYTES_MAX = 16 * 1024 * 1024;
+/** Real chains have two to four certificates. Each further one takes a search through the whole keystore. */
+const CHAIN_LENGTH_MAX = 32;
+
 /** The files whose content is part of the material. */
 export const filesOf = (config: BrokerConfig): readonly string[] =>
   [config['ssl.keystore.location'], config['ssl.truststore.location']].filter((it) => it !== null);
 
 /** @throws BrokerConfigError with a message that says what to do */
 export async function readMaterial(config: BrokerConfig): Promise<TlsMaterial> {
+  await Promise.all(filesOf(config).map(checkFile));
   const identity = await readIdentity(config);
   const authorities = await readTruststore(config);
   const protocols = config['ssl.enabled.protocols'];
@@ -38,6 +49,16 @@ export async function readMaterial(config: BrokerConfig): Promise<TlsMaterial> {
     minVersion: protocols.includes('TLSv1.2') ? 'TLSv1.2' : 'TLSv1.3',
     maxVersion: protocols.includes('TLSv1.3') ? 'TLSv1.3' : 'TLSv1.2',
   };
+}
+
+/** An admin client can set these paths. A device or a pipe could be read without end. */
+async function checkFile(path: string): Promise<void> {
+  // The read explains why a file is missing.
+  const found = await stat(path).catch(() => undefined);
+  if (found !== undefined && (!found.isFile() || found.size > STORE_BYTES_MAX))
+    throw new BrokerConfigError(
+      `${path} cannot be a keystore or a truststore: use a regular file of at most ${STORE_BYTES_MAX} bytes`,
+    );
 }
 
 /** The private key and its certificates. */
@@ -117,6 +138,10 @@ function identityFrom(
     );
   const chain = [own];
   for (let next: X509Certificate | undefined = own; next !== undefined;) {
+    if (chain.length > CHAIN_LENGTH_MAX)
+      throw new BrokerConfigError(
+        `the keystore has a chain of more than ${CHAIN_LENGTH_MAX} certificates`,
+      );
     const last: X509Certificate = next;
     next = parsed.find((it) => !chain.includes(it) && last.checkIssued(it));
     if (next !== undefined) chain.push(next);
@@ -127,14 +152,34 @@ function identityFrom(
   };
 }
 
+/** @throws BrokerConfigError if the decryption of the private key in this PEM text would take too long */
+export function checkKeyCost(text: string, iterationsMax: number): void {
+  const [, body] = parsePemStore(text).key?.split(/-----(?:BEGIN|END) [A-Z0-9 ]+-----/) ?? [];
+  if (body === undefined) return;
+  try {
+    // With header lines, OpenSSL would read other bytes than this check.
+    if (!/^[\w+/=\s]*$/.test(body)) throw new DerError('is not base64');
+    if (iterationsOfKey(Buffer.from(body, 'base64')) <= iterationsMax) return;
+  } catch (cause) {
+    throw new BrokerConfigError(UNREADABLE_KEY, { cause });
+  }
+  throw new BrokerConfigError(
+    `the private key is encrypted with more than ${iterationsMax} iterations: encrypt it again with fewer, or remove its encryption`,
+  );
+}
+
+const UNREADABLE_KEY =
+  'the private key in the keystore cannot be read: check ssl.key.password, and that the key is in the format PKCS #8';
+
 function parseKey(key: string, password: string | null): KeyObject {
+  checkKeyCost(key, ITERATIONS_MAX);
   try {
     return createPrivateKey({ key, ...(password !== null && { passphrase: password }) });
   } catch (cause) {
     throw new BrokerConfigError(
       password === null && key.includes('ENCRYPTED')
         ? 'the private key in the keystore is encrypted: set ssl.key.password'
-        : 'the private key in the keystore cannot be read: check ssl.key.password, and that the key is in the format PKCS #8',
+        : UNREADABLE_KEY,
       { cause },
     );
   }

@@ -15,6 +15,7 @@ export const Tag = {
   INTEGER: 0x02,
   OCTET_STRING: 0x04,
   OBJECT_IDENTIFIER: 0x06,
+  TELETEX_STRING: 0x14,
   UNIVERSAL_STRING: 0x1c,
   BMP_STRING: 0x1e,
   /** An octet string in several parts, as BER allows it. */
@@ -48,20 +49,26 @@ export function present(node: DerNode | undefined, tag?: number): DerNode {
   return node;
 }
 
+/** Real identifiers have up to about 40 bytes. */
+const IDENTIFIER_BYTES_MAX = 256;
+
 /** Dotted decimals: "1.2.840.113549.1.7.1". */
 export function readObjectIdentifier(node: DerNode | undefined): string {
   const { content } = present(node, Tag.OBJECT_IDENTIFIER);
-  const parts: number[] = [];
-  let value = 0;
+  if (content.length > IDENTIFIER_BYTES_MAX || (content.at(-1) ?? 0x80) >= 0x80)
+    throw new DerError('has an invalid object identifier');
+  // A part can be a UUID, which has 128 bits.
+  const parts: bigint[] = [];
+  let value = 0n;
   for (const byte of content) {
-    value = value * 128 + (byte & 0x7f);
+    value = (value << 7n) | BigInt(byte & 0x7f);
     if ((byte & 0x80) !== 0) continue;
     parts.push(value);
-    value = 0;
+    value = 0n;
   }
-  const [first = 0, ...rest] = parts;
-  const root = Math.min(Math.floor(first / 40), 2);
-  return [root, first - root * 40, ...rest].join('.');
+  const [first = 0n, ...rest] = parts;
+  const root = first < 80n ? first / 40n : 2n;
+  return [root, first - root * 40n, ...rest].join('.');
 }
 
 export function readInteger(node: DerNode | undefined): number {

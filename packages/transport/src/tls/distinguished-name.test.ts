@@ -35,4 +35,17 @@ describe('a distinguished name', () => {
     const [name] = readNodes(Buffer.from(hex, 'hex'));
     expect(formatName(name!)).toBe(text);
   });
+
+  it('loses no bytes, so that two users cannot get one name', () => {
+    const nameOf = (attribute: string): string => {
+      const wrap = (tag: string, hex: string): string =>
+        tag + (hex.length / 2).toString(16).padStart(2, '0') + hex;
+      return formatName(
+        readNodes(Buffer.from(wrap('30', wrap('31', wrap('30', attribute))), 'hex'))[0]!,
+      );
+    };
+    expect(['06035504031401fc', '06035504031401f6'].map(nameOf)).toEqual(['CN=ü', 'CN=ö']);
+    expect(() => nameOf('06035504030c01fc')).toThrow('invalid characters');
+    expect(nameOf(`060a69${'ff'.repeat(8)}7f0500`)).toBe(`2.25.${2n ** 63n - 1n}=#0500`);
+  });
 });

@@ -3,7 +3,16 @@
  * subjects in this format. Node's own format differs from Java's in the order of the subject's parts, and in which
  * characters are escaped.
  */
-import { Tag, childrenOf, present, readNodes, readObjectIdentifier, type DerNode } from './der.ts';
+import { isUtf8 } from 'node:buffer';
+import {
+  DerError,
+  Tag,
+  childrenOf,
+  present,
+  readNodes,
+  readObjectIdentifier,
+  type DerNode,
+} from './der.ts';
 
 /** RFC 2253 has no other names. Java writes all other attributes as numbers. */
 const NAMES: Readonly<Record<string, string>> = {
@@ -20,8 +29,9 @@ const NAMES: Readonly<Record<string, string>> = {
 
 /** The first field of a certificate is its version, which certificates of version 1 leave out. */
 const VERSION_TAG = 0xa0;
+const CODE_POINT_MAX = 0x10ffff;
 
-/** `certificate` is in DER, as `X509Certificate.raw` has it. */
+/** `certificate` is in DER, as `X509Certificate.raw` has it. Throws DerError if its subject is damaged. */
 export function subjectOf(certificate: Uint8Array): string {
   const [fields] = childrenOf(readNodes(certificate)[0]);
   const parts = childrenOf(fields);
@@ -46,19 +56,23 @@ function formatAttribute(attribute: DerNode): string {
     : `${name}=${escapeText(decodeText(present(value)))}`;
 }
 
+/** Never replaces bytes that it cannot decode, because two subjects would then have the same text. */
 function decodeText({ tag, content }: DerNode): string {
-  if (tag === Tag.BMP_STRING) return Buffer.from(content).swap16().toString('utf16le');
-  if (tag === Tag.UNIVERSAL_STRING) {
-    const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
-    return Array.from({ length: Math.floor(content.length / 4) }, (_, index) =>
-      String.fromCodePoint(view.getUint32(index * 4)),
-    ).join('');
-  }
-  return Buffer.from(content).toString('utf8');
+  const bytes = Buffer.from(content);
+  if (tag === Tag.BMP_STRING) {
+    if (bytes.length % 2 === 0) return bytes.swap16().toString('utf16le');
+  } else if (tag === Tag.UNIVERSAL_STRING) {
+    const points = Array.from({ length: bytes.length >> 2 }, (_, at) => bytes.readUInt32BE(at * 4));
+    if (bytes.length % 4 === 0 && points.every((it) => it <= CODE_POINT_MAX))
+      return points.map((it) => String.fromCodePoint(it)).join('');
+  } else if (isUtf8(bytes)) return bytes.toString('utf8');
+  else if (tag === Tag.TELETEX_STRING) return bytes.toString('latin1');
+  throw new DerError('has a name with invalid characters');
 }
 
 const escapeText = (text: string): string =>
   text
     .replaceAll(/[,=+<>#;"\\]/g, String.raw`\$&`)
     .replaceAll('\0', String.raw`\00`)
-    .replaceAll(/^ +| +$/g, (blanks) => blanks.replaceAll(' ', String.raw`\ `));
+    // Without the look-behind, each blank inside the text would begin a search to the end of its run.
+    .replaceAll(/^ +|(?<! ) +$/g, (blanks) => blanks.replaceAll(' ', String.raw`\ `));

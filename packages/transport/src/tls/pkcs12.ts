@@ -9,6 +9,7 @@ import {
   createHash,
   createHmac,
   createPrivateKey,
+  getCipherInfo,
   pbkdf2Sync,
   timingSafeEqual,
 } from 'node:crypto';
@@ -22,6 +23,7 @@ import {
   readObjectIdentifier,
   type DerNode,
 } from './der.ts';
+import { ITERATIONS_MAX, PBES2, iterationsOfKey } from './key-cost.ts';
 import { toPem } from './pem.ts';
 
 export interface Pkcs12Content {
@@ -41,7 +43,6 @@ const ENCRYPTED_DATA = '1.2.840.113549.1.7.6';
 const KEY_BAG = '1.2.840.113549.1.12.10.1.1';
 const SHROUDED_KEY_BAG = '1.2.840.113549.1.12.10.1.2';
 const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3';
-const PBES2 = '1.2.840.113549.1.5.13';
 const SHA1_AND_3DES = '1.2.840.113549.1.12.1.3';
 
 const HASHES: Readonly<Record<string, string>> = {
@@ -63,8 +64,24 @@ const CIPHERS: Readonly<Record<string, { readonly name: string; readonly keyByte
   '2.16.840.1.101.3.4.1.42': { name: 'aes-256-cbc', keyBytes: 32 },
 };
 
-/** A higher number comes from a damaged or a hostile file, and would keep the broker busy. */
-const ITERATIONS_MAX = 5_000_000;
+/** A file derives a key for its checksum, one for its certificates and one for its private key. */
+const DERIVATIONS_OF_A_FILE = 3;
+/** Writers put the parts of a long octet string side by side, and not into each other. */
+const OCTET_DEPTH_MAX = 8;
+
+/** Charges one derivation of a key to the limit of the file, and returns its iterations. */
+type Charge = (iterations: number) => number;
+
+/** A file can have any number of encrypted parts, so their sum has a limit, too. */
+function chargeUpTo(iterationsMax: number): Charge {
+  let left = DERIVATIONS_OF_A_FILE * iterationsMax;
+  return (iterations) => {
+    left -= iterations;
+    if (iterations < 1 || iterations > iterationsMax || left < 0)
+      throw new DerError('has an invalid number of iterations');
+    return iterations;
+  };
+}
 
 /**
  * `keyPassword` is for files whose key has a password of its own. Throws WrongPassword or DerError.
@@ -75,14 +92,16 @@ export function readPkcs12(
   file: Uint8Array,
   password: string | undefined,
   keyPassword: string | undefined = password,
+  iterationsMax: number = ITERATIONS_MAX,
 ): Pkcs12Content {
+  const charge = chargeUpTo(iterationsMax);
   const [, authSafe, mac] = childrenOf(readNodes(file)[0]);
   const content = contentOf(authSafe, DATA);
-  if (mac !== undefined && password !== undefined) checkMac(mac, content, password);
+  if (mac !== undefined && password !== undefined) checkMac(mac, content, password, charge);
   let key: string | undefined;
   const certificates: string[] = [];
   for (const part of childrenOf(readNodes(content)[0])) {
-    for (const bag of childrenOf(readNodes(openPart(part, password))[0])) {
+    for (const bag of childrenOf(readNodes(openPart(part, password, charge))[0])) {
       const [type, value] = childrenOf(bag);
       const [inner] = childrenOf(value);
       switch (readObjectIdentifier(type)) {
@@ -90,7 +109,7 @@ export function readPkcs12(
           key ??= toPem('PRIVATE KEY', present(inner).whole);
           break;
         case SHROUDED_KEY_BAG:
-          key ??= openKey(present(inner), keyPassword);
+          key ??= openKey(present(inner), keyPassword, charge);
           break;
         case CERTIFICATE_BAG: {
           const [octets] = childrenOf(childrenOf(inner)[1]);
@@ -103,14 +122,14 @@ export function readPkcs12(
   return { key, certificates };
 }
 
-function openPart(part: DerNode, password: string | undefined): Uint8Array {
+function openPart(part: DerNode, password: string | undefined, charge: Charge): Uint8Array {
   const [type] = childrenOf(part);
   if (readObjectIdentifier(type) !== ENCRYPTED_DATA) return contentOf(part, DATA);
   const [, encrypted] = childrenOf(childrenOf(childrenOf(part)[1])[0]);
   const [, algorithm, data] = childrenOf(encrypted);
   if (password === undefined) throw new WrongPassword('the file needs a password');
   // The data has an implicit tag in place of the tag for octet strings.
-  return decrypt(present(algorithm), octetsOf(present(data)), password);
+  return decrypt(cipherOf(present(algorithm), password, charge), octetsOf(present(data)));
 }
 
 /** Returns the octets in a ContentInfo of this type. */
@@ -122,12 +141,16 @@ function contentOf(info: DerNode | undefined, type: string): Uint8Array {
 }
 
 /** Long octet strings may consist of several parts. */
-const octetsOf = (node: DerNode): Uint8Array =>
-  (node.tag & 0x20) === 0 ? node.content : Buffer.concat(childrenOf(node).map(octetsOf));
+function octetsOf(node: DerNode, depth = 0): Uint8Array {
+  if ((node.tag & 0x20) === 0) return node.content;
+  if (depth === OCTET_DEPTH_MAX) throw new DerError('is nested too deeply');
+  return Buffer.concat(childrenOf(node).map((part) => octetsOf(part, depth + 1)));
+}
 
 /** Node can decrypt the key, because it has the structure of an encrypted PKCS #8 key. */
-function openKey(encrypted: DerNode, password: string | undefined): string {
+function openKey(encrypted: DerNode, password: string | undefined, charge: Charge): string {
   if (password === undefined) throw new WrongPassword('the private key needs a password');
+  charge(iterationsOfKey(encrypted.whole));
   try {
     return createPrivateKey({
       key: Buffer.from(encrypted.whole),
@@ -142,8 +165,9 @@ function openKey(encrypted: DerNode, password: string | undefined): string {
   }
 }
 
-function decrypt(algorithm: DerNode, data: Uint8Array, password: string): Uint8Array {
-  const { name, key, iv } = cipherOf(algorithm, password);
+function decrypt({ name, key, iv }: Cipher, data: Uint8Array): Uint8Array {
+  if (iv.length !== getCipherInfo(name)?.ivLength)
+    throw new DerError('has an unexpected structure');
   const decipher = createDecipheriv(name, key, iv);
   try {
     return Buffer.concat([decipher.update(data), decipher.final()]);
@@ -158,13 +182,14 @@ interface Cipher {
   readonly iv: Uint8Array;
 }
 
-function cipherOf(algorithm: DerNode, password: string): Cipher {
+function cipherOf(algorithm: DerNode, password: string, charge: Charge): Cipher {
   const [type, parameters] = childrenOf(algorithm);
   const identifier = readObjectIdentifier(type);
   if (identifier === SHA1_AND_3DES) {
     const [salt, count] = childrenOf(parameters);
+    const rounds = charge(readInteger(count));
     const derive = (purpose: number, length: number): Uint8Array =>
-      deriveKey('sha1', password, present(salt).content, iterations(count), purpose, length);
+      deriveKey('sha1', password, present(salt).content, rounds, purpose, length);
     return { name: 'des-ede3-cbc', key: derive(1, 24), iv: derive(2, 8) };
   }
   const [derivation, encryption] = identifier === PBES2 ? childrenOf(parameters) : [];
@@ -181,28 +206,30 @@ function cipherOf(algorithm: DerNode, password: string): Cipher {
   if (hash === undefined) throw new DerError('has a key derivation that is not supported');
   return {
     name: cipher.name,
-    key: pbkdf2Sync(password, present(salt).content, iterations(count), cipher.keyBytes, hash),
+    key: pbkdf2Sync(
+      password,
+      present(salt).content,
+      charge(readInteger(count)),
+      cipher.keyBytes,
+      hash,
+    ),
     iv: present(iv).content,
   };
 }
 
-function iterations(node: DerNode | undefined): number {
-  const count = readInteger(node);
-  if (count < 1 || count > ITERATIONS_MAX)
-    throw new DerError('has an invalid number of iterations');
-  return count;
-}
-
-function checkMac(mac: DerNode, content: Uint8Array, password: string): void {
+function checkMac(mac: DerNode, content: Uint8Array, password: string, charge: Charge): void {
   const [digestInfo, salt, count] = childrenOf(mac);
   const [algorithm, digest] = childrenOf(digestInfo);
   const hash = HASHES[readObjectIdentifier(childrenOf(algorithm)[0])];
   if (hash === undefined) throw new DerError('has a checksum that is not supported');
   const expected = present(digest, Tag.OCTET_STRING).content;
-  const rounds = count === undefined ? 1 : iterations(count);
+  // The work for the key grows with this length.
+  if (expected.length !== createHash(hash).digest().length)
+    throw new DerError('has a checksum of the wrong length');
+  const rounds = charge(count === undefined ? 1 : readInteger(count));
   const key = deriveKey(hash, password, present(salt).content, rounds, 3, expected.length);
   const actual = createHmac(hash, key).update(content).digest();
-  if (actual.length !== expected.length || !timingSafeEqual(actual, expected))
+  if (!timingSafeEqual(actual, expected))
     throw new WrongPassword('the password does not fit the file');
 }
 

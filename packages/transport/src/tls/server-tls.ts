@@ -10,6 +10,7 @@ import {
 } from 'node:tls';
 import type { PeerCertificate } from '@odradek/ports';
 import { formatAddress } from '../address.ts';
+import { DerError } from './der.ts';
 import { subjectOf } from './distinguished-name.ts';
 import { explainFailedHandshake } from './errors.ts';
 
@@ -106,7 +107,12 @@ export function verifiedCertificateOf(socket: TLSSocket): PeerCertificate | stri
   if (certificate === undefined) return 'the client has sent no certificate';
   if (!socket.authorized)
     return `the truststore does not verify the client's certificate (${String(socket.authorizationError)})`;
-  return { subject: subjectOf(certificate.raw) };
+  try {
+    return { subject: subjectOf(certificate.raw) };
+  } catch (error) {
+    if (error instanceof DerError) return `the client's certificate ${error.message}`;
+    throw error;
+  }
 }
 
 /** Clients that do not finish the handshake occupy a connection for this time. */
