@@ -214,6 +214,7 @@ describe('a link', () => {
         (error: Error) => error.message,
       );
     expect(await refusal({}, 'kafka')).toContain('use host:port');
+    expect(await refusal({}, 'a@127.0.0.1:9')).toContain('use host:port');
     expect(await refusal({ topics: [] })).toContain('needs topics');
     expect(await refusal({ topics: ['a b'] })).toContain('is not a topic');
     expect(await refusal({ name: 'a/b' })).toContain('the name of a link');
@@ -225,6 +226,18 @@ describe('a link', () => {
       ['ssl.truststore.location', '/etc/hostname'],
     ]);
     expect(await refusal({ settings: truststore })).toContain('reads no files');
+    const tokenAt = (url: string): Map<string, string> =>
+      new Map([
+        ['security.protocol', 'SASL_PLAINTEXT'],
+        ['sasl.mechanism', 'OAUTHBEARER'],
+        ['sasl.oauthbearer.token.endpoint.url', url],
+      ]);
+    expect(await refusal({ settings: tokenAt(`fi\tle://${local.dataDirectory}/token`) })).toContain(
+      'reads no files',
+    );
+    expect(await refusal({ settings: tokenAt(`http://${local.bootstrap}/`) })).toContain(
+      'odradek.link.allowed.token.urls',
+    );
     expect(await describeLinks(here.cluster)).toEqual([]);
   });
 });

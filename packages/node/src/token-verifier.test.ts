@@ -1,11 +1,13 @@
+import { generateKeyPairSync, type KeyPairKeyObjectResult } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { parseBrokerConfig } from '@odradek/broker';
 import { SignJWT, exportJWK, generateKeyPair, type CryptoKey, type JWTPayload } from 'jose';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createTokenVerifier } from './token-verifier.ts';
 
 const CHECKS = { audiences: ['odradek'], issuer: 'https://id.example.com', clockSkewSeconds: 30 };
@@ -100,5 +102,131 @@ describe('a signed token', () => {
     await expect(verify(await tokenOf('ES256'))).rejects.toThrow('ENOENT');
     await writeFile(later, jwks);
     expect(await verify(await tokenOf('ES256'))).toMatchObject({ sub: 'alice' });
+  });
+});
+
+describe('the algorithm', () => {
+  const ALGORITHMS = ['RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES384', 'ES512', 'EdDSA'];
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const pairOf = (alg: string): KeyPairKeyObjectResult =>
+    alg === 'EdDSA'
+      ? generateKeyPairSync('ed25519')
+      : alg.startsWith('ES')
+        ? generateKeyPairSync('ec', { namedCurve: alg === 'ES384' ? 'P-384' : 'P-521' })
+        : rsa;
+
+  it.each(ALGORITHMS)('%s is accepted, also if the token names no key', async (alg) => {
+    const { publicKey, privateKey } = pairOf(alg);
+    const file = join(folder, `${alg}.json`);
+    const all = [...JSON.parse(jwks).keys, publicKey.export({ format: 'jwk' })];
+    await writeFile(file, JSON.stringify({ keys: all.map((it) => ({ ...it, alg: undefined })) }));
+    const verify = createTokenVerifier({ ...CHECKS, jwksUrl: pathToFileURL(file).href });
+    const token = await new SignJWT({ aud: 'odradek', iss: CHECKS.issuer, exp: nowSeconds + 600 })
+      .setProtectedHeader({ alg })
+      .sign(privateKey);
+    expect(await verify(token)).toMatchObject({ aud: 'odradek' });
+  });
+});
+
+describe('a listener that expects no audience', () => {
+  it('accepts only tokens without one', async () => {
+    const verify = createTokenVerifier({ jwksUrl, ...CHECKS, audiences: [] });
+    expect(await verify(await tokenOf('ES256', { aud: undefined as never }))).toMatchObject({
+      sub: 'alice',
+    });
+    for (const aud of ['other', ['other'], ''])
+      await expect(verify(await tokenOf('ES256', { aud }))).rejects.toThrow('expected.audience');
+  });
+
+  it('is reported at the start', () => {
+    const entries = Object.entries({
+      listeners: 'SASL_PLAINTEXT://:1',
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+      'sasl.oauthbearer.jwks.endpoint.url': jwksUrl,
+    }).map(([key, value]) => ({ key, value, origin: 'test' }));
+    expect(parseBrokerConfig(entries).problems).toMatchObject([
+      { severity: 'warning', key: 'sasl.oauthbearer.expected.audience' },
+    ]);
+  });
+});
+
+describe('the keys', () => {
+  const onlyRsa = (): string => JSON.stringify({ keys: JSON.parse(jwks).keys.slice(0, 1) });
+
+  const startProvider = async () => {
+    const provider = { status: 200, body: jwks, paths: [] as string[], nowMs: 0 };
+    const server = createServer((request, response) => {
+      provider.paths.push(request.url!);
+      response.writeHead(provider.status, { location: '/elsewhere' }).end(provider.body);
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void server.close());
+    const problems: string[] = [];
+    const verify = createTokenVerifier(
+      {
+        ...CHECKS,
+        jwksUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`,
+        onProblem: (message) => problems.push(message),
+      },
+      () => provider.nowMs,
+    );
+    return { provider, verify, problems };
+  };
+
+  it('of a file end a second after their removal', async () => {
+    const file = join(folder, 'changing.json');
+    await writeFile(file, jwks);
+    let nowMs = 0;
+    const verify = createTokenVerifier(
+      { ...CHECKS, jwksUrl: pathToFileURL(file).href },
+      () => nowMs,
+    );
+    await verify(await tokenOf('ES256'));
+    await writeFile(file, onlyRsa());
+    nowMs = 1_000;
+    await expect(verify(await tokenOf('ES256'))).rejects.toThrow('no applicable key');
+    await verify(await tokenOf('RS256'));
+    await rm(file);
+    nowMs = 2_000;
+    await expect(verify(await tokenOf('RS256'))).rejects.toThrow('ENOENT');
+  });
+
+  it('of a server end a minute after their removal, also for open sessions', async () => {
+    const { provider, verify } = await startProvider();
+    const sessions: (() => boolean)[] = [];
+    for (const alg of ['ES256', 'RS256'] as const)
+      await verify(await tokenOf(alg), (isRemoved) => sessions.push(isRemoved));
+    provider.body = onlyRsa();
+    provider.nowMs = 60_000;
+    await expect.poll(() => sessions.map((it) => it()), { timeout: 30_000 }).toEqual([true, false]);
+    await expect(verify(await tokenOf('ES256'))).rejects.toThrow('no applicable key');
+    expect(provider.paths).toHaveLength(2);
+  });
+
+  it('outlast an outage of ten minutes, which is reported once and causes few requests', async () => {
+    const { provider, verify, problems } = await startProvider();
+    const token = await tokenOf('ES256');
+    let isRemoved = (): boolean => true;
+    await verify(token, (it) => (isRemoved = it));
+    provider.status = 503;
+    for (const nowMs of [60_000, 60_001, 599_999]) {
+      provider.nowMs = nowMs;
+      await verify(token);
+    }
+    provider.nowMs = 600_000;
+    await expect(verify(token)).rejects.toThrow('answered 503');
+    expect(isRemoved()).toBe(false);
+    expect(provider.paths).toHaveLength(3);
+    expect(problems).toEqual([expect.stringContaining('answered 503')]);
+  });
+
+  it.each([
+    ['a redirect', { status: 302 }, 'answered 302'],
+    ['a huge answer', { body: ' '.repeat(2 ** 21) }, 'more than'],
+  ])('are not taken from %s', async (_, answer, reason) => {
+    const { provider, verify } = await startProvider();
+    Object.assign(provider, answer);
+    await expect(verify(await tokenOf('ES256'))).rejects.toThrow(reason);
+    expect(provider.paths).toEqual(['/keys']);
   });
 });

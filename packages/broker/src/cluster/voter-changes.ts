@@ -10,6 +10,7 @@ import { decided, refuse, type Decision } from '../controller/outcome.ts';
 import { propose } from '../controller/propose.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import { REMOVED_VOTERS_PATH, removedVoterPath } from '../metadata/paths.ts';
+import { isHost } from '../security/host.ts';
 import { peerListenerOf } from './peer-listener.ts';
 
 /** The longest timeout of a request. */
@@ -53,6 +54,11 @@ export async function addVoter(
     return refuse(
       ErrorCode.INVALID_REQUEST,
       `node ${voter.id} has no listener WS, WSS or SASL_WSS, which the other voters need to connect to it`,
+    );
+  if (!isHost(reachable.host))
+    return refuse(
+      ErrorCode.INVALID_REQUEST,
+      `the listener ${reachable.name} of node ${voter.id} needs a host name or an IP address`,
     );
   const path = removedVoterPath(voter.id);
   if (quorum.tree.has(path)) {

@@ -70,8 +70,8 @@ export function checkTogether(
     controllerNames: config['controller.listener.names'],
   });
   for (const { key, reason } of problems) report('error', key, `${key}: ${reason}`);
-  for (const { key, reason } of saslProblems(config, listenerEntries, listeners))
-    report('error', key, reason);
+  for (const { key, reason, isWarning } of saslProblems(config, listenerEntries, listeners))
+    report(isWarning ? 'warning' : 'error', key, reason);
   return { listeners, voters: checkVoters(config, report) };
 }
 

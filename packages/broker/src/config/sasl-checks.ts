@@ -11,7 +11,10 @@ import type { ListenerConfig } from './listeners.ts';
 export interface SaslProblem {
   readonly key: string;
   readonly reason: string;
+  readonly isWarning?: true;
 }
+
+const AUDIENCE = 'sasl.oauthbearer.expected.audience';
 
 export function* saslProblems(
   config: BrokerConfig,
@@ -33,6 +36,12 @@ export function* saslProblems(
       yield {
         key: 'sasl.oauthbearer.jwks.endpoint.url',
         reason: `listener ${name} cannot check tokens for the mechanism OAUTHBEARER: set sasl.oauthbearer.jwks.endpoint.url`,
+      };
+    else if (mechanisms.includes('OAUTHBEARER') && oauth[AUDIENCE].length === 0)
+      yield {
+        key: AUDIENCE,
+        reason: `listener ${name} refuses all tokens that have an audience (claim aud): set ${AUDIENCE} to the audience of the tokens for this broker`,
+        isWarning: true,
       };
     if (!mechanisms.includes('PLAIN')) continue;
     const key = `listener.name.${name.toLowerCase()}.plain.sasl.jaas.config`;

@@ -71,7 +71,7 @@ export class Connections {
     this.budget = options.broker.budget;
     this.#gate = new ConnectionGate(options.broker);
     this.#machine = this.#provide();
-    this.#saslListeners = saslListeners(options.broker);
+    this.#saslListeners = saslListeners({ ...options.broker, logger: options.logger });
   }
 
   /** Brokers in pages send tokens. These are checked like the tokens of clients on this listener. */

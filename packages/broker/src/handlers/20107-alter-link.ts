@@ -13,11 +13,11 @@ import {
 import { refuse, type Decision } from '../controller/outcome.ts';
 import type { LinkNode } from '../metadata/nodes.ts';
 import type { LinkService } from '../service-interfaces.ts';
-import { canonicalHost } from '../security/host.ts';
+import { canonicalHost, isHost } from '../security/host.ts';
 import { handler } from './handler.ts';
 
 const NAME = /^[a-zA-Z0-9._-]{1,100}$/;
-const ADDRESS = /^(\[[0-9a-fA-F:.%]+\]|[^\s:/\\,[\]]+):\d{1,5}$/;
+const ADDRESS = /^(\[.*\]|[^:]+):(\d{1,5})$/;
 const PATTERN = /^[a-zA-Z0-9._*-]{1,249}$/;
 const PORT_MAX = 65_535;
 /** The maximum length of each list in the description of a link. */
@@ -99,8 +99,8 @@ const problemIn = (request: AlterLinkRequest): string | undefined => {
 };
 
 const isAddress = (text: string): boolean => {
-  const port = Number(text.slice(text.lastIndexOf(':') + 1));
-  return ADDRESS.test(text) && port > 0 && port <= PORT_MAX;
+  const [, host = '', port = ''] = ADDRESS.exec(text) ?? [];
+  return isHost(host) && Number(port) > 0 && Number(port) <= PORT_MAX;
 };
 
 const invalid = (message: string): Decision<never> => refuse(ErrorCode.INVALID_REQUEST, message);

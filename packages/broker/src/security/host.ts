@@ -19,5 +19,15 @@ export function canonicalHost(text: string): string {
   return [...first, ...new Array<string>(zeros).fill('0'), ...last].join(':');
 }
 
+const NAME = /^[\p{L}\p{N}._-]{1,253}$/u;
+const IPV6 = /^[\da-f.]{0,4}(:[\da-f.]{0,15}){2,8}(%[\w.-]{1,32})?$/i;
+
+/**
+ * Whether a text from a client is a host name or an IP address, and nothing else. A host becomes part of URLs, where "/",
+ * "@" or "#" would choose another server or path. An IPv6 address may have brackets.
+ */
+export const isHost = (text: string): boolean =>
+  NAME.test(text) || IPV6.test(text.replace(/^\[(.*)\]$/, '$1'));
+
 const groupsOf = (text: string): readonly string[] =>
   text === '' ? [] : text.split(':').map((it) => it.toLowerCase().replace(/^0+(?=.)/, ''));

@@ -64,7 +64,7 @@ export function addUserCommands(program: Command, world: World, action: Action):
     );
 
   add('remove <name...>')
-    .description('delete users; their open connections stay open')
+    .description('delete users, and end their sessions')
     .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
     .action((names: readonly string[], options: RemoveOptions) =>
       action(async () => (await import('../user.ts')).remove(world, names, options)),

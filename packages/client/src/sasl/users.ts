@@ -89,7 +89,7 @@ export async function setPassword(
   }
 }
 
-/** Deletes a user. Open connections of the user stay open. */
+/** Deletes a user. Odradek also ends the user's sessions, while Apache Kafka lets them continue. */
 export async function removeUser(cluster: Cluster, user: string): Promise<void> {
   const known = (await listUsers(cluster)).find(({ name }) => name === user);
   // For an unknown user this asks for the deletion of both mechanisms, and the broker reports that the user does not

@@ -6,16 +6,7 @@
 import { readClientSecurity } from './client-security.ts';
 import type { ClientSettings } from './settings.ts';
 
-const TOKEN_FILE = 'sasl.oauthbearer.token.endpoint.url';
 const STORES = /^ssl\.(keystore|truststore|key)\./;
-
-/** Returns the first setting that names a file. */
-export const fileSettingIn = (settings: ClientSettings): string | undefined =>
-  [...settings].find(
-    ([key, value]) =>
-      (key.endsWith('.location') && value !== '') ||
-      (key === TOKEN_FILE && /^\s*file:/i.test(value)),
-  )?.[0];
 
 /**
  * Replaces the names of keystores and truststores with their certificates and keys. The name of a file with a token

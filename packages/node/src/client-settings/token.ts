@@ -5,11 +5,12 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { BrokerConfigError } from '../running-broker.ts';
+import { textWithin } from '../text-within.ts';
 import type { ClientSettings } from './settings.ts';
 
 const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const TIMEOUT_MS = 10_000;
-const ANSWER_CHARACTERS_MAX = 1024 * 1024;
+const ANSWER_BYTES_MAX = 1024 * 1024;
 
 /** `options` are those of the login module in sasl.jaas.config. */
 export function tokenReader(
@@ -52,7 +53,7 @@ async function askProvider(
 ): Promise<string> {
   const failed = (reason: string, cause?: unknown): BrokerConfigError =>
     new BrokerConfigError(`no token from ${url.origin}${url.pathname}: ${reason}`, { cause });
-  let answer: string;
+  let answer: string | undefined;
   let response: Response;
   try {
     response = await fetch(url, {
@@ -63,13 +64,13 @@ async function askProvider(
       redirect: 'error',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
-    answer = await response.text();
+    answer = await textWithin(response, ANSWER_BYTES_MAX);
   } catch (cause) {
     throw failed('it cannot be reached', cause);
   }
   if (!response.ok)
     throw failed(`it answered ${response.status}. Check clientId, clientSecret and scope`);
-  const token = answer.length > ANSWER_CHARACTERS_MAX ? undefined : accessTokenIn(answer);
+  const token = answer === undefined ? undefined : accessTokenIn(answer);
   if (token === undefined) throw failed('its answer has no access_token');
   return token;
 }

@@ -57,13 +57,13 @@ export const saslKeys = {
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
     isPerListener: true,
     valid: address,
-    doc: 'Address of the public keys of the identity provider that signs the tokens for the mechanism OAUTHBEARER (JWKS), for example https://id.example.com/keys or file:///etc/odradek/jwks.json. The broker accepts the signatures RS256 and ES256.',
+    doc: 'Address of the public keys of the identity provider that signs the tokens for the mechanism OAUTHBEARER (JWKS), for example https://id.example.com/keys or file:///etc/odradek/jwks.json. The broker accepts the signatures RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 and EdDSA.',
   }),
   'sasl.oauthbearer.expected.audience': list([], {
     isPerListener: true,
     importance: 'low',
     valid: listOf([], { mayBeEmpty: true }),
-    doc: 'Audiences of this broker: a token must be meant for one of them (claim aud). An empty list accepts every audience.',
+    doc: 'Audiences of this broker: a token must be meant for one of them (claim aud). If the list is empty, tokens that have an audience are refused.',
   }),
   'sasl.oauthbearer.expected.issuer': string(null, {
     isPerListener: true,
@@ -85,6 +85,11 @@ export const saslKeys = {
     importance: 'low',
     valid: atLeast(0),
     doc: 'How much the clocks of the issuer and of the broker may differ, in seconds.',
+  }),
+  'odradek.link.allowed.token.urls': list([], {
+    importance: 'low',
+    valid: listOf([], { mayBeEmpty: true }),
+    doc: 'Addresses from which links may get their tokens (sasl.oauthbearer.token.endpoint.url in the settings of a link). If the list is empty, links may use every https address, and no http address.',
   }),
   'odradek.gateway.forward.logins': boolean(false, {
     doc: 'Applies only to `odradek gateway`, a proxy for a Kafka cluster. If true, the gateway logs in to the cluster with the credentials of each client: its name and password (PLAIN) or its token (OAUTHBEARER). The cluster checks the login and applies its access rules.',

@@ -2,7 +2,7 @@
  * Creates the server side of a SASL mechanism (PLAIN, SCRAM or OAUTHBEARER), and supplies it with what it needs to
  * verify a login, such as the stored user credentials.
  */
-import type { CreateTokenVerifier, Cryptography, Random } from '@odradek/ports';
+import type { CreateTokenVerifier, Cryptography, Logger, Random } from '@odradek/ports';
 import { bytesToBase64 } from '@odradek/protocol/sasl';
 import { BrokerFailure } from '../../broker-options.ts';
 import type { BrokerConfig } from '../../config/index.ts';
@@ -20,6 +20,7 @@ export interface MechanismParts {
   readonly random: Random;
   readonly cryptography: Cryptography | undefined;
   readonly createTokenVerifier: CreateTokenVerifier | undefined;
+  readonly logger?: Logger;
   /** Set in a gateway that passes logins on: lets the cluster check a login. Rejects with the reason of a refusal. */
   readonly checkLogin?: CheckLogin | undefined;
 }
@@ -61,7 +62,7 @@ function scramOf(
 
 function oauthOf(
   config: BrokerConfig,
-  { createTokenVerifier }: MechanismParts,
+  { createTokenVerifier, logger }: MechanismParts,
 ): () => SaslExchange {
   const jwksUrl = config['sasl.oauthbearer.jwks.endpoint.url'];
   if (createTokenVerifier === undefined || jwksUrl === null)
@@ -71,6 +72,7 @@ function oauthOf(
     audiences: config['sasl.oauthbearer.expected.audience'],
     issuer: config['sasl.oauthbearer.expected.issuer'],
     clockSkewSeconds: config['sasl.oauthbearer.clock.skew.seconds'],
+    onProblem: (message) => logger?.warn(message),
   });
   return () =>
     oauthExchange({

@@ -13,6 +13,8 @@ export interface OauthOptions {
   readonly scopeClaim: string;
 }
 
+/** A reason goes to the log, and can quote the token's header, which a stranger has written. */
+const REASON_CHARACTERS_MAX = 300;
 const MESSAGE = /^n,(?:a=([^,]*))?,\u0001((?:[A-Za-z]+=[^\u0001]*\u0001)*)\u0001$/;
 const BEARER = /^auth=bearer +([\w.~+/=-]+)$/i;
 
@@ -40,10 +42,12 @@ export async function checkOauth(
   if (bearer === undefined) return failed('the OAUTHBEARER message is malformed');
   const { authorizationId, token } = bearer;
   let claims: Readonly<Record<string, unknown>>;
+  let isRevoked: (() => boolean) | undefined;
   try {
-    claims = await verify(token);
+    claims = await verify(token, (isKeyRemoved) => (isRevoked = isKeyRemoved));
   } catch (error) {
-    return failed(`the token is invalid: ${error instanceof Error ? error.message : 'unknown'}`);
+    const reason = error instanceof Error ? error.message : 'unknown';
+    return failed(`the token is invalid: ${reason.slice(0, REASON_CHARACTERS_MAX)}`);
   }
   const { [subjectClaim]: user, [scopeClaim]: scope, exp } = claims;
   if (typeof user !== 'string' || user === '')
@@ -53,7 +57,13 @@ export async function checkOauth(
   if (typeof exp !== 'number') return failed('the token has no expiry time (claim "exp")');
   if (authorizationId !== '' && authorizationId !== user)
     return failed('the client asked to act as another user');
-  return { kind: 'authenticated', token: NO_TOKEN, user, expiresAtMs: exp * 1000 };
+  return {
+    kind: 'authenticated',
+    token: NO_TOKEN,
+    user,
+    expiresAtMs: exp * 1000,
+    ...(isRevoked && { isRevoked }),
+  };
 }
 
 /** The scopes are a string or a list of strings. A token may have no scopes. */

@@ -59,7 +59,7 @@ function bearerLogin(message: Uint8Array, subjectClaim: string): ReadLogin | str
     const [, payload = ''] = token.split('.');
     const base64 = payload.replaceAll('-', '+').replaceAll('_', '/');
     const padding = '='.repeat((4 - (base64.length % 4)) % 4);
-    claims = JSON.parse(utf8Decode(base64ToBytes(base64 + padding) ?? NO_TOKEN));
+    claims = JSON.parse(utf8Decode(base64ToBytes(base64 + padding) ?? NO_TOKEN)) ?? {};
   } catch {
     return 'the token is not a JSON Web Token';
   }
