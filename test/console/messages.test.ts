@@ -79,6 +79,32 @@ describe('messages in the console', () => {
     expect(await page.evaluate(() => 'injected' in globalThis)).toBe(false);
   });
 
+  it('are shown in part if they are deeply nested, huge, or have very many headers', async () => {
+    await bus.admin.createTopic({ name: 'large' });
+    const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
+    const headers = Array.from({ length: 20_000 }, (_, n) => ({ key: `h${n}`, value: null }));
+    const value = bytesOf(`${'['.repeat(15_000)}${']'.repeat(15_000)}`);
+    await bus.producer.send('large', { key: bytesOf('k'.repeat(300_000)), value, headers });
+    await using console = await browser.open(broker.webSocket);
+    const { page } = console;
+    await console.goTo('/topics/large/messages?record=0:0');
+    const lengthOf = async (part: string): Promise<number | undefined> =>
+      (await page.locator(`pre[aria-label=${part}]`).textContent())?.length;
+    expect(await lengthOf('Value')).toBeLessThan(2 * value.length);
+    expect(await lengthOf('Key')).toBe(64 * 1024);
+    expect(await page.locator('dl.mono dt').count()).toBe(100);
+    await page.getByRole('button', { name: 'Show more of the headers' }).click();
+    await page.getByText('prints all 20,000 headers').waitFor();
+    await page.getByRole('button', { name: 'Send again…' }).click();
+    await page.getByText('Too large to edit, sent unchanged', { exact: true }).waitFor();
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
+    await page.getByText('Sent to partition 0, offset 1').waitFor();
+    await console.goTo('/topics/large/messages?record=0:1');
+    await page.getByRole('heading', { name: 'Offset 1 of' }).waitFor();
+    await page.getByRole('button', { name: 'Show all 293 KiB' }).waitFor();
+    await page.getByRole('button', { name: 'Show more of the headers' }).waitFor();
+  });
+
   it('are found by value, key, header and JSON, and the address of a search can be shared', async () => {
     await fill('searched', 2, 2000);
     const found = topic('searched', { key: 'string', value: 'json' });

@@ -10,6 +10,10 @@ const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
 /** Control characters except tab, line feed and carriage return. */
 const CONTROL = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f]/;
 const HEX_LINE_BYTES = 16;
+/** Deeper levels of JSON stay on one line, because the size of their indentation grows with the square of the depth. */
+const INDENTED_DEPTH_MAX = 32;
+/** JSON is not indented if that would add more lines than this. */
+const INDENTED_LINES_MAX = 50_000;
 
 /** Returns undefined if the bytes are not text. With `isCut`, the last character may be incomplete. */
 export const asText = (bytes: Uint8Array, isCut = false): string | undefined => {
@@ -41,9 +45,9 @@ export interface Decoded {
   readonly warning?: string;
 }
 
-/** 'auto' detects JSON and text. Other data becomes a hex dump. */
-export const decode = (bytes: Uint8Array, format: Format): Decoded => {
-  const text = asText(bytes);
+/** 'auto' detects JSON and text. Other data becomes a hex dump. With `isCut`, the bytes are only the beginning. */
+export const decode = (bytes: Uint8Array, format: Format, isCut = false): Decoded => {
+  const text = asText(bytes, isCut);
   if (format === 'hex' || (format === 'auto' && text === undefined)) return dump(bytes);
   if (format === 'text')
     return {
@@ -71,24 +75,31 @@ const indented = (text: string): string | undefined => {
 /** Works on the text, because JSON.parse would change numbers beyond 2^53. */
 export const indentJson = (json: string): string => {
   let depth = 0;
-  const line = (): string => `\n${'  '.repeat(depth)}`;
-  return json.replaceAll(
-    /("(?:[^"\\]|\\.)*")|\s+|[[{]\s*[\]}]|[[{]|[\]}]|,|:/g,
+  let lines = 0;
+  /** The line break in a list or an object at `level`. */
+  const line = (level: number): string => {
+    if (level > INDENTED_DEPTH_MAX) return '';
+    lines += 1;
+    return lines > INDENTED_LINES_MAX ? '' : `\n${'  '.repeat(depth)}`;
+  };
+  const text = json.replaceAll(
+    /("[^"\\]*(?:\\.[^"\\]*)*")|\s+|[[{]\s*[\]}]|[[{]|[\]}]|,|:/g,
     (part: string, string?: string) => {
       if (string !== undefined) return string;
       if (/^\s+$/.test(part)) return '';
       if (/^[[{]\s*[\]}]$/.test(part)) return part.replaceAll(/\s/g, '');
       if (part === '[' || part === '{') {
         depth += 1;
-        return part + line();
+        return part + line(depth);
       }
       if (part === ']' || part === '}') {
         depth -= 1;
-        return line() + part;
+        return line(depth + 1) + part;
       }
-      return part === ',' ? part + line() : ': ';
+      return part === ',' ? part + line(depth) : ': ';
     },
   );
+  return lines > INDENTED_LINES_MAX ? json : text;
 };
 
 const hexOf = (bytes: Uint8Array, between: string): string =>

@@ -11,9 +11,10 @@ import { base } from '../look/base.ts';
 import { formatBytes, formatCount, formatTime } from '../look/figures.ts';
 import { Loaded } from '../shell/loaded.ts';
 import { View } from '../shell/view.ts';
-import { asLine, decode, formats } from './decoding.ts';
+import { formats } from './decoding.ts';
 import type { Format } from './decoding.ts';
 import { recordDetailStyles } from './record-detail-styles.ts';
+import { AT_FIRST, ON_REQUEST, copiedText, shownHeaders, shownText } from './shown-parts.ts';
 
 export interface RecordPosition {
   readonly topic: string;
@@ -22,8 +23,6 @@ export interface RecordPosition {
 }
 
 const COPIED_MS = 1500;
-/** Larger keys and values are shown completely only on request, because much text makes the page slow. */
-const SHOWN_BYTES_MAX = 64 * 1024;
 /** A small limit is enough, because the broker always returns at least the whole batch with the record. */
 const FETCH_BYTES = 1024;
 
@@ -86,20 +85,7 @@ export class RecordDetailElement extends View {
         <dt>Leader epoch</dt>
         <dd>${record.leaderEpoch}</dd>
       </dl>
-      ${
-        record.headers.length === 0
-          ? nothing
-          : html`<section>
-              <h3>Headers</h3>
-              <dl class="mono">
-                ${record.headers.map(
-                  ({ key, value }) =>
-                    html`<dt>${key}</dt>
-                      <dd>${value === null ? 'null' : asLine(value, false)}</dd>`,
-                )}
-              </dl>
-            </section>`
-      }
+      ${record.headers.length === 0 ? nothing : this.#headers(record)}
       ${this.#bytes('key', 'Key', record.key)} ${this.#bytes('value', 'Value', record.value)}
       <div class="bar">
         <button
@@ -111,13 +97,38 @@ export class RecordDetailElement extends View {
     `;
   }
 
+  #headers({ headers }: ReadRecord): TemplateResult {
+    const isRequested = this.#whole.has('headers');
+    const { lines, isCut } = shownHeaders(headers, isRequested ? ON_REQUEST : AT_FIRST);
+    const rest = isRequested
+      ? html`<p class="hint">
+          The rest is too large for this page. <code>odradek tail --json</code> prints all
+          ${formatCount(headers.length)} headers.
+        </p>`
+      : html`<button @click=${() => this.#showWhole('headers')}>Show more of the headers</button>`;
+    return html`<section>
+      <h3>Headers</h3>
+      <dl class="mono">
+        ${lines.map(
+          ({ key, value }) =>
+            html`<dt>${key}</dt>
+              <dd>${value}</dd>`,
+        )}
+      </dl>
+      ${isCut ? rest : nothing}
+    </section>`;
+  }
+
   #bytes(part: 'key' | 'value', title: string, bytes: Uint8Array | null): TemplateResult {
     if (bytes === null)
       return html`<section>
         <h3>${title} <span class="badge">null</span></h3>
       </section>`;
-    const isCut = bytes.length > SHOWN_BYTES_MAX && !this.#whole.has(part);
-    const shown = decode(isCut ? bytes.subarray(0, SHOWN_BYTES_MAX) : bytes, this.#formats[part]);
+    const shown = shownText(
+      bytes,
+      this.#formats[part],
+      this.#whole.has(part) ? ON_REQUEST : AT_FIRST,
+    );
     return html`<section>
       <div class="bar">
         <h3>${title}</h3>
@@ -140,14 +151,18 @@ export class RecordDetailElement extends View {
       </div>
       ${shown.warning === undefined ? nothing : html`<p class="hint">${shown.warning}</p>`}
       <pre tabindex="0" aria-label=${title}>${shown.text}</pre>
-      ${
-        isCut
-          ? html`<button @click=${() => this.#showWhole(part)}>
-              Show all ${formatBytes(bytes.length)}
-            </button>`
-          : nothing
-      }
+      ${shown.isCut ? this.#rest(part, bytes) : nothing}
     </section>`;
+  }
+
+  #rest(part: 'key' | 'value', bytes: Uint8Array): TemplateResult {
+    if (this.#whole.has(part))
+      return html`<p class="hint">The rest is too large for this page. Copy takes all of it.</p>`;
+    const size =
+      bytes.length > ON_REQUEST.bytes
+        ? `the first ${formatBytes(ON_REQUEST.bytes)}`
+        : `all ${formatBytes(bytes.length)}`;
+    return html`<button @click=${() => this.#showWhole(part)}>Show ${size}</button>`;
   }
 
   #show(part: 'key' | 'value', format: string): void {
@@ -161,7 +176,7 @@ export class RecordDetailElement extends View {
   }
 
   async #copy(part: 'key' | 'value', bytes: Uint8Array): Promise<void> {
-    await navigator.clipboard.writeText(decode(bytes, this.#formats[part]).text);
+    await navigator.clipboard.writeText(copiedText(bytes, this.#formats[part]));
     this.#copied = part;
     this.requestUpdate();
     setTimeout(() => {

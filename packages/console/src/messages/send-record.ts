@@ -12,6 +12,7 @@ import { formatBytes, formatCount } from '../look/figures.ts';
 import { View } from '../shell/view.ts';
 import { asText } from './decoding.ts';
 import { headersOf, linesOf } from './header-lines.ts';
+import { EDITED, shownHeaders } from './shown-parts.ts';
 
 export interface SentDetail {
   readonly partition: number;
@@ -69,17 +70,7 @@ export class SendRecordElement extends View {
           <input type="checkbox" .checked=${isNull} @change=${this.#nullChanged} />
           No value (null): deletes the key in a compacted topic
         </label>
-        <label>
-          Headers
-          <textarea
-            name="headers"
-            rows="2"
-            spellcheck="false"
-            placeholder="trace=42"
-            .value=${linesOf(original?.headers ?? [])}
-          ></textarea>
-          <span class="hint">One per line: name=value. Without "=", the value is null.</span>
-        </label>
+        ${this.#headers(original?.headers ?? [])}
         <div class="bar">
           <span class="grow"></span>
           <button type="button" @click=${() => this.#dialog.close()}>Cancel</button>
@@ -89,18 +80,41 @@ export class SendRecordElement extends View {
     </odradek-dialog>`;
   }
 
-  /** Binary data is sent unchanged, because a text field would change it. */
+  #headers(headers: ReadRecord['headers']): TemplateResult {
+    if (shownHeaders(headers, EDITED).isCut)
+      return html`<div>
+        <strong>Headers</strong>
+        <p class="hint">Too large to edit, sent unchanged</p>
+      </div>`;
+    return html`<label>
+      Headers
+      <textarea
+        name="headers"
+        rows="2"
+        spellcheck="false"
+        placeholder="trace=42"
+        .value=${linesOf(headers)}
+      ></textarea>
+      <span class="hint">One per line: name=value. Without "=", the value is null.</span>
+    </label>`;
+  }
+
+  /** Binary data is sent unchanged, because a text field would change it. So is text that would block the page. */
   #text(
     name: 'key' | 'value',
     title: string,
     bytes: Uint8Array | null | undefined,
     rows: number,
   ): TemplateResult {
-    const text = bytes ? asText(bytes) : '';
+    const isLarge = (bytes?.length ?? 0) > EDITED.bytes;
+    const text = isLarge ? undefined : bytes ? asText(bytes) : '';
     return text === undefined
       ? html`<div>
           <strong>${title}</strong>
-          <p class="hint">${formatBytes(bytes!.length)} of binary data, sent unchanged</p>
+          <p class="hint">
+            ${formatBytes(bytes!.length)} ${isLarge ? 'are too large to edit' : 'of binary data'},
+            sent unchanged
+          </p>
         </div>`
       : html`<label>
           ${title}
@@ -131,11 +145,12 @@ export class SendRecordElement extends View {
       const partition = String(fields.get('partition') ?? '');
       const { original } = this;
       const isNull = this.#isNull ?? (original !== undefined && original.value === null);
+      const [edited, headers] = [fields.get('headers'), original?.headers ?? []];
       const sent = await this.context.bus.producer.send(this.topic, {
         // An empty field means no key. Records without a key are distributed over the partitions.
         key: bytesOf(fields.get('key'), original?.key, null),
         value: isNull ? null : bytesOf(fields.get('value'), original?.value, new Uint8Array(0)),
-        headers: headersOf(String(fields.get('headers') ?? ''), original?.headers ?? []),
+        headers: edited === null ? headers : headersOf(String(edited), headers),
         ...(partition !== '' && { partition: Number(partition) }),
       });
       const { partition: to, offset } = sent;
