@@ -10,6 +10,7 @@ import { SHELLS, flushTab } from './completion-script.ts';
 import { withCluster } from './connect.ts';
 import { createProgram } from './program.ts';
 import { EXIT_OK } from './world.ts';
+import { visible } from './terminal.ts';
 import type { World } from './world.ts';
 
 /**
@@ -92,7 +93,10 @@ async function askNames(world: World, words: readonly string[]): Promise<Names> 
       ]);
       return {
         topics: topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? ''),
-        groups: groups.map(({ groupId }) => groupId),
+        // The shell shows these names on its terminal. The names of topics have only harmless characters.
+        groups: groups
+          .map(({ groupId }) => groupId)
+          .filter((it) => visible(it) === it && !/[\t\n]/.test(it)),
       };
     },
   ).catch(() => NO_NAMES);

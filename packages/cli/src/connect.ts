@@ -47,7 +47,7 @@ export async function opener(
 }
 
 export const openCluster = (
-  { host, endpoints, sasl, timeoutMs }: Access,
+  { host, endpoints, sasl, timeoutMs, onError }: Access,
   clientId: string,
 ): Cluster =>
   new Cluster(host, {
@@ -55,6 +55,7 @@ export const openCluster = (
     clientId,
     requestTimeoutMs: timeoutMs,
     retry: { timeoutMs },
+    onError,
     ...(sasl && { sasl }),
   });
 
@@ -62,6 +63,8 @@ export const openCluster = (
 export interface Access extends BrokerAddresses, ClientSecurity {
   readonly host: ClientHost;
   readonly timeoutMs: number;
+  /** Prints errors that no call can reject with. The client would print them past the guard of the terminal. */
+  readonly onError: (error: unknown) => void;
 }
 
 /** Reads certificates, and asks for the password if it is needed. */
@@ -74,7 +77,11 @@ export async function readAccess(world: World, options: ConnectOptions): Promise
   const { tls, sasl } =
     security.size === 0 ? NO_SECURITY : await readSecurity(world, options, user?.value, security);
   const host = await world.clientHost(addresses.link, tls);
-  return { ...addresses, timeoutMs, tls, sasl, host };
+  const onError = (error: unknown): void =>
+    void world.stderr
+      .write(`odradek: ${error instanceof Error ? error.message : String(error)}\n`)
+      .catch(() => {});
+  return { ...addresses, timeoutMs, tls, sasl, host, onError };
 }
 
 const NO_SECURITY: ClientSecurity = { tls: undefined, sasl: undefined };

@@ -76,7 +76,7 @@ export class JsonValues {
   }
 
   #string(line: string, at: number, found: JsonText[]): number {
-    const end = /"(?:[^"\\]|\\.)*"/y;
+    const end = /"[^"\\]*(?:\\.[^"\\]*)*"/y;
     end.lastIndex = at;
     const text = end.exec(line)?.[0];
     if (text === undefined)

@@ -3,7 +3,8 @@
  * Brokers log in JSON. On a terminal, each line is shown as readable text with the node id as a prefix. Otherwise it
  * stays JSON, with the node id in an extra field, `broker`.
  */
-import { styleFor } from './style.ts';
+import { hasColors, styleFor } from './style.ts';
+import { withOwnColors } from './terminal.ts';
 import type { World } from './world.ts';
 
 /** A line that is not JSON, such as a fatal error of Node.js, always gets the node id as a prefix. */
@@ -16,9 +17,9 @@ export async function labelFor(world: World, nodeId: number): Promise<(line: str
   }
   // The import takes place while the brokers start, so it does not delay them.
   const { formatForPeople } = await import('@odradek/node');
-  const colors = bold('x') !== 'x';
+  const colors = hasColors(world, world.stderr);
   return (line) => {
-    const text = line.startsWith('{"') ? formatForPeople(line, colors) : `${line}\n`;
+    const text = line.startsWith('{"') ? withOwnColors(formatForPeople(line, colors)) : `${line}\n`;
     return text.replace(/^(?=[\s\S])/gm, number);
   };
 }

@@ -9,6 +9,7 @@ import { promises } from 'node:fs';
 import { dirname } from 'node:path';
 import { tuneHeapGrowth } from './heap-growth.ts';
 import { SharedInput } from './shared-input.ts';
+import { guarded } from './terminal.ts';
 import { OutputClosed } from './world.ts';
 import type { Output, World } from './world.ts';
 
@@ -36,8 +37,8 @@ export function createNodeWorld(version: string, startedMs: number): World {
       unread: (bytes) => input.unread(bytes),
     },
     setEcho: (isOn) => void process.stdin.setRawMode(!isOn),
-    stdout: output(process.stdout),
-    stderr: output(process.stderr),
+    stdout: guarded(output(process.stdout)),
+    stderr: guarded(output(process.stderr)),
     environment: process.env,
     version,
     onSignal(listener) {

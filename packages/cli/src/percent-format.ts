@@ -50,9 +50,15 @@ const PIECES: Readonly<Record<string, Piece>> = {
   S: text((_, { value }) => value?.length ?? -1),
 };
 
+/** `literal` converts the parts of the template that are not placeholders. */
 export function percentFormat(
   format: string,
+  literal: (bytes: Uint8Array) => Uint8Array,
 ): (topic: string, record: ReadRecord) => readonly Uint8Array[] {
+  const constant = (bytes: Uint8Array): Piece => {
+    const converted = literal(bytes);
+    return () => converted;
+  };
   const pieces = [...format.matchAll(/%(.)|%$|\\x([0-9A-Fa-f]{2})|\\(.)|[^%\\]+|\\$/gs)].map(
     ([whole, percent, hex, escape]): Piece => {
       if (hex !== undefined) return constant(Uint8Array.of(Number.parseInt(hex, 16)));
@@ -74,8 +80,3 @@ export function percentFormat(
 /** Returns "-" if the record has no timestamp, or one outside of the range of Date. */
 export const isoTime = (timestampMs: number): string =>
   timestampMs < 0 || timestampMs > 8.64e15 ? '-' : new Date(timestampMs).toISOString();
-
-const constant =
-  (bytes: Uint8Array): Piece =>
-  () =>
-    bytes;

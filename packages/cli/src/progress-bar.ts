@@ -3,8 +3,10 @@
  * progress is printed as a line every five seconds instead.
  */
 import { SingleBar } from 'cli-progress';
+import pc from 'picocolors';
 import { Progress } from './progress.ts';
-import { styleFor } from './style.ts';
+import { hasColors } from './style.ts';
+import { control } from './terminal.ts';
 import type { World } from './world.ts';
 
 const BAR_WIDTH = 30;
@@ -21,7 +23,7 @@ export class ProgressBar {
     this.#total = total;
     this.#lines = new Progress(world);
     if (!world.stderr.isTerminal) return;
-    const { cyan } = styleFor(world, world.stderr);
+    const { cyan } = pc.createColors(hasColors(world, world.stderr));
     this.#bar = new SingleBar({
       stream: streamOf(world),
       format: `${what} ${cyan('{bar}')} {percentage}% | {value}/{total} | {eta_formatted}`,
@@ -47,13 +49,13 @@ export class ProgressBar {
   }
 }
 
-/** Implements the part of a stream that cli-progress and node:readline use. */
+/** Implements the part of a stream that cli-progress and node:readline use. The bar has no text of others. */
 const streamOf = ({ stderr }: World): NodeJS.WritableStream =>
   ({
     isTTY: true,
     columns: stderr.columns ?? 80,
     write: (text: string) => {
-      stderr.write(text).catch(() => {});
+      stderr.write(control(text)).catch(() => {});
       return true;
     },
   }) as unknown as NodeJS.WritableStream;

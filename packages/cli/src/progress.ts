@@ -2,6 +2,7 @@
  * Prints progress messages on stderr for work that takes longer than a second. A terminal shows one line that is
  * updated in place. If stderr is not a terminal, a new line is printed every five seconds.
  */
+import { control } from './terminal.ts';
 import type { World } from './world.ts';
 
 const FIRST_AFTER_MS = 1000;
@@ -37,7 +38,9 @@ export class Progress {
     const line = text();
     // A closed stderr must not stop the work.
     if (stderr.isTerminal)
-      stderr.write(`${CLEAR_LINE}${line.slice(0, (stderr.columns ?? 80) - 1)}`).catch(() => {});
+      stderr
+        .write(`${control(CLEAR_LINE)}${line.slice(0, (stderr.columns ?? 80) - 1)}`)
+        .catch(() => {});
     else stderr.write(`${line}\n`).catch(() => {});
     this.#isShown = stderr.isTerminal;
   }
@@ -46,6 +49,6 @@ export class Progress {
   async end(): Promise<void> {
     if (!this.#isShown) return;
     this.#isShown = false;
-    await this.#world.stderr.write(CLEAR_LINE).catch(() => {});
+    await this.#world.stderr.write(control(CLEAR_LINE)).catch(() => {});
   }
 }

@@ -4,6 +4,7 @@ import { utf8Encode } from '@odradek/protocol';
 import { envelopeOf } from './envelope.ts';
 import { hexDump } from './hex-dump.ts';
 import { percentFormat } from './percent-format.ts';
+import { control } from './terminal.ts';
 import { UsageError } from './world.ts';
 
 export interface FormatOptions {
@@ -32,35 +33,41 @@ export function recordFormat(
     throw new UsageError(`--json cannot be combined with --format ${name}`);
   if (keySeparator !== undefined && name !== 'text')
     throw new UsageError('--key-separator works only with --format text');
-  if (name === 'text') return plain(keySeparator, isTerminal);
+  const ofUser = isTerminal ? obeyed : (bytes: Uint8Array): Uint8Array => bytes;
+  if (name === 'text')
+    return plain(keySeparator === undefined ? undefined : ofUser(utf8Encode(keySeparator)));
   if (name === 'hex') return { begin: '', record: (record) => [hexDump(topic, record)], end: '' };
   if (name === 'json' || name === 'ndjson') return jsonFormat(topic, name === 'json');
   if (!name.includes('%'))
     throw new UsageError(
       `unknown --format ${name}. Use ${FORMATS.join(', ')}, or a template with %`,
     );
-  const write = percentFormat(name);
+  const write = percentFormat(name, ofUser);
   return { begin: '', record: (record) => write(topic, record), end: '' };
 }
 
-/**
- * Prints values unchanged, one per line. So the output of `tail` equals the input of `produce`. On a terminal,
- * control characters are escaped.
- */
-function plain(keySeparator: string | undefined, isTerminal: boolean): RecordFormat {
-  const shown = isTerminal ? escapeControls : (bytes: Uint8Array): Uint8Array => bytes;
-  const separator = keySeparator === undefined ? undefined : utf8Encode(keySeparator);
+/** Prints values unchanged, one per line. So the output of `tail` equals the input of `produce`. */
+function plain(separator: Uint8Array | undefined): RecordFormat {
   return {
     begin: '',
     record: ({ key, value }) => [
-      ...(separator === undefined || key === null ? [] : [shown(key)]),
+      ...(separator === undefined || key === null ? [] : [key]),
       ...(separator === undefined ? [] : [separator]),
-      ...(value === null ? [] : [shown(value)]),
+      ...(value === null ? [] : [value]),
       NEW_LINE,
     ],
     end: '',
   };
 }
+
+/** The user may put control characters into a template or a separator, for example colours. */
+const obeyed = (bytes: Uint8Array): Uint8Array =>
+  Buffer.from(
+    Buffer.from(bytes)
+      .toString('latin1')
+      .replace(/[\u0000-\u0008\u000b-\u001f]+/g, control),
+    'latin1',
+  );
 
 /** Prints one JSON object per line, or one JSON list if `isList`. */
 const jsonFormat = (topic: string, isList: boolean): RecordFormat => ({
@@ -71,18 +78,3 @@ const jsonFormat = (topic: string, isList: boolean): RecordFormat => ({
   },
   end: isList ? '\n]\n' : '',
 });
-
-const SPACE = 0x20;
-const DELETE = 0x7f;
-const isControl = (byte: number): boolean =>
-  (byte < SPACE && byte !== 0x09 && byte !== 0x0a) || byte === DELETE;
-
-/** Replaces control characters with ^X, except tabs and line feeds. */
-function escapeControls(bytes: Uint8Array): Uint8Array {
-  if (!bytes.some(isControl)) return bytes;
-  const shown: number[] = [];
-  for (const byte of bytes)
-    if (isControl(byte)) shown.push(0x5e, byte ^ 0x40);
-    else shown.push(byte);
-  return Uint8Array.from(shown);
-}

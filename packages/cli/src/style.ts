@@ -3,11 +3,34 @@
  * NO_COLOR (https://no-color.org), or by TERM=dumb.
  */
 import pc from 'picocolors';
+import { withOwnColors } from './terminal.ts';
 import type { Output, World } from './world.ts';
 
-export type Style = ReturnType<typeof pc.createColors>;
+type Paint = (text: string) => string;
 
-export function styleFor({ environment }: World, output: Output): Style {
+export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan', Paint>>;
+
+export function hasColors({ environment }: World, output: Output): boolean {
   const { NO_COLOR, TERM } = environment;
-  return pc.createColors(output.isTerminal && !NO_COLOR && TERM !== 'dumb');
+  return output.isTerminal && !NO_COLOR && TERM !== 'dumb';
 }
+
+export function styleFor(world: World, output: Output): Style {
+  const { bold, dim, red, green, yellow, cyan } = pc.createColors(hasColors(world, output));
+  return {
+    bold: own(bold),
+    dim: own(dim),
+    red: own(red),
+    green: own(green),
+    yellow: own(yellow),
+    cyan: own(cyan),
+  };
+}
+
+/** Marks only the sequences around the text, which may come from anybody. */
+const own =
+  (paint: Paint): Paint =>
+  (text) => {
+    const [before = '', after = ''] = paint(' ').split(' ').map(withOwnColors);
+    return `${before}${text}${after}`;
+  };

@@ -5,6 +5,7 @@
 import stringWidth from 'string-width';
 import { printMessage } from './messages.ts';
 import { styleFor } from './style.ts';
+import { visible } from './terminal.ts';
 import type { World } from './world.ts';
 
 const GAP = '  ';
@@ -33,7 +34,7 @@ export function formatTable(
 
 /** The number of columns that a terminal needs for the text. Only text with other characters than ASCII is measured. */
 const widthOf = (text: string): number =>
-  /^[\x20-\x7e]*$/.test(text) ? text.length : stringWidth(text);
+  /^[\x20-\x7e]*$/.test(text) ? text.length : stringWidth(visible(text));
 
 export const writeTable = (
   world: World,

@@ -9,6 +9,7 @@ import { withCluster } from './connect.ts';
 import { interruptible } from './interruption.ts';
 import { styleFor } from './style.ts';
 import { writeJson } from './table.ts';
+import { control } from './terminal.ts';
 import { linesOfRates, screenOfRates } from './top-screen.ts';
 import { ratesBetween } from './top-rates.ts';
 import { takeSample } from './top-sample.ts';
@@ -71,7 +72,7 @@ class Screen {
       .slice(0, (stdout.rows ?? 24) - 1);
     const up = this.#height === 0 ? '' : `\u001b[${this.#height}A\r\u001b[J`;
     this.#height = lines.length;
-    await stdout.write(`${up}${NO_WRAP}${lines.join('\n')}\n${WRAP}`);
+    await stdout.write(`${control(`${up}${NO_WRAP}`)}${lines.join('\n')}\n${control(WRAP)}`);
   }
 }
 

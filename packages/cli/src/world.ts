@@ -6,7 +6,10 @@ import type { ClientHost } from '@odradek/client';
 import type { ClientSecurity } from '@odradek/node';
 
 export interface Output {
-  /** Resolves when more can be written. Rejects if the reader has closed the pipe. */
+  /**
+   * Resolves when more can be written. Rejects if the reader has closed the pipe. On a terminal, control characters are
+   * escaped unless they are marked with `control` (terminal.ts).
+   */
   write(chunk: string | Uint8Array): Promise<void>;
   readonly isTerminal: boolean;
   /** The size of the terminal. Undefined if the output is not a terminal. */

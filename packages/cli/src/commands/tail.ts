@@ -26,6 +26,9 @@ Formats:
                        %T time in milliseconds, %D time as ISO 8601, %K length of the key,
                        %S length of the value, %% percent sign, \\n \\t \\r \\0 \\\\ \\xHH
 
+On a terminal, control characters in records are escaped in every format, for example as ^[ or \\u009b.
+A file or a pipe gets the exact bytes.
+
 Examples:
   odradek tail orders                                   print the last records, then new ones
   odradek tail orders --from 1h --until latest --where 'total>=100' --format ndjson

@@ -4,6 +4,7 @@
  */
 import type { ClientHost } from '@odradek/client';
 import { SharedInput } from '../shared-input.ts';
+import { guarded } from '../terminal.ts';
 import type { Child, Link, Output, World } from '../world.ts';
 
 export interface FakeWorld extends World {
@@ -60,8 +61,8 @@ export function createFakeWorld({
       unread: (bytes) => input.unread(bytes),
     },
     setEcho: (isOn) => void echoes.push(isOn),
-    stdout,
-    stderr,
+    stdout: guarded(stdout),
+    stderr: guarded(stderr),
     environment,
     version: '1.2.3',
     onSignal(listener) {
