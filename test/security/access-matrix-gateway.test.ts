@@ -2,7 +2,7 @@
  * Sends the requests of access-matrix.test.ts through a gateway, and compares the responses with the stored ones of
  * Apache Kafka. One gateway checks the ACLs itself. The other one forwards the logins to a cluster that has the ACLs.
  *
- * Each case meets a new gateway, which knows no topic yet.
+ * A request with topic ids meets a new gateway, which knows no topic yet.
  */
 import type { RunningGateway } from '@odradek/node';
 import { describe, expect, it } from 'vitest';
@@ -19,9 +19,10 @@ import { connectAs, plainUsers } from '../support/plain-users.ts';
 import { until } from '../support/until.ts';
 import { api } from '../support/wire-api.ts';
 import { WireClient } from '../support/wire-client.ts';
-import { acls, askAll, cases, comparable, users } from './access-matrix/cases.ts';
+import { acls, askAll, cases, comparable, users, type Case } from './access-matrix/cases.ts';
 import { COMMON, startOdradek, type Acl, type SecuredCluster } from './access-matrix/clusters.ts';
 import type { Outcome } from './access-matrix/outcome.ts';
+import { requests, type World } from './access-matrix/requests.ts';
 
 type Answers = Readonly<Record<string, Outcome>>;
 
@@ -60,6 +61,9 @@ interface Mode extends GatewayOptions {
   readonly hasOpenListener: boolean;
   readonly differences: Differences;
 }
+
+const dependsOnKnownTopics = ({ name, version }: Case, world: World): boolean =>
+  name === 'Metadata' || JSON.stringify(requests[name]!.body(version, world)).includes(world.words);
 
 const nameOf = (codes: Readonly<Record<string, number>>, code: number): string =>
   Object.keys(codes).find((name) => codes[name] === code)!;
@@ -122,8 +126,10 @@ describe.each(Object.entries(MODES))(
             notOffered.add(offered === undefined ? each.name : each.user);
             continue;
           }
-          await gateway.stop();
-          gateway = await start();
+          if (dependsOnKnownTopics(each, behind.world)) {
+            await gateway.stop();
+            gateway = await start();
+          }
           const kafka = stored.answerTo(each.user) as Answers;
           const difference = differences[each.name];
           const expected = difference === undefined ? kafka : withDifference(kafka, difference);
