@@ -32,6 +32,9 @@ export interface TestBroker {
   restart(): Promise<TestBroker>;
 }
 
+/** Test files share a process. A broker that is still running must not get the fake timers of a later file. */
+const { setTimeout, clearTimeout } = globalThis;
+
 /**
  * A clock based on that of the process. Its time passes `speed` times as fast, for tests of what a broker does after a
  * pause.

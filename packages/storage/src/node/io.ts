@@ -73,9 +73,14 @@ const EMPTY_WRITES_MAX = 10;
 /** The pauses between the attempts to rename or remove a file on Windows. Together they last ten seconds. */
 const BUSY_PAUSES_MS = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 3_000, 3_120];
 
-export function createIo(fs: NodeFs & Partial<QuickFs>, platform = process.platform): Io {
+export function createIo(
+  fs: NodeFs & Partial<QuickFs>,
+  platform = process.platform,
+  pause: Pause = sleep,
+): Io {
   let turn: Promise<void> | undefined;
-  const patient = platform === 'win32' ? repeatedWhileBusy : promisified<void>;
+  const patient = (call: (done: Done<void>) => void): Promise<void> =>
+    platform === 'win32' ? repeatedWhileBusy(call, pause) : promisified(call);
   return {
     fs,
     attempt: fs.attempt ?? (() => undefined),
@@ -190,14 +195,18 @@ function isTransient(error: SystemError): boolean {
 
 type Done<T> = (error: Error | null, value?: T) => void;
 
+type Pause = (timeMs: number) => Promise<void>;
+
+const sleep: Pause = (timeMs) => new Promise((resolve) => setTimeout(resolve, timeMs));
+
 /** Windows refuses to replace or remove a file while a virus scanner, an indexer or a backup program has it open. */
-async function repeatedWhileBusy(call: (done: Done<void>) => void): Promise<void> {
+async function repeatedWhileBusy(call: (done: Done<void>) => void, pause: Pause): Promise<void> {
   for (const pauseMs of BUSY_PAUSES_MS)
     try {
       return await promisified(call);
     } catch (error) {
       if (!isErrorOf(error, 'EPERM', 'EBUSY', 'EACCES')) throw error;
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      await pause(pauseMs);
     }
   return promisified(call);
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import type { Volume } from '@odradek/ports';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { openNodeVolume } from './index.ts';
 import { createIo, type NodeFs } from './io.ts';
 import { refusingFs } from './refusing-fs.testing.ts';
@@ -77,28 +77,20 @@ it('two spellings are two folders on a disk that knows case, unless a link joins
 });
 
 describe('a file that another program holds open', () => {
-  beforeEach(() => {
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
-    writeFileSync(join(directory, 'a'), '');
-  });
-  afterEach(() => void vi.useRealTimers());
+  beforeEach(() => writeFileSync(join(directory, 'a'), ''));
 
-  async function outcomeOf(call: Promise<void>): Promise<string> {
-    let outcome: string | undefined;
-    void call.then(
-      () => (outcome = 'done'),
-      (error: NodeJS.ErrnoException) => (outcome = error.code),
+  const noPause = async (): Promise<void> => {};
+  const outcomeOf = (call: Promise<void>): Promise<string | undefined> =>
+    call.then(
+      () => 'done',
+      (error: NodeJS.ErrnoException) => error.code,
     );
-    const isRunning = (): boolean => outcome === undefined;
-    while (isRunning()) await vi.runAllTimersAsync();
-    return outcome!;
-  }
 
   it.each(['EPERM', 'EBUSY', 'EACCES'])(
     'is renamed and removed on Windows after %s',
     async (code) => {
       const disk = refusingFs();
-      const io = createIo(disk.fs, 'win32');
+      const io = createIo(disk.fs, 'win32', noPause);
       disk.refuseNext('rename', code, 0, 5);
       expect(await outcomeOf(io.rename(join(directory, 'a'), join(directory, 'b')))).toBe('done');
       disk.refuseNext('unlink', code, 0, 5);
@@ -113,7 +105,10 @@ describe('a file that another program holds open', () => {
   ] as const)('causes an error on %s after %i refusals', async (platform, times) => {
     const disk = refusingFs();
     disk.refuseNext('rename', 'EPERM', 0, times);
-    const renamed = createIo(disk.fs, platform).rename(join(directory, 'a'), join(directory, 'b'));
+    const renamed = createIo(disk.fs, platform, noPause).rename(
+      join(directory, 'a'),
+      join(directory, 'b'),
+    );
     expect(await outcomeOf(renamed)).toBe('EPERM');
     expect(existsSync(join(directory, 'a'))).toBe(true);
   });
