@@ -39,14 +39,17 @@ export interface LeadershipOptions {
    *
    * @param failed - called when the broker cannot continue
    * @param epochSeen - the highest epoch that was seen. The stored epoch may be lower if the storage was cleared.
+   * @param left - aborted if the broker is no longer wanted before it has started
    */
-  start(failed: (error: unknown) => void, epochSeen: number): Promise<LedHost>;
+  start(failed: (error: unknown) => void, epochSeen: number, left: AbortSignal): Promise<LedHost>;
 }
 
 /** How long a leader that works may take to answer `whoLeads`. */
 const ANSWER_MS = 500;
 /** A worker whose broker has failed to start so often in a row does not interrupt a working leader again. */
 const FAILED_STARTS_MAX = 3;
+/** How long `close` waits for a broker that was still starting. */
+const ABANDONED_START_MS = 10_000;
 
 export class Leadership {
   readonly actor: Actor<typeof leadershipMachine>;
@@ -62,6 +65,7 @@ export class Leadership {
   #lastHeartbeatMs: number;
   #epochSeen: number;
   #host: LedHost | undefined;
+  #starting: Promise<unknown> | undefined;
   #releaseLock: (() => void) | undefined;
   #queue: AbortController | undefined;
 
@@ -89,7 +93,7 @@ export class Leadership {
         listen: fromCallback(({ sendBack }) => this.#listen(sendBack)),
         suspect: fromPromise(() => this.#suspect()),
         steal: fromPromise(() => this.#steal()),
-        startHost: fromPromise(({ signal }) => this.#startHost(signal)),
+        startHost: fromPromise(({ signal }) => (this.#starting = this.#startHost(signal))),
         beat: fromCallback(() => this.#beat()),
         stopHost: fromPromise(() => this.#stopHost()),
       },
@@ -100,12 +104,21 @@ export class Leadership {
     this.actor.subscribe({ complete: () => this.#control.close() });
   }
 
-  /** Resolves when this worker neither leads nor waits. */
-  close(): Promise<void> {
-    return new Promise((resolve) => {
+  /** Resolves when this worker neither leads nor waits, and has closed its storage. */
+  async close(): Promise<void> {
+    await new Promise<void>((resolve) => {
       if (this.actor.getSnapshot().status !== 'active') return resolve();
       this.actor.subscribe({ complete: () => resolve() });
       this.actor.send({ type: 'close.requested' });
+    });
+    // The page ends the worker next. WebKit would keep its database open then, and nobody could delete it.
+    await new Promise<void>((resolve) => {
+      const timer = this.#clock.setTimeout(resolve, ABANDONED_START_MS);
+      const end = (): void => {
+        this.#clock.clearTimeout(timer);
+        resolve();
+      };
+      Promise.resolve(this.#starting).then(end, end);
     });
   }
 
@@ -232,6 +245,7 @@ export class Leadership {
     const host = await this.#start(
       (error) => this.#send({ type: 'host.failed', error }),
       this.#epochSeen,
+      left,
     ).finally(endBeat);
     this.#failedStarts = 0;
     // While the broker started, the lock was taken away or this worker was closed. Nothing else stops this broker.

@@ -27,15 +27,21 @@ async function lead(
   epochSeen: number,
   credentials: Credentials | undefined,
   wishes: AllWishes,
+  left: AbortSignal,
 ): Promise<LedHost> {
   await wishes.refresh();
+  left.throwIfAborted();
+  let stopStarting: (() => Promise<void>) | undefined;
+  left.addEventListener('abort', () => void stopStarting?.().catch(() => {}));
   const started = await hostBroker({
     ...options,
     ...(credentials && { credentials }),
     takeOver: true,
     epochSeen,
     wishes,
+    onListening: ({ stop }) => (stopStarting = stop),
   });
+  stopStarting = undefined;
   host = started;
   const forget = (): void => {
     if (host === started) host = undefined;
@@ -76,7 +82,7 @@ const control: TabControl = {
       epochSeen,
       rank: rankOf(options, credentials),
       isRankNeeded: () => wishes.selections.some(({ topics }) => topics.length > 0),
-      start: (failed, highest) => lead(options, failed, highest, credentials, wishes),
+      start: (failed, highest, left) => lead(options, failed, highest, credentials, wishes, left),
     });
   },
   async status() {
