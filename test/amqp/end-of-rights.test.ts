@@ -5,8 +5,8 @@ import { silentLogger } from '@odradek/ports';
 import rhea from 'rhea';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AmqpServer, type Logins } from '../../packages/amqp/src/index.ts';
-import { listenAmqp } from '../../packages/node/src/amqp/listen-amqp.ts';
 import { createNodeClock, createNodeRandom } from '../../packages/node/src/host.ts';
+import { listenTcp } from '@odradek/transport/tcp';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { LOGIN_MODULE } from '../support/secure-broker.ts';
@@ -141,13 +141,10 @@ describe('a connection whose login has ended', () => {
         }),
       }),
     };
-    const listener = await listenAmqp({
+    const listener = await listenTcp({
       host: '127.0.0.1',
       port: 0,
-      tls: undefined,
-      maxConnections: 10,
-      portOption: '--port',
-      logger: silentLogger,
+      onError: (error) => expect.unreachable(error.message),
       onConnection: (connection) => server.accept(connection, logins),
     });
     const stop = async (): Promise<void> =>

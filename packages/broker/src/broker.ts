@@ -102,8 +102,16 @@ export class Broker {
   }
 
   /** How a listener identifies this client, for servers of other protocols. Undefined without metadata. */
-  authenticationOf(connection: Connection, listenerName: string): Authentication | undefined {
+  authenticationOf(
+    connection: Pick<Connection, 'peerCertificate'>,
+    listenerName: string,
+  ): Authentication | undefined {
     return this.#state.parts?.connections.authenticationOf(connection, listenerName);
+  }
+
+  /** Decides about rights, for entrances that do not speak Kafka's protocol. Undefined without metadata. */
+  get access(): BrokerServices['access'] | undefined {
+    return this.#state.parts?.services.access;
   }
 
   /**

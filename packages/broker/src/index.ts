@@ -18,5 +18,6 @@ export { AMQP_SERVER, ANONYMOUS, type Principal } from './security/principal.ts'
 export { plainLoginIn } from './security/sasl/plain.ts';
 export { SessionTerm } from './security/sasl/session-term.ts';
 export type { AccessService } from './service-interfaces.ts';
+export type { SaslStep } from './security/sasl/exchange.ts';
 export type { SaslListener } from './security/sasl/sasl-listener.ts';
 export type { Compare, Comparison, LoadPatternEngine } from '@odradek/coordinator';

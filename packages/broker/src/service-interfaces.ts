@@ -81,6 +81,10 @@ export interface AccessService {
   ): boolean;
   /** The function answers by the ACLs at the time of its call. Undefined for a member of the cluster. */
   readableTopics(context: ClientIdentity, api: string): ((topic: string) => boolean) | undefined;
+  /** Why a client may not use an entrance that needs a right on the cluster. Undefined if it may. */
+  refusalAt(entrance: string, client: ClientIdentity, operation: Operation): string | undefined;
+  /** Whether a client may make the broker connect to other machines. */
+  mayReachOut(client: ClientIdentity): boolean;
   /** Why a user may not join the cluster with a broker in a page. Undefined if the user may. */
   refusalOfMember(client: ClientIdentity): string | undefined;
   /** Writes the refusal of a page without a valid token into the audit log. */

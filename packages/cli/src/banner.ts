@@ -17,6 +17,7 @@ export function banner(broker: RunningBroker, world: World): string {
         ? 'in memory; lost when the broker stops'
         : broker.dataLocation,
     ],
+    ...(broker.withoutLogin ?? []).map((line) => ['No login', line] as const),
   ];
   const places = rows.flatMap(([name, place]) =>
     place === undefined ? [] : [`  ${name.padEnd(11)}${place}`],

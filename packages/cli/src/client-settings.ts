@@ -2,10 +2,4 @@
  * Re-exports the functions that read security settings and Kafka's properties files. Commands import this module on
  * demand, because it also loads the broker's configuration code, which most commands do not need.
  */
-export {
-  inlineFiles,
-  OPEN_LISTENERS_ADVICE,
-  openListenersIn,
-  parseProperties,
-  readClientSecurity,
-} from '@odradek/node';
+export { exposuresIn, inlineFiles, parseProperties, readClientSecurity } from '@odradek/node';

@@ -54,7 +54,7 @@ export async function checkBrokers(remote: Remote): Promise<readonly Finding[]> 
     const nodes = cluster.nodeIds;
     const findings: Finding[] = [ok(`broker ${shown}`, `answers in ${tookMs.toFixed(0)} ms`)];
     for (const nodeId of nodes) findings.push(await checkAdvertised(cluster, nodeId));
-    findings.push(await checkAuthentication(cluster));
+    findings.push(...(await checkAuthentication(cluster)));
     return findings;
   } finally {
     cluster.close();
@@ -64,38 +64,37 @@ export async function checkBrokers(remote: Remote): Promise<readonly Finding[]> 
 const explained = (message: string, access: Access): string =>
   (explainSecurity(new Error(message), access) as Error).message;
 
-const LISTENER_KEYS = /^(listeners|listener\..*|ssl\.client\.auth)$/;
+const ENTRANCE_KEYS =
+  /^((advertised\.)?listeners|listener\..*|ssl\.client\.auth|super\.users|authorizer\.class\.name|node\.id|process\.roles|controller\.(quorum\.voters|listener\.names)|(amqp|zookeeper)\.(port|listener\.name))$/;
 
 /** Whether other machines can connect to a broker without a login. */
-async function checkAuthentication(cluster: Cluster): Promise<Finding> {
+async function checkAuthentication(cluster: Cluster): Promise<readonly Finding[]> {
   const check = 'authentication';
-  const { OPEN_LISTENERS_ADVICE, openListenersIn } = await import('./client-settings.ts');
+  const { exposuresIn } = await import('./client-settings.ts');
   const open = await attempt(async () => {
-    const found = new Set<string>();
+    const found = new Map<string, string>();
     for (const nodeId of cluster.nodeIds) {
       const config = await new Admin(cluster).describeConfig({ broker: nodeId });
       const entries = config.flatMap(({ name, value }) =>
-        value !== null && LISTENER_KEYS.test(name)
+        value !== null && ENTRANCE_KEYS.test(name)
           ? [{ key: name, value, origin: `broker ${nodeId}` }]
           : [],
       );
-      for (const listener of openListenersIn(entries)) found.add(listener);
+      for (const { message, advice } of exposuresIn(entries)) found.set(message, advice);
     }
     return [...found];
   });
   if ('error' in open)
-    return warning(
-      check,
-      `unknown: ${open.error}`,
-      'run this command as a user who may describe the configuration of brokers',
-    );
-  return open.value.length === 0
-    ? ok(check, 'other machines cannot connect without a login')
-    : warning(
+    return [
+      warning(
         check,
-        `anyone who can connect to ${open.value.join(' or ')} may read, change and delete all data that no ACL protects`,
-        OPEN_LISTENERS_ADVICE,
-      );
+        `unknown: ${open.error}`,
+        'run this command as a user who may describe the configuration of brokers',
+      ),
+    ];
+  return open.value.length === 0
+    ? [ok(check, 'other machines cannot connect without a login')]
+    : open.value.map(([message, advice]) => warning(check, message, advice));
 }
 
 /** Clients use the advertised addresses after the first response. */

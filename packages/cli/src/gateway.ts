@@ -75,10 +75,14 @@ const describe = ({ addresses: { websocket, kafka } }: RunningGateway): object =
   pid: process.pid,
 });
 
-function banner({ addresses: { websocket, kafka } }: RunningGateway, world: World): string {
+function banner(
+  { addresses: { websocket, kafka }, withoutLogin = [] }: RunningGateway,
+  world: World,
+): string {
   const lines = [
     websocket && `  WebSocket  ${websocket}`,
     kafka && `  Kafka      ${kafka.host}:${kafka.port}`,
+    ...withoutLogin.map((line) => `  No login   ${line}`),
   ].filter((line) => line !== undefined);
   return `\nodradek ${world.version}: the gateway listens\n\n${lines.join('\n')}\n\n`;
 }

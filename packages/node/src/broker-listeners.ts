@@ -12,11 +12,19 @@ import {
   type ListenerConfig,
   type ParsedBrokerConfig,
 } from '@odradek/broker';
+import {
+  describeOpenings,
+  exposuresOf,
+  openingsOf,
+  restrictionsOf,
+  unusedSecurity,
+  type Entrance,
+  type ServerKind,
+} from '@odradek/broker/entrances';
 import type { Clock, Endpoint, Listener, Logger } from '@odradek/ports';
-import { listenTcp } from '@odradek/transport/tcp';
-import { listenHttp, type AmqpAcceptor } from './listen-http.ts';
-import { explainOpenListeners } from './open-listeners.ts';
-import { acceptsTokensOfPages } from './peer-listener.ts';
+import { listenHttp } from './entrances/listen-http.ts';
+import { EVERY_INTERFACE, listenPort } from './entrances/listen-port.ts';
+import type { AmqpAcceptor } from './entrances/web-listener.ts';
 import type { ReadBuffers } from './read-buffers.ts';
 import {
   BrokerConfigError,
@@ -32,53 +40,41 @@ export interface OpenListener {
   readonly advertised: AdvertisedListener;
 }
 
-/** Opens a listener. It passes each connection to the broker, or to the gateway. */
+/** Opens the entrances of a listener. They pass each connection to the broker, or to the gateway. */
 export const openListener = async (options: {
   readonly config: ListenerConfig;
+  /** Those of all listeners. */
+  readonly entrances: readonly Entrance[];
   readonly broker: ServedBroker;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly buffers: ReadBuffers;
   readonly certificates: ListenerCertificates | undefined;
-  readonly servesPeers: boolean;
   readonly amqp?: AmqpAcceptor | undefined;
 }): Promise<OpenListener> => {
   const { config, broker, logger, buffers, certificates } = options;
-  const settings = broker.settings.broker;
-  const host = config.host === '' ? undefined : config.host;
+  const entrances = options.entrances.filter((it) => it.listener === config);
+  const kafka = entrances.find(({ name }) => name === 'kafka');
   const tls = certificates?.of(config.name);
-  const listener =
-    LISTENER_PROTOCOLS[config.protocol].transport === 'tcp'
-      ? await listenTcp({
-          host: host ?? EVERY_INTERFACE,
-          port: config.port,
-          // The broker itself enforces max.connections for all listeners together. This limit only protects the
-          // process.
-          maxConnections: settings['max.connections'] + 1,
-          onConnection: (connection) => broker.accept(connection, config.name),
-          onError: (error) =>
-            logger.error('a connection could not be accepted', { listener: config.name, error }),
-          onRejected: (remoteAddress, reason) =>
-            logger.warn(`connection refused: ${reason}`, { remoteAddress }),
-          onSent: (chunk) => buffers.giveBack(chunk),
-          portOption: '--port',
-          tls,
-        })
-      : await listenHttp({
-          ...options,
-          host: host ?? EVERY_INTERFACE,
-          tls,
-          acceptsTokensOfPages: acceptsTokensOfPages(
-            config,
-            broker.settings.ofListener(config.name)['sasl.enabled.mechanisms'],
-          ),
-          certificateOfBroker: (socket) =>
-            certificates?.ofBroker(socket, broker.settings.ofListener(config.name), tls),
-        });
+  const listener = kafka
+    ? await listenPort(kafka, {
+        certificates,
+        logger,
+        // The broker itself enforces max.connections for all listeners together. This limit only protects the process.
+        maxConnections: broker.settings.broker['max.connections'] + 1,
+        onConnection: (connection) => broker.accept(connection, config.name),
+        onSent: (chunk) => buffers.giveBack(chunk),
+        portOption: '--port',
+      })
+    : await listenHttp(entrances, {
+        ...options,
+        host: config.host || EVERY_INTERFACE,
+        tls,
+        certificateOfBroker: (socket) =>
+          certificates?.ofBroker(socket, broker.settings.ofListener(config.name), tls),
+      });
   return { config, listener, advertised: advertisedAs(config, listener.address) };
 };
-
-const EVERY_INTERFACE = '0.0.0.0';
 
 /** Returns the configured address, or else the address of the listener: localhost if it listens on all interfaces. */
 const advertisedAs = (
@@ -136,10 +132,10 @@ const ownAddress = (): string =>
  *
  * @throws BrokerConfigError when the configuration is invalid
  */
-export const checkConfig = ({
-  entries,
-  logger,
-}: Pick<StartBrokerOptions, 'entries' | 'logger'>): ParsedBrokerConfig => {
+export const checkConfig = (
+  { entries, logger }: Pick<StartBrokerOptions, 'entries' | 'logger'>,
+  server: ServerKind,
+): ParsedBrokerConfig => {
   const parsed = parseBrokerConfig(entries);
   const errors = parsed.problems.filter((it) => it.severity === 'error');
   if (errors.length > 0) {
@@ -150,10 +146,15 @@ export const checkConfig = ({
     );
   }
   for (const { message } of parsed.problems) logger.warn(message);
-  const openness = explainOpenListeners(parsed);
-  if (openness !== undefined) logger.warn(openness);
+  for (const message of unusedSecurity(parsed)) logger.warn(`NO EFFECT: ${message}`);
+  for (const { message, advice } of exposuresOf(parsed, server))
+    logger.warn(`NO AUTHENTICATION: ${message}. To change this, ${advice}`);
+  for (const line of restrictionsOf(parsed, server)) logger.info(`${line} (docs/upgrading.md)`);
   return parsed;
 };
+
+export const withoutLoginIn = (parsed: ParsedBrokerConfig, server: ServerKind): readonly string[] =>
+  describeOpenings(openingsOf(parsed, server));
 
 export const addressesOf = (listeners: readonly OpenListener[]): RunningBroker['addresses'] => {
   const first = (transport: 'tcp' | 'websocket'): OpenListener | undefined =>

@@ -1,4 +1,5 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -23,6 +24,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 const requestFor = (path: string, headers: HttpRequest['headers'] = {}): HttpRequest => ({
+  socket: new Socket(),
   method: 'GET',
   path,
   query: new URLSearchParams(),

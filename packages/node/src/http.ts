@@ -22,6 +22,7 @@ export interface HttpRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly headers: IncomingHttpHeaders;
+  readonly socket: Socket;
 }
 
 export interface HttpReply {
@@ -43,8 +44,10 @@ export interface HttpServerOptions {
    * no handler of their own.
    */
   readonly routes: Readonly<Record<string, HttpHandler>>;
-  /** Host names that are allowed on a loopback address, in addition to localhost and IP addresses. */
+  /** Host names that are allowed in addition to localhost and IP addresses. */
   readonly allowedHosts?: readonly string[];
+  /** Paths that answer to every host name, except with `?verbose`. */
+  readonly pathsForAllHosts?: readonly string[];
   /**
    * Called for every upgrade request. The function must check the request itself. Without this option, upgrade requests
    * are rejected.
@@ -58,7 +61,7 @@ export interface HttpServerOptions {
 
 /**
  * The broker's HTTP server. It answers only GET and HEAD requests, and ignores their bodies. So no request changes
- * anything. On a loopback address, pages of other sites cannot read its responses: the host name is checked against DNS
+ * anything. Pages of other sites cannot read its responses: the host name is checked against DNS
  * rebinding (see createHostCheck), and there are no CORS headers.
  */
 export async function createHttpServer(options: HttpServerOptions): Promise<Listener> {
@@ -71,15 +74,19 @@ export async function createHttpServer(options: HttpServerOptions): Promise<List
   server.maxConnections = options.maxConnections ?? connectionsMaxDefault;
 
   const answer = async (request: IncomingMessage): Promise<HttpReply> => {
+    const parsed = parse(request);
     const verdict = checkHost(request.headers.host);
-    if (!verdict.allowed) {
+    const isForAll =
+      parsed !== undefined &&
+      options.pathsForAllHosts?.includes(parsed.path) === true &&
+      !parsed.query.has('verbose');
+    if (!verdict.allowed && !isForAll) {
       options.logger.warn('rejected an HTTP request', {
         remoteAddress: request.socket.remoteAddress,
         reason: verdict.reason,
       });
       return text(403, verdict.reason);
     }
-    const parsed = parse(request);
     if (parsed === undefined)
       return text(405, 'only GET and HEAD are supported', { allow: 'GET, HEAD' });
     const handler = routes.get(parsed.path) ?? routes.get(folderOf(parsed.path));
@@ -173,6 +180,7 @@ function parse(request: IncomingMessage): HttpRequest | undefined {
     path: at < 0 ? url : url.slice(0, at),
     query: new URLSearchParams(at < 0 ? '' : url.slice(at + 1)),
     headers: request.headers,
+    socket: request.socket,
   };
 }
 

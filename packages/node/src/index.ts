@@ -12,7 +12,7 @@ export type { ListenerFlags } from './listener-flags.ts';
 export { formatForPeople } from './log-format.ts';
 export { createNodeLogger, logLevels } from './logger.ts';
 export type { LogLevel, NodeLoggerOptions } from './logger.ts';
-export { OPEN_LISTENERS_ADVICE, openListenersIn } from './open-listeners.ts';
+export { OPEN_LISTENERS_ADVICE, exposuresIn, openListenersIn } from './open-listeners.ts';
 export * from './running-broker.ts';
 export { startBroker } from './start-broker.ts';
 export { startGateway } from './gateway/start-gateway.ts';

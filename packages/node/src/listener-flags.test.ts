@@ -46,6 +46,33 @@ describe('flags for listeners', () => {
     expect(listeners({ port: 1 }, mixed)).toBe('PLAINTEXT://localhost:1,SSL://:9093');
   });
 
+  it('add a listener with the security of the strictest one', () => {
+    const users = entry('listener.name.out.plain.sasl.jaas.config', 'users');
+    const written = [
+      entry('listeners', 'PLAINTEXT://localhost:1,OUT://:2'),
+      entry('listener.security.protocol.map', 'OUT:SASL_PLAINTEXT'),
+      users,
+    ];
+    expect(applyListenerFlags(written, { httpPort: 3 }).slice(written.length)).toMatchObject([
+      { key: 'listener.name.sasl_ws.plain.sasl.jaas.config', value: 'users' },
+      { key: 'listeners', value: 'PLAINTEXT://localhost:1,SASL_WS://127.0.0.1:3,OUT://:2' },
+    ]);
+    expect(listeners({ port: 1 }, entry('listeners', 'WS://:2,SASL_WSS://:3'))).toBe(
+      'SASL_SSL://127.0.0.1:1,WS://:2,SASL_WSS://:3',
+    );
+  });
+
+  it('add the listener for brokers without a login, and keep pages from it', () => {
+    const written = [
+      entry('listeners', 'SASL_PLAINTEXT://:1'),
+      entry('controller.quorum.voters', '1@a:3,2@a:4,3@a:5'),
+    ];
+    expect(applyListenerFlags(written, { httpPort: 3 }).slice(written.length)).toMatchObject([
+      { key: 'odradek.websocket.allowed.origins', value: '' },
+      { key: 'listeners', value: 'SASL_PLAINTEXT://:1,WS://127.0.0.1:3' },
+    ]);
+  });
+
   it('leave invalid listeners unchanged, so that the configuration reports them', () => {
     expect(listeners({ port: 1 }, entry('listeners', 'nonsense'))).toBe('nonsense');
   });

@@ -6,7 +6,8 @@
  * - --host, --http-port and --no-http apply to listeners for HTTP and WebSocket.
  *
  * If a kind has unsecured listeners (PLAINTEXT or WS), the flags change only those. Otherwise they change the listeners
- * of that kind that use TLS or SASL.
+ * of that kind that use TLS or SASL. If there is no listener of the kind, a port adds one. It asks for the same login and
+ * certificate as the strictest of the other listeners.
  */
 import { LISTENER_PROTOCOLS, brokerKeys, formatListener, parseListener } from '@odradek/broker';
 import type { ConfigEntry, ListenerAddress } from '@odradek/broker';
@@ -21,6 +22,13 @@ export interface ListenerFlags {
 }
 
 const LOOPBACK = '127.0.0.1';
+const ORIGINS = 'odradek.websocket.allowed.origins';
+/** The protocols over TCP and over WebSocket that have the same security. */
+const STRICTEST_FIRST = [
+  ['SASL_SSL', 'SASL_WSS'],
+  ['SASL_PLAINTEXT', 'SASL_WS'],
+  ['SSL', 'WSS'],
+] as const;
 const transports: Readonly<Record<string, { readonly transport: string } | undefined>> =
   LISTENER_PROTOCOLS;
 
@@ -57,13 +65,35 @@ export function applyListenerFlags(
       ? own
       : listeners.filter(({ name }) => transports[protocolOf(name)]?.transport === transport);
   };
+  const added: ConfigEntry[] = [];
+  const origin = named.join(' ');
+  const add = (plain: 'PLAINTEXT' | 'WS', to: number): ListenerAddress => {
+    const model = STRICTEST_FIRST.flatMap((pair) =>
+      listeners.flatMap(({ name }) =>
+        pair.some((it) => it === protocolOf(name)) ? { name, pair } : [],
+      ),
+    ).find(({ name, pair }) => pair[0] !== 'SSL' || requiresCertificate(entries, name));
+    const address = { host: host ?? LOOPBACK, port: to };
+    if (model === undefined) return { name: plain, ...address };
+    // Brokers cannot log in to each other. Pages of other origins are kept from the listener that they need.
+    if (plain === 'WS' && isPortOfVoter(entries, to)) {
+      if (!entries.some(({ key }) => key === ORIGINS))
+        added.push({ key: ORIGINS, value: '', origin });
+      return { name: plain, ...address };
+    }
+    const name = model.pair[plain === 'WS' ? 1 : 0];
+    const [from, into] = [model.name, name].map((it) => `listener.name.${it.toLowerCase()}.`);
+    for (const entry of entries)
+      if (entry.key.startsWith(from!))
+        added.push({ ...entry, key: entry.key.replace(from!, into!) });
+    return { name, ...address };
+  };
   const move = (
     own: readonly ListenerAddress[],
     plain: 'PLAINTEXT' | 'WS',
     to: number | undefined,
   ): readonly ListenerAddress[] => {
-    if (own.length === 0)
-      return to === undefined ? [] : [{ name: plain, host: host ?? LOOPBACK, port: to }];
+    if (own.length === 0) return to === undefined ? [] : [add(plain, to)];
     return own.map((listener, index) => ({
       ...listener,
       host: host ?? listener.host,
@@ -78,8 +108,20 @@ export function applyListenerFlags(
   ];
   return [
     ...entries,
-    { key: 'listeners', value: moved.map(formatListener).join(','), origin: named.join(' ') },
+    ...added,
+    { key: 'listeners', value: moved.map(formatListener).join(','), origin },
   ];
+}
+
+function requiresCertificate(entries: readonly ConfigEntry[], listener: string): boolean {
+  const keys = ['ssl.client.auth', `listener.name.${listener.toLowerCase()}.ssl.client.auth`];
+  return entries.some(({ key, value }) => keys.includes(key) && value.trim() === 'required');
+}
+
+function isPortOfVoter(entries: readonly ConfigEntry[], port: number): boolean {
+  const text = entries.findLast(({ key }) => key === 'controller.quorum.voters')?.value ?? '';
+  const voters = text.split(',');
+  return voters.length > 1 && voters.some((voter) => voter.trim().endsWith(`:${port}`));
 }
 
 /** Returns a listener's protocol according to `listener.security.protocol.map`. */

@@ -1,6 +1,5 @@
-import { parseBrokerConfig } from '@odradek/broker';
 import { describe, expect, it } from 'vitest';
-import { explainOpenListeners, openListenersIn } from './open-listeners.ts';
+import { openListenersIn } from './open-listeners.ts';
 
 const open = (config: Readonly<Record<string, string>>): readonly string[] =>
   openListenersIn(Object.entries(config).map(([key, value]) => ({ key, value, origin: 'test' })));
@@ -19,15 +18,11 @@ describe('listeners without authentication', () => {
       { listeners: 'OUT://:1,IN://:2', 'listener.security.protocol.map': 'OUT:SASL_SSL,IN:SSL' },
       ['IN://:2'],
     ],
+    [
+      { listeners: 'PLAINTEXT://:1', 'amqp.port': '2', 'zookeeper.port': '3' },
+      ['PLAINTEXT://:1', 'AMQP://:2', 'ZooKeeper://:3'],
+    ],
   ])('in %j are %j', (config, expected) => {
     expect(open(config)).toEqual(expected);
-  });
-
-  it('are explained in one line', () => {
-    const entries = [{ key: 'listeners', value: 'PLAINTEXT://:9092', origin: 'test' }];
-    const line = explainOpenListeners(parseBrokerConfig(entries));
-    expect(line).toMatch(/^NO AUTHENTICATION: anyone who can connect to PLAINTEXT:\/\/:9092 may/);
-    expect(line).not.toContain('\n');
-    expect(explainOpenListeners(parseBrokerConfig([]))).toBeUndefined();
   });
 });

@@ -1,23 +1,22 @@
 import { parseBrokerConfig } from '@odradek/broker';
 import { expect, it } from 'vitest';
-import {
-  acceptsTokensOfPages,
-  assertPeersCanConnect,
-  findPeerListener,
-  servesPeers,
-} from './peer-listener.ts';
+import { acceptsTokensOfPages, checkedPeerListener } from './peer-listener.ts';
 
 const parse = (settings: Readonly<Record<string, string>>) =>
   parseBrokerConfig(
     Object.entries(settings).map(([key, value]) => ({ key, value, origin: 'the test' })),
   );
 
-it('brokers are accepted without a certificate only where clients need no login, either', () => {
-  const parsed = parse({ listeners: 'PLAINTEXT://:9092,WS://:9094,SASL_WS://:9095' });
-  const peer = findPeerListener(parsed);
-  // For TCP listeners such as PLAINTEXT the result has no effect: brokers connect to each other over WebSocket.
-  const accepting = parsed.listeners.filter((it) => servesPeers(it, peer)).map(({ name }) => name);
-  expect(accepting).toEqual(['PLAINTEXT', 'WS']);
+it('a cluster does not guess which of two open listeners is the one for brokers', () => {
+  const settings = {
+    'node.id': '1',
+    listeners: 'PAGES://:9094,BROKERS://:9095',
+    'listener.security.protocol.map': 'PAGES:WS,BROKERS:WS',
+  };
+  const withPort = (port: number) =>
+    parse({ ...settings, 'controller.quorum.voters': `1@a:${port},2@b:${port},3@c:${port}` });
+  expect(checkedPeerListener(withPort(9095))?.name).toBe('BROKERS');
+  expect(() => checkedPeerListener(withPort(443))).toThrow('can accept brokers: name its port');
 });
 
 it('brokers in pages may use a token only on an encrypted listener with OAUTHBEARER', () => {
@@ -29,12 +28,10 @@ it('brokers in pages may use a token only on an encrypted listener with OAUTHBEA
 });
 
 it('a cluster whose brokers would have to log in does not start', () => {
-  const peer = findPeerListener(
-    parse({
-      'node.id': '1',
-      listeners: 'SASL_WS://:9095',
-      'controller.quorum.voters': '1@a:9095,2@b:9095,3@c:9095',
-    }),
-  );
-  expect(() => assertPeersCanConnect(peer)).toThrow('Use SASL_WSS, or add a WSS listener');
+  const parsed = parse({
+    'node.id': '1',
+    listeners: 'SASL_WS://:9095',
+    'controller.quorum.voters': '1@a:9095,2@b:9095,3@c:9095',
+  });
+  expect(() => checkedPeerListener(parsed)).toThrow('Use SASL_WSS, or add a WSS listener');
 });

@@ -4,46 +4,16 @@
 import {
   LISTENER_PROTOCOLS,
   formatListener,
-  peerListenerOf,
   type ListenerConfig,
   type ParsedBrokerConfig,
 } from '@odradek/broker';
+import { ENTRANCES, peerListenerCandidates } from '@odradek/broker/entrances';
 import type { Clock, Dial } from '@odradek/ports';
 import type { TlsMaterial } from '@odradek/transport/tls';
-import { PEER_PATH } from './listen-http.ts';
 import { BrokerConfigError } from './running-broker.ts';
-
-/** The listener to which other brokers connect. Undefined for a standalone broker. */
-export function findPeerListener({
-  config,
-  listeners,
-  voters,
-}: ParsedBrokerConfig): ListenerConfig | undefined {
-  const own = voters.find(({ id }) => id === config['node.id']);
-  const isMember =
-    !config['process.roles'].includes('broker') || voters.some((voter) => voter !== own);
-  if (!isMember) return undefined;
-  const webSockets = listeners.filter(
-    ({ protocol }) => LISTENER_PROTOCOLS[protocol].transport === 'websocket',
-  );
-  const isNamed = ({ port, advertised }: ListenerConfig): boolean =>
-    own !== undefined && (port === own.port || advertised?.port === own.port);
-  return webSockets.find(isNamed) ?? peerListenerOf(webSockets) ?? webSockets[0];
-}
 
 export const isEncrypted = (listener: ListenerConfig | undefined): listener is ListenerConfig =>
   listener !== undefined && LISTENER_PROTOCOLS[listener.protocol].isEncrypted;
-
-/**
- * Whether a listener accepts connections of other brokers. `peer` is the listener that brokers use. If `peer` is
- * encrypted, only `peer` accepts brokers. Otherwise brokers have no certificate and do not log in, so only listeners
- * without TLS and SASL accept them.
- */
-export function servesPeers(listener: ListenerConfig, peer: ListenerConfig | undefined): boolean {
-  if (isEncrypted(peer)) return listener.name === peer.name;
-  const { isEncrypted: usesTls, isSasl } = LISTENER_PROTOCOLS[listener.protocol];
-  return !usesTls && !isSasl;
-}
 
 /** Whether brokers in pages, which have no certificate, may connect to an encrypted listener with a token. */
 export function acceptsTokensOfPages(
@@ -54,12 +24,23 @@ export function acceptsTokensOfPages(
   return usesTls && isSasl && mechanisms.includes('OAUTHBEARER');
 }
 
-/** @throws BrokerConfigError if other brokers could not connect to the listener that the configuration gives them */
-export function assertPeersCanConnect(peer: ListenerConfig | undefined): void {
-  if (peer === undefined || isEncrypted(peer) || servesPeers(peer, peer)) return;
-  throw new BrokerConfigError(
-    `brokers cannot connect to each other over ${formatListener(peer)}: it requires a login. Use SASL_WSS, or add a WSS listener for brokers and name its port in controller.quorum.voters`,
-  );
+/**
+ * The listener to which other brokers connect. Undefined for a standalone broker.
+ *
+ * @throws BrokerConfigError if other brokers could not connect to it, or if a guess could open a listener for clients
+ */
+export function checkedPeerListener(parsed: ParsedBrokerConfig): ListenerConfig | undefined {
+  const candidates = peerListenerCandidates(parsed);
+  const [peer] = candidates;
+  if (peer?.protocol === 'SASL_WS')
+    throw new BrokerConfigError(
+      `brokers cannot connect to each other over ${formatListener(peer)}: it requires a login. Use SASL_WSS, or add a WSS listener for brokers and name its port in controller.quorum.voters`,
+    );
+  if (peer?.protocol === 'WS' && candidates.filter((it) => it.protocol === 'WS').length > 1)
+    throw new BrokerConfigError(
+      `only one of ${candidates.map(formatListener).join(', ')} can accept brokers: name its port in controller.quorum.voters, or call it WS (docs/upgrading.md)`,
+    );
+  return peer;
 }
 
 /**
@@ -69,7 +50,7 @@ export function assertPeersCanConnect(peer: ListenerConfig | undefined): void {
 export function createPeerDial(
   clock: Clock,
   material: (() => TlsMaterial) | undefined,
-  path = PEER_PATH,
+  path: string = ENTRANCES.peer.paths[0],
 ): Dial {
   let loaded: Promise<Dial> | undefined;
   const load = async (): Promise<Dial> => {

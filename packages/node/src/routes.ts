@@ -15,6 +15,8 @@ export interface BrokerRoutesOptions {
   readonly live: () => HealthReport;
   /** Whether the broker accepts requests. If not, a load balancer should not send any. */
   readonly ready: () => HealthReport;
+  /** Why the broker is not ready, as far as this client may know it. */
+  readonly problems?: (request: HttpRequest) => Promise<readonly string[]>;
   readonly metrics: () => readonly MetricFamily[];
 }
 
@@ -22,6 +24,7 @@ export interface BrokerRoutesOptions {
 export function createBrokerRoutes({
   live,
   ready,
+  problems,
   metrics,
 }: BrokerRoutesOptions): Readonly<Record<string, HttpHandler>> {
   const consoleHandlers = createConsoleHandlers(frontPage);
@@ -29,7 +32,11 @@ export function createBrokerRoutes({
     '/': consoleHandlers.page,
     [CONSOLE_PATH]: consoleHandlers.file,
     '/healthz': (request) => health(request, live()),
-    '/readyz': (request) => health(request, ready()),
+    '/readyz': async (request) => {
+      const shown = request.query.has('verbose') ? await problems?.(request) : undefined;
+      const { isHealthy, details } = ready();
+      return health(request, { isHealthy, details: { ...details, problems: shown } });
+    },
     '/metrics': () => ({
       status: 200,
       contentType: prometheusContentType,

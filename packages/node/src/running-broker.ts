@@ -3,7 +3,7 @@
  * `startBroker`.
  */
 import type { ConfigEntry } from '@odradek/broker';
-import type { Endpoint, Logger, Volume } from '@odradek/ports';
+import type { Dial, Endpoint, Logger, Volume } from '@odradek/ports';
 
 export type { ConfigEntry } from '@odradek/broker';
 
@@ -36,6 +36,10 @@ export interface RunningBroker {
     /** The address for ZooKeeper's clients. Undefined unless `zookeeper.port` is set. */
     readonly zookeeper?: Endpoint | undefined;
   };
+  /** Who reaches what without a login, for example "this machine reaches Kafka, /kafka, /metrics". */
+  readonly withoutLogin?: readonly string[];
+  /** Connects within this process to the first TCP listener, without a login and as `User:ANONYMOUS`. */
+  readonly dialInProcess?: Dial;
   /** The data folder, or "memory". */
   readonly dataLocation: string;
   readonly nodeId: number;

@@ -8,6 +8,8 @@ export type ServedBroker = Pick<
   Broker,
   | 'accept'
   | 'acceptPeer'
+  | 'access'
+  | 'authenticationOf'
   | 'clusterId'
   | 'isReady'
   | 'metrics'

@@ -3,7 +3,8 @@
  * WebSocket connections over HTTP.
  */
 import { getHeapStatistics } from 'node:v8';
-import { Broker, parseVoters, type BrokerConfig } from '@odradek/broker';
+import { ANONYMOUS, Broker, parseVoters, type BrokerConfig } from '@odradek/broker';
+import { entrancesOf } from '@odradek/broker/entrances';
 import type { BufferPool, Dial, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume } from '@odradek/storage/node';
@@ -15,6 +16,7 @@ import {
   openListener,
   readCertificates,
   warnAboutLocalhost,
+  withoutLoginIn,
   type OpenListener,
 } from './broker-listeners.ts';
 import {
@@ -24,14 +26,9 @@ import {
   createNodeRandom,
   readBootId,
 } from './host.ts';
+import { localConnection } from './local-connection.ts';
 import { startLinks } from './links/start-links.ts';
-import {
-  assertPeersCanConnect,
-  createPeerDial,
-  findPeerListener,
-  isEncrypted,
-  servesPeers,
-} from './peer-listener.ts';
+import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
 import {
@@ -50,12 +47,12 @@ import type { BrokerZooKeeper } from './zookeeper/broker-zookeeper.ts';
  * @throws TransportError when a port is in use
  */
 export const startBroker = async (options: StartBrokerOptions): Promise<RunningBroker> => {
-  const parsed = checkConfig(options);
+  const parsed = checkConfig(options, 'broker');
+  const entrances = entrancesOf(parsed, 'broker');
   const clock = createNodeClock();
   const random = createNodeRandom();
   const buffers = new ReadBuffers();
-  const peerListener = findPeerListener(parsed);
-  assertPeersCanConnect(peerListener);
+  const peerListener = checkedPeerListener(parsed);
   const certificates = await readCertificates(parsed, peerListener, clock, options.logger);
   const peerTls = isEncrypted(peerListener) ? certificates?.of(peerListener.name) : undefined;
   const volume = options.memory
@@ -83,7 +80,17 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       dialPeer: dialPeer(),
     });
     const { logger } = options;
-    const parts = { parsed, broker, clock, random, logger, certificates, peerListener, dialPeer };
+    const parts = {
+      parsed,
+      entrances,
+      broker,
+      clock,
+      random,
+      logger,
+      certificates,
+      peerListener,
+      dialPeer,
+    };
     if (parsed.config['amqp.port'] !== null)
       amqp = new (await import('./amqp/broker-amqp.ts')).BrokerAmqp(parts);
     if (parsed.config['zookeeper.port'] !== null)
@@ -101,7 +108,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
           logger: options.logger,
           buffers,
           certificates,
-          servesPeers: servesPeers(listener, peerListener),
+          entrances,
           amqp,
         }),
       );
@@ -125,7 +132,19 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     throw error;
   }
   warnAboutLocalhost(listeners, options.logger);
-  return running(broker, listeners, volume, certificates, { amqp, zookeeper });
+  return {
+    ...running(broker, listeners, volume, certificates, { amqp, zookeeper }),
+    withoutLogin: withoutLoginIn(parsed, 'broker'),
+    async dialInProcess() {
+      const [near, own] = localConnection('127.0.0.1');
+      broker.acceptAs(
+        ANONYMOUS,
+        own,
+        entrances.find(({ name }) => name === 'kafka')!.listener.name,
+      );
+      return near;
+    },
+  };
 };
 
 const MEMBER_WARNING =

@@ -96,7 +96,10 @@ export class Connections {
   }
 
   /** How a client of this listener is identified. */
-  authenticationOf(connection: Connection, listenerName: string): Authentication {
+  authenticationOf(
+    connection: Pick<Connection, 'peerCertificate'>,
+    listenerName: string,
+  ): Authentication {
     return {
       sasl: this.#saslListeners.get(listenerName),
       principal: this.#principalOf(connection, listenerName),
@@ -193,7 +196,10 @@ export class Connections {
   /**
    * Returns undefined if the client must not be served. With SASL the client is ANONYMOUS until it has authenticated.
    */
-  #principalOf({ peerCertificate }: Connection, listenerName: string): Principal | undefined {
+  #principalOf(
+    { peerCertificate }: Pick<Connection, 'peerCertificate'>,
+    listenerName: string,
+  ): Principal | undefined {
     if (peerCertificate === undefined || this.#saslListeners.get(listenerName) !== undefined)
       return ANONYMOUS;
     const config = this.#broker.settings.ofListener(listenerName);

@@ -16,7 +16,7 @@ import {
 import { nodeId, type NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, waitFor, type ActorRefFrom } from 'xstate';
 import type { ConfigEntry } from '../config/index.ts';
-import { Connections } from '../connection/connections.ts';
+import { Connections, type Authentication } from '../connection/connections.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { FollowedPartitions } from '../fetch/followed-partitions.ts';
 import { CLOSE_CONNECTION, type RequestContext } from '../handlers/handler.ts';
@@ -158,6 +158,17 @@ export class Gateway {
     else if (state.hasTag('isConnecting') && this.#early.length < this.#connectionsMax)
       this.#early.push({ connection, listenerName });
     else connection.destroy();
+  }
+
+  authenticationOf(
+    connection: Pick<Connection, 'peerCertificate'>,
+    listenerName: string,
+  ): Authentication {
+    return this.#connections.authenticationOf(connection, listenerName);
+  }
+
+  get access(): ConnectionServices['access'] {
+    return this.#services.access;
   }
 
   /** Brokers cannot join a gateway. */

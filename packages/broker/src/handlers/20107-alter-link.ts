@@ -13,7 +13,7 @@ import {
 import { refuse, type Decision } from '../controller/outcome.ts';
 import type { LinkNode } from '../metadata/nodes.ts';
 import type { LinkService } from '../service-interfaces.ts';
-import { canonicalHost, isHost } from '../security/host.ts';
+import { isHost } from '../security/host.ts';
 import { handler } from './handler.ts';
 
 const NAME = /^[a-zA-Z0-9._-]{1,100}$/;
@@ -32,11 +32,8 @@ export const alterLink = handler({
   versions: [0, 0],
   notes:
     'Creates, promotes or deletes a link. Promoting ends the copying and makes the copied topics writable. Links need a standalone broker in Node: brokers of a cluster and brokers in a browser cannot run them yet.',
-  async handle({ links, access }, request, { clientHost }) {
-    // A link makes the broker connect to other machines, so it needs a client that may do that.
-    const isTrusted =
-      access.concerns({ key: alterLinkRequest.info.key! }) || isLoopback(clientHost);
-    const done = !isTrusted
+  async handle({ links, access }, request, context) {
+    const done = !access.mayReachOut(context)
       ? REMOTE
       : links.manager === undefined
         ? NO_LINKS
@@ -111,8 +108,5 @@ const NO_LINKS = invalid(
 
 const REMOTE = refuse(
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  'without access rules, links can only be changed from the machine of the broker: set authorizer.class.name, or run the command there',
+  'links can only be changed from the machine of the broker, or by a super user: set authorizer.class.name, or run the command there',
 );
-
-const isLoopback = (clientHost: string): boolean =>
-  /^(127\.\d+\.\d+\.\d+|::1|localhost)$/.test(canonicalHost(clientHost));

@@ -29,5 +29,13 @@ const IPV6 = /^[\da-f.]{0,4}(:[\da-f.]{0,15}){2,8}(%[\w.-]{1,32})?$/i;
 export const isHost = (text: string): boolean =>
   NAME.test(text) || IPV6.test(text.replace(/^\[(.*)\]$/, '$1'));
 
+export const isLoopbackHost = (host: string): boolean =>
+  /^(127\.\d+\.\d+\.\d+|0:0:0:0:0:0:0:1|localhost)$/i.test(canonicalHost(host));
+
+/** Clients in the broker's own page or process have a name in place of an address. */
+export const isOtherMachine = (clientHost: string): boolean =>
+  /^[\d.]+$|^[\da-f]+(:[\da-f]+){7}$/.test(canonicalHost(clientHost)) &&
+  !isLoopbackHost(clientHost);
+
 const groupsOf = (text: string): readonly string[] =>
   text === '' ? [] : text.split(':').map((it) => it.toLowerCase().replace(/^0+(?=.)/, ''));

@@ -1,16 +1,17 @@
 /** Starts the AMQP gateway: an AMQP server in front of a separate Kafka cluster. The gateway itself stores nothing. */
 import { AmqpServer, type LoginStep, type Logins, type User } from '@odradek/amqp';
 import { ANONYMOUS, LISTENER_PROTOCOLS, configOfListener, plainLoginIn } from '@odradek/broker';
+import { entrancesOf } from '@odradek/broker/entrances';
 import type { Cluster } from '@odradek/client';
 import type { Connection, Endpoint, Listener } from '@odradek/ports';
 import { checkConfig, readCertificates } from '../broker-listeners.ts';
+import { listenPort } from '../entrances/listen-port.ts';
 import { createNodeClock, createNodeRandom } from '../host.ts';
 import {
   BrokerConfigError,
   type RunningBroker,
   type StartBrokerOptions,
 } from '../running-broker.ts';
-import { listenAmqp } from './listen-amqp.ts';
 import { delayingFailures, hostOf, openLogins } from './logins.ts';
 
 export interface AmqpGatewayOptions extends Pick<StartBrokerOptions, 'entries' | 'logger'> {
@@ -31,7 +32,7 @@ export interface RunningAmqpGateway extends Pick<RunningBroker, 'stop' | 'stoppe
  */
 export async function startAmqpGateway(options: AmqpGatewayOptions): Promise<RunningAmqpGateway> {
   const { logger, connect } = options;
-  const parsed = checkConfig(options);
+  const parsed = checkConfig(options, 'amqpGateway');
   const { config } = parsed;
   if (parsed.listeners.some(({ protocol }) => LISTENER_PROTOCOLS[protocol].transport !== 'tcp'))
     throw new BrokerConfigError(
@@ -70,19 +71,17 @@ export async function startAmqpGateway(options: AmqpGatewayOptions): Promise<Run
   // All clients without a login share one Kafka client, because the cluster cannot tell them apart.
   const open = openLogins({ name: ANONYMOUS.name, host: '' });
   try {
-    for (const { name, host, port, protocol } of parsed.listeners)
+    for (const entrance of entrancesOf(parsed, 'amqpGateway'))
       listeners.push(
-        await listenAmqp({
-          host,
-          port,
-          tls: certificates?.of(name),
+        await listenPort(entrance, {
+          certificates,
           maxConnections: config['max.connections'],
           portOption: '--port',
           logger,
           onConnection: (connection) =>
             server.accept(
               connection,
-              LISTENER_PROTOCOLS[protocol].isSasl ? forwarded(connection) : open,
+              LISTENER_PROTOCOLS[entrance.listener.protocol].isSasl ? forwarded(connection) : open,
             ),
         }),
       );

@@ -2,17 +2,21 @@
 import { AmqpServer } from '@odradek/amqp';
 import { LISTENER_PROTOCOLS } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { Entrance } from '@odradek/broker/entrances';
 import type { Clock, Connection, Dial, Endpoint, Listener, Logger, Random } from '@odradek/ports';
 import type { OpenListener } from '../broker-listeners.ts';
-import type { AmqpAcceptor } from '../listen-http.ts';
+import { listenPort } from '../entrances/listen-port.ts';
+import type { AmqpAcceptor } from '../entrances/web-listener.ts';
+import type { HttpHandler } from '../http.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import type { ListenerCertificates } from '../tls/listener-certificates.ts';
-import { acceptPeerClient, createBrokerBackend } from './broker-backend.ts';
-import { listenAmqp } from './listen-amqp.ts';
+import { createBrokerBackend } from './broker-backend.ts';
 import { hostOf, openLogins, saslLogins } from './logins.ts';
+import { PeerClients } from './peer-clients.ts';
 
 export interface BrokerAmqpOptions {
   readonly parsed: ParsedBrokerConfig;
+  readonly entrances: readonly Entrance[];
   readonly broker: Broker;
   readonly clock: Clock;
   readonly random: Random;
@@ -25,15 +29,16 @@ export interface BrokerAmqpOptions {
 
 export class BrokerAmqp implements AmqpAcceptor {
   readonly #options: BrokerAmqpOptions;
-  /** The Kafka listener whose host and security the AMQP port has. */
-  readonly #model: ListenerConfig;
+  readonly #entrance: Entrance;
+  readonly #peerClients: PeerClients;
   #server: AmqpServer | undefined;
   #listener: Listener | undefined;
 
   /** @throws BrokerConfigError if the configuration does not allow an AMQP server */
   constructor(options: BrokerAmqpOptions) {
     this.#options = { ...options, logger: options.logger.child({ protocol: 'amqp' }) };
-    this.#model = modelListenerOf(options.parsed);
+    this.#entrance = entranceOf(options);
+    this.#peerClients = new PeerClients(this.#options);
   }
 
   get address(): Endpoint | undefined {
@@ -43,20 +48,22 @@ export class BrokerAmqp implements AmqpAcceptor {
   /** Call this when the broker runs. */
   async open(listeners: readonly OpenListener[]): Promise<void> {
     const { parsed, broker, certificates, peerListener } = this.#options;
-    const { name, host } = this.#model;
+    const { name } = this.#entrance.listener;
     const inner = listeners.find(({ config }) => config.name === (peerListener?.name ?? name))!;
-    this.#listener = await listenAmqp({
-      ...this.#options,
-      host,
-      port: parsed.config['amqp.port']!,
-      tls: certificates?.of(name),
+    this.#listener = await listenPort(this.#entrance, {
+      certificates,
+      logger: this.#options.logger,
       maxConnections: parsed.config['max.connections'],
       portOption: '--set amqp.port=',
       onConnection: (connection) => this.accept(connection, name),
     });
     this.#server = new AmqpServer({
       ...this.#options,
-      backend: createBrokerBackend({ ...this.#options, listener: inner.advertised }),
+      backend: createBrokerBackend({
+        broker,
+        peerClients: this.#peerClients,
+        listener: inner.advertised,
+      }),
       mayCreate: () => broker.settings.broker['auto.create.topics.enable'],
     });
   }
@@ -80,11 +87,10 @@ export class BrokerAmqp implements AmqpAcceptor {
   }
 
   acceptPeerClient(connection: Connection, url: string, listenerName: string): void {
-    const { broker } = this.#options;
-    // A standalone broker has no other brokers whose word it could take.
-    if (broker.isMember) acceptPeerClient(broker, connection, url, listenerName);
-    else connection.destroy();
+    void this.#peerClients.accept(connection, url, listenerName);
   }
+
+  readonly redeemTicket: HttpHandler = (request) => this.#peerClients.redeem(request);
 
   async close(): Promise<void> {
     await this.#listener?.close();
@@ -92,12 +98,12 @@ export class BrokerAmqp implements AmqpAcceptor {
   }
 }
 
-function modelListenerOf({ config, listeners }: ParsedBrokerConfig): ListenerConfig {
+function entranceOf({ parsed: { config, listeners }, entrances }: BrokerAmqpOptions): Entrance {
   if (!config['process.roles'].includes('broker'))
     throw new BrokerConfigError('amqp.port needs a node with the role broker: see process.roles');
   const wanted = config['amqp.listener.name']?.toUpperCase();
   const tcp = listeners.filter(({ protocol }) => LISTENER_PROTOCOLS[protocol].transport === 'tcp');
-  const found = tcp.find(({ name }) => wanted === undefined || name === wanted);
+  const found = entrances.find(({ name }) => name === 'amqp');
   if (found !== undefined) return found;
   throw new BrokerConfigError(
     tcp.length === 0

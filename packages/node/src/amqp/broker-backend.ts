@@ -4,56 +4,46 @@
  */
 import type { Backend, Rights, User } from '@odradek/amqp';
 import {
-  AMQP_SERVER,
   Operation,
   ResourceType,
   type AccessService,
   type AdvertisedListener,
   type Broker,
-  type Principal,
 } from '@odradek/broker';
 import { Cluster } from '@odradek/client';
-import type { Connection, Dial } from '@odradek/ports';
+import type { Dial } from '@odradek/ports';
 import { createClientHost } from '../client-host.ts';
-import { PEER_CLIENT_PATH } from '../listen-http.ts';
-import { localConnection } from './local-connection.ts';
+import { localConnection } from '../local-connection.ts';
+import { SERVER_HOST, principalOf, type PeerClients } from './peer-clients.ts';
 
 export interface BrokerBackendOptions {
   readonly broker: Broker;
   /** In a cluster, the listener for brokers. Metadata then contains the addresses at which brokers reach each other. */
   readonly listener: AdvertisedListener;
-  /** Returns a function that connects to this path of another broker. */
-  readonly dialPeer: (path: string) => Dial;
+  readonly peerClients: PeerClients;
 }
 
-const SERVER_HOST = '127.0.0.1';
-
-const principalOf = (name: string | null): Principal =>
-  name === null ? AMQP_SERVER : { type: 'User', name };
-
-export function createBrokerBackend({ broker, listener, dialPeer }: BrokerBackendOptions): Backend {
+export function createBrokerBackend({
+  broker,
+  listener,
+  peerClients,
+}: BrokerBackendOptions): Backend {
   const host = createClientHost();
   const connect = (user: User | undefined): Cluster => {
-    const clientHost = user?.host ?? SERVER_HOST;
-    // The AMQP server does not have the user's password or keys, so it passes on only the name. The remote broker
-    // trusts the name after checking that the connection comes from a broker of the cluster (listen-http.ts). With
-    // TLS, that check requires a broker's certificate.
-    const query = new URLSearchParams({ host: clientHost, ...(user && { user: user.name }) });
-    const remote = dialPeer(`${PEER_CLIENT_PATH}?${query}`);
+    const client = { user: user?.name ?? null, host: user?.host ?? SERVER_HOST };
     const dial: Dial = async (endpoint, signal) => {
       const isOwn = endpoint.host === listener.host && endpoint.port === listener.port;
-      if (broker.isMember && !isOwn) return remote(endpoint, signal);
-      const [client, own] = localConnection(clientHost);
-      broker.acceptAs(principalOf(user?.name ?? null), own, listener.name);
-      return client;
+      if (broker.isMember && !isOwn) return peerClients.dialAs(client)(endpoint, signal);
+      const [near, own] = localConnection(client.host);
+      broker.acceptAs(principalOf(client), own, listener.name);
+      return near;
     };
     return new Cluster({ ...host, dial }, { bootstrap: [listener], clientId: 'odradek-amqp' });
   };
-  const { access } = broker.attach((services) => ({ access: services.access, stop() {} }));
   return {
     connectAs: connect,
     connectAsServer: () => connect(undefined),
-    rights: rightsIn(access),
+    rights: rightsIn(broker.access!),
   };
 }
 
@@ -62,21 +52,12 @@ const rightsIn = (access: AccessService): Rights => ({
     return access.version;
   },
   mayRead: (user, kind, name) =>
-    access.mayDo({ principal: principalOf(user.name), clientHost: user.host }, Operation.READ, {
-      type: kind === 'topic' ? ResourceType.TOPIC : ResourceType.GROUP,
-      name,
-    }),
+    access.mayDo(
+      { principal: principalOf({ user: user.name }), clientHost: user.host },
+      Operation.READ,
+      {
+        type: kind === 'topic' ? ResourceType.TOPIC : ResourceType.GROUP,
+        name,
+      },
+    ),
 });
-
-/** Accepts a connection from the AMQP server of another broker. The caller has checked that it comes from a broker. */
-export function acceptPeerClient(
-  broker: Broker,
-  connection: Connection,
-  url: string,
-  listenerName: string,
-): void {
-  const query = new URLSearchParams(url.slice(url.indexOf('?')));
-  // ACLs and quotas must see the machine of the user, and not the other broker.
-  Object.assign(connection, { remoteAddress: `${query.get('host') ?? SERVER_HOST}:0` });
-  broker.acceptAs(principalOf(query.get('user')), connection, listenerName);
-}

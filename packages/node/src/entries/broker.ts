@@ -1,4 +1,5 @@
 /** The module `odradek/broker` for Node, Bun and Deno. It starts a broker within the process of the application. */
+import { LISTENER_PROTOCOLS, parseBrokerConfig, type ConfigEntry } from '@odradek/broker';
 import type { Bus, ConnectOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
 import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
@@ -95,11 +96,15 @@ export const startBroker = async ({
     origin,
   }));
   if (dataDir !== undefined) entries.push({ key: 'log.dirs', value: dataDir, origin });
-  const running = await startConfigured({
-    entries: applyListenerFlags(entries, { host, port, httpPort: httpPort ?? false }),
-    memory: dataDir === undefined,
-    logger,
-  });
+  const all = applyListenerFlags(entries, { host, port, httpPort: httpPort ?? false });
+  const running = await startConfigured({ entries: all, memory: dataDir === undefined, logger });
+  // If `config` has only secured WebSocket listeners, the added port is secured too. The program itself needs no login.
+  const isPortSecured =
+    'listeners' in config && !tcpProtocolIn(entries) && tcpProtocolIn(all) !== 'PLAINTEXT';
+  const hostFor = (options: Partial<ConnectOptions> | undefined): ConnectOptions['host'] =>
+    isPortSecured && options?.sasl === undefined
+      ? { ...createClientHost(), dial: running.dialInProcess! }
+      : createClientHost();
   const { kafka, http, websocket, amqp, zookeeper } = running.addresses;
   const brokers = addressOf(kafka!);
   return {
@@ -107,12 +112,17 @@ export const startBroker = async ({
     url: http && `${websocket?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
     ...(amqp && { amqp: addressOf(amqp) }),
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
-    connect: (options) => connect({ host: createClientHost(), brokers, ...options }),
+    connect: (options) => connect({ host: hostFor(options), brokers, ...options }),
     stop: running.stop,
     stopped: running.stopped,
     [Symbol.asyncDispose]: running.stop,
   };
 };
+
+const tcpProtocolIn = (entries: readonly ConfigEntry[]): string | undefined =>
+  parseBrokerConfig(entries).listeners.find(
+    ({ protocol }) => LISTENER_PROTOCOLS[protocol].transport === 'tcp',
+  )?.protocol;
 
 /** Returns an address that this machine can reach. */
 const addressOf = ({ host, port }: Endpoint): string => {

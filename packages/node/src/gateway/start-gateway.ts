@@ -2,6 +2,7 @@
  * A gateway accepts client connections and forwards their requests to a Kafka cluster. This module starts a gateway in
  * Node, opens its network listeners, and closes them once the gateway has stopped.
  */
+import { entrancesOf } from '@odradek/broker/entrances';
 import { Gateway, type ClientLogin } from '@odradek/broker/gateway';
 import type { SaslOptions } from '@odradek/client';
 import type { Cluster } from '@odradek/client/cluster';
@@ -11,6 +12,7 @@ import {
   openListener,
   readCertificates,
   warnAboutLocalhost,
+  withoutLoginIn,
   type OpenListener,
 } from '../broker-listeners.ts';
 import { createNodeClock, createNodeCryptography, createNodeRandom } from '../host.ts';
@@ -26,7 +28,10 @@ export interface StartGatewayOptions extends Pick<StartBrokerOptions, 'entries' 
   readonly acls?: string | undefined;
 }
 
-export interface RunningGateway extends Pick<RunningBroker, 'addresses' | 'stop' | 'stopped'> {
+export interface RunningGateway extends Pick<
+  RunningBroker,
+  'addresses' | 'withoutLogin' | 'stop' | 'stopped'
+> {
   readonly gateway: Gateway;
 }
 
@@ -38,7 +43,7 @@ export interface RunningGateway extends Pick<RunningBroker, 'addresses' | 'stop'
  */
 export async function startGateway(options: StartGatewayOptions): Promise<RunningGateway> {
   const { entries, logger, connect, acls } = options;
-  const parsed = checkConfig(options);
+  const parsed = checkConfig(options, 'gateway');
   const clock = createNodeClock();
   const certificates = await readCertificates(parsed, undefined, clock, logger);
   const gateway = new Gateway({
@@ -68,7 +73,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
           logger,
           buffers,
           certificates,
-          servesPeers: false,
+          entrances: entrancesOf(parsed, 'gateway'),
         }),
       );
   } catch (error) {
@@ -83,6 +88,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
   return {
     gateway,
     addresses: addressesOf(listeners),
+    withoutLogin: withoutLoginIn(parsed, 'gateway'),
     stop: async () => {
       await gateway.stop();
       await stopped;

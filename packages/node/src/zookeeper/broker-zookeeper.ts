@@ -5,15 +5,17 @@
 import { createHash } from 'node:crypto';
 import { canonicalHost, Operation, ResourceType } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { Entrance } from '@odradek/broker/entrances';
 import type { Connection, Endpoint, Listener, Logger } from '@odradek/ports';
-import { listenTcp } from '@odradek/transport/tcp';
 import { ZooKeeperServer, type MemberAddresses, type ZooKeeperSettings } from '@odradek/zookeeper';
 import type { OpenListener } from '../broker-listeners.ts';
+import { listenPort } from '../entrances/listen-port.ts';
 import type { ListenerCertificates } from '../tls/listener-certificates.ts';
-import { modelListenerOf, settingsOf } from './settings.ts';
+import { entranceOf, settingsOf } from './settings.ts';
 
 export interface BrokerZooKeeperOptions {
   readonly parsed: ParsedBrokerConfig;
+  readonly entrances: readonly Entrance[];
   readonly broker: Broker;
   readonly logger: Logger;
   readonly certificates: ListenerCertificates | undefined;
@@ -24,8 +26,7 @@ export interface BrokerZooKeeperOptions {
 export class BrokerZooKeeper {
   readonly #options: BrokerZooKeeperOptions;
   readonly #logger: Logger;
-  /** The listener whose host and TLS settings the ZooKeeper port has. */
-  readonly #model: ListenerConfig;
+  readonly #entrance: Entrance;
   readonly #settings: ZooKeeperSettings;
   #server: ZooKeeperServer | undefined;
   #listener: Listener | undefined;
@@ -34,7 +35,7 @@ export class BrokerZooKeeper {
   constructor(options: BrokerZooKeeperOptions) {
     this.#options = options;
     this.#logger = options.logger.child({ protocol: 'zookeeper' });
-    this.#model = modelListenerOf(options.parsed);
+    this.#entrance = entranceOf(options.parsed, options.entrances);
     this.#settings = settingsOf(options.parsed.config);
   }
 
@@ -48,18 +49,13 @@ export class BrokerZooKeeper {
    */
   async open(listeners: readonly OpenListener[]): Promise<{ readonly serving: Promise<void> }> {
     const { parsed, certificates, peerListener } = this.#options;
-    const logger = this.#logger;
-    const { name, host } = this.#model;
-    this.#listener = await listenTcp({
-      host: host || '0.0.0.0',
-      port: parsed.config['zookeeper.port']!,
-      tls: certificates?.of(name),
+    const { name } = this.#entrance.listener;
+    this.#listener = await listenPort(this.#entrance, {
+      certificates,
+      logger: this.#logger,
       maxConnections: parsed.config['max.connections'],
       portOption: '--set zookeeper.port=',
       onConnection: (connection) => this.#accept(connection),
-      onError: (error) => logger.error('a connection could not be accepted', { error }),
-      onRejected: (remoteAddress, reason) =>
-        logger.warn(`connection refused: ${reason}`, { remoteAddress }),
     });
     const advertised = (wanted: string): Endpoint =>
       listeners.find((it) => it.config.name === wanted)!.advertised;
@@ -111,7 +107,7 @@ export class BrokerZooKeeper {
   #accept(connection: Connection): void {
     const { broker } = this.#options;
     const { remoteAddress } = connection;
-    const principal = broker.authenticationOf(connection, this.#model.name)?.principal;
+    const principal = broker.authenticationOf(connection, this.#entrance.listener.name)?.principal;
     if (this.#server !== undefined && principal !== undefined) {
       const host = canonicalHost(remoteAddress.replace(/:\d+$/, ''));
       return this.#server.accept(connection, { user: principal.name, host });

@@ -2,7 +2,8 @@
  * A broker can serve ZooKeeper clients. This module reads the settings of that service from the broker's configuration.
  */
 import { LISTENER_PROTOCOLS } from '@odradek/broker';
-import type { BrokerConfig, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { BrokerConfig, ParsedBrokerConfig } from '@odradek/broker';
+import type { Entrance } from '@odradek/broker/entrances';
 import type { ZooKeeperSettings } from '@odradek/zookeeper';
 import { BrokerConfigError } from '../running-broker.ts';
 
@@ -34,20 +35,20 @@ export function settingsOf(config: BrokerConfig): ZooKeeperSettings {
   return settings;
 }
 
-/**
- * Returns the listener whose host and TLS settings apply. A listener with SASL is refused, because the ZooKeeper port
- * would let in clients that have not logged in.
- */
-export function modelListenerOf({ config, listeners }: ParsedBrokerConfig): ListenerConfig {
+/** A listener with SASL is refused, because the ZooKeeper port would let in clients that have not logged in. */
+export function entranceOf(
+  { config, listeners }: ParsedBrokerConfig,
+  entrances: readonly Entrance[],
+): Entrance {
   const wanted = config['zookeeper.listener.name']?.toUpperCase();
-  const found = listeners.find(({ name }) => wanted === undefined || name === wanted);
+  const found = entrances.find(({ name }) => name === 'zookeeper');
   if (found === undefined)
     throw new BrokerConfigError(
       `zookeeper.listener.name=${wanted} is not a listener: use one of ${listeners.map((it) => it.name).join(', ')}`,
     );
-  if (LISTENER_PROTOCOLS[found.protocol].isSasl)
+  if (LISTENER_PROTOCOLS[found.listener.protocol].isSasl)
     throw new BrokerConfigError(
-      `zookeeper.port does not support SASL, which the listener ${found.name} requires: name another listener in zookeeper.listener.name`,
+      `zookeeper.port does not support SASL, which the listener ${found.listener.name} requires: name another listener in zookeeper.listener.name`,
     );
   return found;
 }

@@ -8,7 +8,12 @@ import type { Clock, Connection, PeerCertificate } from '@odradek/ports';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { formatAddress } from '../address.ts';
 import { createHeartbeat } from './heartbeat.ts';
-import { createHostCheck, createOriginCheck, type CheckResult } from './request-check.ts';
+import {
+  createHostCheck,
+  createOriginCheck,
+  isLoopback,
+  type CheckResult,
+} from './request-check.ts';
 import { WebSocketServerConnection } from './server-connection.ts';
 import { loadWebSocketServer } from './ws-server.ts';
 
@@ -22,8 +27,8 @@ export interface WebSocketAcceptorOptions {
   /** Whether pages of the server's own origin must be in `allowedOrigins`, too. */
   readonly isOriginListed?: boolean;
   /**
-   * The address that the HTTP server is bound to. If it is a loopback address, the Host header is checked (see
-   * createHostCheck).
+   * The address that the HTTP server is bound to. On a loopback address, the Host header of every request is checked (see
+   * createHostCheck). Elsewhere it is checked for pages that are let in only because they have the server's own origin.
    */
   readonly boundHost: string;
   readonly allowedHosts?: readonly string[];
@@ -177,13 +182,17 @@ function createRequestCheck({
 }: WebSocketAcceptorOptions): (request: IncomingMessage) => Rejection | undefined {
   const checkOrigin = createOriginCheck(allowedOrigins, { mustBeListed: isOriginListed });
   const checkHost = createHostCheck(boundHost, allowedHosts);
-  return ({ headers, url = '' }) => {
+  const checkListed = createOriginCheck(allowedOrigins, { mustBeListed: true });
+  const isLocal = isLoopback(boundHost);
+  return ({ headers: { host, origin }, url = '' }) => {
     if (url.split('?', 1)[0] !== path)
       return {
         status: '404 Not Found',
         reason: `there is no WebSocket at this path; Kafka's protocol is at ${path}`,
       };
-    const failed = [checkHost(headers.host), checkOrigin(headers.origin, headers.host)].find(
+    const results = [checkOrigin(origin, host)];
+    if (isLocal || !checkListed(origin, host).allowed) results.unshift(checkHost(host));
+    const failed = results.find(
       (result): result is CheckResult & { allowed: false } => !result.allowed,
     );
     return failed && { status: '403 Forbidden', reason: failed.reason };

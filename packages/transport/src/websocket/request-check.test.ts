@@ -94,7 +94,7 @@ describe('the check of the Origin', () => {
   );
 });
 
-describe('the check of the Host of a listener on loopback', () => {
+describe('the check of the Host', () => {
   const check = createHostCheck('127.0.0.1', ['Broker.test']);
 
   it.each([
@@ -122,9 +122,19 @@ describe('the check of the Host of a listener on loopback', () => {
     expect(check(host)).toMatchObject({ allowed: false });
   });
 
-  it('allows every name if the listener is bound to another address', () => {
+  it('rejects a foreign name also if the listener is bound to another address', () => {
     for (const bound of ['0.0.0.0', '::', '10.0.0.5', 'broker.example.com'])
-      expect(createHostCheck(bound)('whatever.example.com')).toEqual({ allowed: true });
+      expect(createHostCheck(bound)('whatever.example.com')).toMatchObject({ allowed: false });
+    expect(createHostCheck('broker.example.com')('broker.example.com:1')).toEqual({
+      allowed: true,
+    });
+  });
+
+  it('allows the names below a listed suffix, and all names with *', () => {
+    const below = createHostCheck('::', ['.svc.test']);
+    expect(below('a.b.svc.test:1')).toEqual({ allowed: true });
+    expect(below('evilsvc.test')).toMatchObject({ allowed: false });
+    expect(createHostCheck('::', ['*'])('evil.example.com')).toEqual({ allowed: true });
   });
 
   it.each(['127.0.0.1', '127.9.9.9', '::1', '[::1]', 'localhost'])(

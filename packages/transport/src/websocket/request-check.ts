@@ -53,23 +53,25 @@ export type HostCheck = (host: string | undefined) => CheckResult;
  * Checks the Host header. An attacker can let the name of a foreign page point to this machine (DNS rebinding). For the
  * browser, the page and this server then have the same origin. But the Host header still contains the foreign name.
  *
- * If the listener is bound to a loopback address, the Host must be an IP address, localhost or one of `allowedHosts`.
- * An IP address is safe, because DNS rebinding needs a name. Other listeners allow every Host, because a machine does
- * not know all its names.
+ * So the Host must be an IP address, localhost, `boundHost` or one of `allowedHosts`. An IP address is safe, because DNS
+ * rebinding needs a name. In `allowedHosts`, '.example.org' stands for all names below this one, and '*' for all names.
  */
 export function createHostCheck(
   boundHost: string,
   allowedHosts: readonly string[] = [],
 ): HostCheck {
-  if (!isLoopback(boundHost)) return () => allowed;
-  const names = new Set(allowedHosts.map((name) => name.toLowerCase()));
+  if (allowedHosts.includes('*')) return () => allowed;
+  const names = ['localhost', '.localhost', boundHost, ...allowedHosts].map((name) =>
+    name.toLowerCase(),
+  );
+  const isListed = (name: string): boolean =>
+    names.some((listed) => (listed.startsWith('.') ? name.endsWith(listed) : name === listed));
   return (host) => {
     const name = host === undefined ? undefined : hostName(host);
     if (name === undefined) return refused(`the Host ${quote(host ?? '')} is not valid`);
-    if (isAddress(name) || name === 'localhost' || name.endsWith('.localhost') || names.has(name))
-      return allowed;
+    if (isAddress(name) || isListed(name)) return allowed;
     return refused(
-      `the Host ${quote(host ?? '')} is not localhost, an IP address or an advertised name`,
+      `the Host ${quote(host ?? '')} is not localhost, an IP address or an advertised name: add it to odradek.http.allowed.hosts`,
     );
   };
 }

@@ -195,7 +195,7 @@ describe('a WebSocket acceptor', () => {
       'a page that uses DNS rebinding',
       { headers: { origin: 'http://evil.example.com', host: 'evil.example.com' } },
       403,
-      'the Host "evil.example.com" is not localhost, an IP address or an advertised name',
+      'the Host "evil.example.com" is not localhost, an IP address or an advertised name: add it to odradek.http.allowed.hosts',
     ],
     [
       'a request for another path',

@@ -3,12 +3,15 @@
  * Durable Object. The broker cannot listen on a port there, so the application passes WebSocket requests to it. The
  * broker keeps its data in memory, unless it is given the storage of a Durable Object.
  */
-import { Broker, parseBrokerConfig } from '@odradek/broker';
+import { ANONYMOUS, Broker, parseBrokerConfig } from '@odradek/broker';
+import { unhonouredInDurableObject } from '@odradek/broker/entrances';
 import { connect, type Bus, type ClientHost, type ConnectOptions } from '@odradek/client';
 import { silentLogger, type Connection, type Logger } from '@odradek/ports';
+import { createWebCryptography } from '@odradek/ports/cryptography';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import type { DurableObjectStorageLike } from '@odradek/storage/durable-object';
 import { createMemoryVolume } from '@odradek/storage/memory';
+import { createOriginCheck } from '@odradek/transport/request-check';
 import {
   slowLinkMessageBytes,
   connectionOf,
@@ -27,7 +30,10 @@ export interface BrokerOptions {
   readonly storage?: DurableObjectStorageLike;
   /** The address that clients receive in the metadata, for example "events.example.org:443". */
   readonly address?: string;
-  /** Configuration with Kafka's keys, for example `{ 'num.partitions': 3 }`. */
+  /**
+   * Configuration with Kafka's keys, for example `{ 'num.partitions': 3 }`. With `listeners: 'SASL_WS://:443'` clients
+   * must log in. The origins of pages are checked if `odradek.websocket.allowed.origins` is set.
+   */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** Without it nothing is logged. */
   readonly logger?: Logger;
@@ -39,13 +45,15 @@ export interface EmbeddedBroker {
    * Answers a request that opens a WebSocket for Kafka's protocol. The application decides which requests it passes on.
    */
   accept(request: Request): Response;
-  /** Connects a client to this broker. */
+  /** Connects a client to this broker. It needs no login, and then has the rights of `User:ANONYMOUS`. */
   connect(options?: Partial<ConnectOptions>): Promise<Bus>;
   /** Stops the broker: pending requests are answered, and the logs are flushed. */
   stop(): Promise<void>;
 }
 
 const LISTENER = 'WS';
+const ORIGINS = 'odradek.websocket.allowed.origins';
+const FORBIDDEN = 403;
 const UPGRADE_REQUIRED = 426;
 const SWITCHING_PROTOCOLS = 101;
 /** A Durable Object has few consumer groups, and their members do not all start at the same time. */
@@ -58,7 +66,7 @@ const DEFAULTS = {
 /**
  * Starts a broker in a Durable Object or a worker. Resolves when it accepts requests.
  *
- * @throws RangeError when `config` is invalid
+ * @throws RangeError when `config` is invalid, or has a setting about security that cannot apply here
  *
  * @example
  * ```js
@@ -80,8 +88,21 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     value: String(value),
     origin: 'startBroker',
   }));
-  const errors = parseBrokerConfig(entries).problems.filter(({ severity }) => severity === 'error');
-  if (errors.length > 0) throw new RangeError(errors.map(({ message }) => message).join('\n'));
+  const parsed = parseBrokerConfig(entries);
+  const errors = [
+    ...unhonouredInDurableObject(parsed),
+    ...parsed.problems.flatMap(({ severity, message }) => (severity === 'error' ? message : [])),
+  ];
+  if (errors.length > 0) throw new RangeError(errors.join('\n'));
+  const withLogin = parsed.listeners.find(({ protocol }) => protocol === 'SASL_WS');
+  const listener = withLogin?.name ?? LISTENER;
+  const origins = parsed.layers.given.has(ORIGINS) ? parsed.config[ORIGINS] : ['*'];
+  const checkOrigin = createOriginCheck(origins);
+  const logger = options.logger ?? silentLogger;
+  if (withLogin === undefined)
+    logger.info(
+      'NO AUTHENTICATION: every request that is passed to `accept` reaches all data that no ACL protects',
+    );
   const endpoint = options.address === undefined ? HOSTED_ENDPOINT : endpointOf(options.address);
   const clock = createBrowserClock();
   const random = createBrowserRandom();
@@ -94,7 +115,8 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     volume,
     clock,
     random,
-    logger: options.logger ?? silentLogger,
+    cryptography: createWebCryptography(() => crypto.subtle),
+    logger,
     crc32c: createBrowserCrc32c(),
     compression: createLazyCompression(undefined),
   });
@@ -104,18 +126,23 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
   };
   try {
     await broker.recover();
-    await broker.open([{ name: LISTENER, ...endpoint }]);
+    await broker.open([{ name: listener, ...endpoint }]);
   } catch (error) {
     await stop().catch(() => {});
     throw error;
   }
-  const dial = async (): Promise<Connection> => {
+  const dial = async (logsIn: boolean): Promise<Connection> => {
     const [near, far] = webSocketPair();
     for (const end of [near, far]) end.accept();
-    broker.accept(connectionOf(far, 'this worker', { clock }), LISTENER);
+    const own = connectionOf(far, 'this worker', { clock });
+    if (logsIn) broker.accept(own, listener);
+    else broker.acceptAs(ANONYMOUS, own, listener);
     return connectionOf(near, 'the broker in this worker', { clock });
   };
-  const host: ClientHost = { ...createBrowserClientHost({ secure: true }), dial };
+  const hostOf = (logsIn: boolean): ClientHost => ({
+    ...createBrowserClientHost({ secure: true }),
+    dial: () => dial(logsIn),
+  });
   return {
     accept(request) {
       if (request.headers.get('upgrade')?.toLowerCase() !== 'websocket')
@@ -123,16 +150,29 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
           status: UPGRADE_REQUIRED,
           headers: { upgrade: 'websocket' },
         });
+      const from = `${request.headers.get('cf-connecting-ip') ?? '0.0.0.0'}:0`;
+      const verdict = checkOrigin(
+        request.headers.get('origin') ?? undefined,
+        new URL(request.url).host,
+      );
+      if (!verdict.allowed) {
+        logger.warn(`WebSocket refused: ${verdict.reason}`, { remoteAddress: from });
+        return new Response(`${verdict.reason}\n`, { status: FORBIDDEN });
+      }
       const [theirs, ours] = webSocketPair();
       ours.accept();
-      const from = request.headers.get('cf-connecting-ip') ?? 'a client';
       broker.accept(
         connectionOf(ours, from, { clock, messageBytes: slowLinkMessageBytes }),
-        LISTENER,
+        listener,
       );
       return new Response(null, { status: SWITCHING_PROTOCOLS, webSocket: theirs } as ResponseInit);
     },
-    connect: (more) => connect({ host, brokers: `${endpoint.host}:${endpoint.port}`, ...more }),
+    connect: (more) =>
+      connect({
+        host: hostOf(more?.sasl !== undefined),
+        brokers: `${endpoint.host}:${endpoint.port}`,
+        ...more,
+      }),
     stop,
   };
 };

@@ -37,7 +37,17 @@ export function toEntries(config: Readonly<Record<string, string>>): readonly Co
     value,
     origin: 'the page',
   }));
-  const errors = parseBrokerConfig(entries).problems.filter(({ severity }) => severity === 'error');
+  const { problems, listeners } = parseBrokerConfig(entries);
+  const errors = problems.flatMap(({ severity, message }) => (severity === 'error' ? message : []));
+  for (const { name, protocol } of listeners)
+    if (
+      protocol !== 'WS' &&
+      protocol !== 'PLAINTEXT' &&
+      !(name === LISTENER && protocol === 'SASL_WS')
+    )
+      errors.push(
+        `listeners: a broker in a page opens no port, so ${protocol} would protect nothing`,
+      );
   if (errors.length === 0) return entries;
-  throw new HostConfigError(errors.map(({ message }) => message).join('\n'));
+  throw new HostConfigError(errors.join('\n'));
 }

@@ -59,6 +59,10 @@ export const networkKeys = {
       doc: 'Origins of web pages that may open a WebSocket connection. The port * matches every port. The single entry * allows all origins. Clients that send no Origin header are not web pages and are always accepted.',
     },
   ),
+  'odradek.http.allowed.hosts': list([], {
+    valid: listOf([], { mayBeEmpty: true }),
+    doc: "Further names under which a listener without TLS serves the console and /metrics. IP addresses, localhost, the machine's name and the names in advertised.listeners are always allowed. Other names are refused, because a foreign web page could point its own name at the broker (DNS rebinding). A name that begins with a dot allows all names below it. The entry * allows all names.",
+  }),
   'odradek.connection.max.in.flight.requests': int(64, {
     valid: atLeast(1),
     doc: 'Maximum number of requests of one connection that the broker processes at the same time. At the limit it stops reading from the connection (backpressure).',

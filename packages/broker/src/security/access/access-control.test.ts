@@ -5,7 +5,10 @@
  */
 import {
   ErrorCode,
+  LinkAction,
   ZERO_UUID,
+  alterLinkRequest,
+  alterLinkResponse,
   createAclsRequest,
   createAclsResponse,
   deleteAclsRequest,
@@ -272,4 +275,42 @@ it('the first ACL must let its creator alter the cluster', async () => {
   expect(await create(acl(Operation.ALTER, cluster))).toMatchObject({ errorCode: NONE });
   expect(await create(acl(Operation.ALL, own))).toMatchObject({ errorCode: NONE });
   await open.stop();
+});
+
+describe('a client on another machine', () => {
+  const FAR = '10.0.0.7';
+  const { CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST } = ErrorCode;
+  const everything = acl(Operation.ALL, {
+    resourceType: ResourceType.CLUSTER,
+    resourceName: 'kafka-cluster',
+    principal: 'User:ANONYMOUS',
+  });
+  const create = async (client: TestClient): Promise<number> =>
+    (await client.request(createAcls, 3, { creations: [everything] })).results[0]!.errorCode;
+  /** INVALID_REQUEST if the client is trusted, because the broker of these tests runs no links. */
+  const link = async (client: TestClient): Promise<number> => {
+    const request = { name: 'a', action: LinkAction.delete, direction: '', isForced: false };
+    const lists = { addresses: [], topics: [], groups: [], settings: [] };
+    const alterLink = { request: alterLinkRequest, response: alterLinkResponse };
+    return (await client.request(alterLink, 0, { ...request, ...lists })).errorCode;
+  };
+
+  it('cannot create the first ACL without a login, and gets no links from an ACL', async () => {
+    const open = await startTestBroker();
+    const [far, near] = [open.connect('PLAINTEXT', FAR), open.connect('PLAINTEXT', '[::1]')];
+    expect(await create(far)).toBe(CLUSTER_AUTHORIZATION_FAILED);
+    expect(await create(near)).toBe(NONE);
+    expect([await link(far), await link(near)]).toEqual([
+      CLUSTER_AUTHORIZATION_FAILED,
+      INVALID_REQUEST,
+    ]);
+    await open.stop();
+  });
+
+  it('can do both as a super user', async () => {
+    const open = await startTestBroker({ config: { 'super.users': 'User:ANONYMOUS' } });
+    const far = open.connect('PLAINTEXT', FAR);
+    expect([await link(far), await create(far)]).toEqual([INVALID_REQUEST, NONE]);
+    await open.stop();
+  });
 });

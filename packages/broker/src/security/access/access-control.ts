@@ -13,7 +13,7 @@ import type { Settings } from '../../settings.ts';
 import { Operation, ResourceType } from '../acl.ts';
 import { AclIndex } from '../acl-index.ts';
 import { Authorizer, type AuthorizerRules, type Requester } from '../authorizer.ts';
-import { canonicalHost } from '../host.ts';
+import { canonicalHost, isLoopbackHost, isOtherMachine } from '../host.ts';
 import { ANONYMOUS, formatPrincipal, parseSuperUsers } from '../principal.ts';
 import { refusedRequest } from './answers.ts';
 import { AuditLog } from './audit-log.ts';
@@ -130,6 +130,25 @@ export class AccessControl {
   }
 
   /**
+   * Returns why a client may not use an entrance that needs a right on the cluster. Undefined if it may. A gateway that
+   * forwards logins does not know the rights of its users, so it admits only those that its own rules name.
+   */
+  refusalAt(entrance: string, client: Client, operation: Operation): string | undefined {
+    if (!this.isActive && !this.#options.settings.broker['odradek.gateway.forward.logins'])
+      return undefined;
+    const refusal = this.#refusalFor(requesterOf(client), entrance, operation, CLUSTER);
+    return refusal?.errorMessage ?? undefined;
+  }
+
+  /**
+   * Whether a client may make the broker connect to other machines. Only the configuration can grant this to another
+   * machine. ACLs alone cannot, because a client may have created the first of them itself.
+   */
+  mayReachOut(client: Client): boolean {
+    return this.#hasAuthorizer || isLoopbackHost(client.clientHost) || this.#isSuperUser(client);
+  }
+
+  /**
    * Returns why a user may not join the cluster with a broker in a browser page. Undefined if the user may join. The
    * user needs this right even while there are no ACLs, because a member of the cluster can read and change everything.
    */
@@ -166,6 +185,10 @@ export class AccessControl {
       }
       return isAllowed;
     };
+  }
+
+  #isSuperUser({ principal }: Client): boolean {
+    return this.#rules.superUsers.has(formatPrincipal(principal));
   }
 
   #callOf(handler: Handler, context: RequestContext): AccessCall {
@@ -208,7 +231,7 @@ export class AccessControl {
 
   /**
    * As soon as there are ACLs, every client needs rights. So the broker refuses the first ACLs if their creator could
-   * not alter the cluster afterwards.
+   * not alter the cluster afterwards, and if a stranger could take the cluster over with them.
    */
   #createFirstAcls(
     handler: Handler,
@@ -219,9 +242,19 @@ export class AccessControl {
     const acls = request.creations.map(parseAcl).flatMap((it) => (it.ok ? [it.value] : []));
     const next = new Authorizer(new AclIndex(acls), this.#rules);
     const requester = requesterOf(context);
+    const call = { response: handler.response as Message, apiVersion: context.apiVersion };
+    const isStranger =
+      requester.user === formatPrincipal(ANONYMOUS) &&
+      isOtherMachine(context.clientHost) &&
+      !this.#isSuperUser(context);
+    if (acls.length > 0 && isStranger)
+      return refusedRequest(call, request, {
+        errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+        errorMessage:
+          "these would be the first ACLs, which a client without a login can create only on the broker's machine: log in, run the command there, or add User:ANONYMOUS to super.users",
+      });
     if (acls.length === 0 || next.mayDo(requester, Operation.ALTER, CLUSTER.type, CLUSTER.name))
       return proceed(request);
-    const call = { response: handler.response as Message, apiVersion: context.apiVersion };
     return refusedRequest(call, request, {
       errorCode: ErrorCode.POLICY_VIOLATION,
       errorMessage: `these would be the first ACLs, and ${requester.user} could not alter the cluster afterwards: add ${requester.user} to super.users, or first create an ACL that allows ${requester.user} the operation ALL on the cluster`,

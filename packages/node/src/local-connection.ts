@@ -1,6 +1,6 @@
 /**
- * An in-memory connection between a Kafka client and a broker in the same process. The broker's AMQP server uses it to
- * read and write topics. Sending over this connection copies no bytes and makes no system calls.
+ * An in-memory connection between a Kafka client and a broker in the same process. Sending over this
+ * connection copies no bytes and makes no system calls.
  */
 import { setImmediate } from 'node:timers';
 import type { Connection, ConnectionHandler } from '@odradek/ports';

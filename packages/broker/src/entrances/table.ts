@@ -1,0 +1,137 @@
+/**
+ * Every way into a server: how it learns who the client is, and which right the client needs. A host opens only what
+ * plan.ts derives from this table.
+ */
+import { Operation } from '../security/acl.ts';
+
+export type ServerKind = 'broker' | 'gateway' | 'amqpGateway' | 'durableObject';
+
+export interface EntranceRule {
+  /** The name in messages and in the manual. */
+  readonly title: string;
+  /**
+   * - `port`: a TCP port.
+   * - `webSocket`: a path of a WebSocket listener.
+   * - `http`: paths of a WebSocket listener that answer GET.
+   */
+  readonly transport: 'port' | 'webSocket' | 'http';
+  readonly paths: readonly string[];
+  readonly servers: readonly ServerKind[];
+  /**
+   * - `login`: as the listener demands: a SASL login, a certificate, or else ANONYMOUS. HTTP has the login in the header
+   *   `Authorization`.
+   * - `certificate`: the client's certificate, or else ANONYMOUS. A listener with SASL cannot have this entrance.
+   * - `broker`: the certificate of a broker, or the token of a page. Without TLS, everybody is taken for a broker.
+   * - `namedByBroker`: the user that a broker names. The broker has a certificate, or confirms it at its own address.
+   * - `unknown`: nobody is asked.
+   */
+  readonly identity: 'login' | 'certificate' | 'broker' | 'namedByBroker' | 'unknown';
+  /**
+   * - `ofEachRequest`: the rights of the access table (security/access/table.ts).
+   * - An operation: this right on the cluster.
+   * - `none`: the entrance shows nothing of the cluster's data.
+   */
+  readonly right: 'ofEachRequest' | Operation | 'none';
+}
+
+const WITH_HTTP: readonly ServerKind[] = ['broker', 'gateway'];
+
+export const ENTRANCES = {
+  kafka: {
+    title: 'Kafka',
+    transport: 'port',
+    paths: [],
+    servers: ['broker', 'gateway'],
+    identity: 'login',
+    right: 'ofEachRequest',
+  },
+  kafkaOverWebSocket: {
+    title: '/kafka',
+    transport: 'webSocket',
+    paths: ['/kafka'],
+    servers: ['broker', 'gateway', 'durableObject'],
+    identity: 'login',
+    right: 'ofEachRequest',
+  },
+  amqp: {
+    title: 'AMQP',
+    transport: 'port',
+    paths: [],
+    servers: ['broker', 'amqpGateway'],
+    identity: 'login',
+    right: 'ofEachRequest',
+  },
+  amqpOverWebSocket: {
+    title: '/amqp',
+    transport: 'webSocket',
+    paths: ['/amqp'],
+    servers: ['broker'],
+    identity: 'login',
+    right: 'ofEachRequest',
+  },
+  zookeeper: {
+    title: 'ZooKeeper',
+    transport: 'port',
+    paths: [],
+    servers: ['broker'],
+    identity: 'certificate',
+    right: 'ofEachRequest',
+  },
+  peer: {
+    title: '/peer',
+    transport: 'webSocket',
+    paths: ['/peer'],
+    servers: ['broker'],
+    identity: 'broker',
+    right: Operation.CLUSTER_ACTION,
+  },
+  peerClient: {
+    title: '/peer/client',
+    transport: 'webSocket',
+    paths: ['/peer/client'],
+    servers: ['broker'],
+    identity: 'namedByBroker',
+    right: 'ofEachRequest',
+  },
+  peerTicket: {
+    title: '/peer/ticket',
+    transport: 'http',
+    paths: ['/peer/ticket'],
+    servers: ['broker'],
+    identity: 'unknown',
+    right: 'none',
+  },
+  metrics: {
+    title: '/metrics',
+    transport: 'http',
+    paths: ['/metrics'],
+    servers: WITH_HTTP,
+    identity: 'login',
+    // Kafka shows the names of all topics and groups to a client with this right, too.
+    right: Operation.DESCRIBE,
+  },
+  health: {
+    title: '/healthz',
+    transport: 'http',
+    paths: ['/healthz', '/readyz'],
+    servers: WITH_HTTP,
+    identity: 'unknown',
+    right: 'none',
+  },
+  // Only its files. The console gets all data through /kafka.
+  console: {
+    title: 'the console',
+    transport: 'http',
+    paths: ['/', '/console/'],
+    servers: WITH_HTTP,
+    identity: 'unknown',
+    right: 'none',
+  },
+} as const satisfies Readonly<Record<string, EntranceRule>>;
+
+export type EntranceName = keyof typeof ENTRANCES;
+
+/** The entrances with this transport. */
+export type EntranceOver<Transport extends EntranceRule['transport']> = {
+  [Name in EntranceName]: (typeof ENTRANCES)[Name]['transport'] extends Transport ? Name : never;
+}[EntranceName];

@@ -1,0 +1,87 @@
+/** Starts the HTTP server behind a WebSocket listener. It serves the paths of the listener's entrances, and no others. */
+import { ENTRANCES, ruleOf, type Entrance, type EntranceOver } from '@odradek/broker/entrances';
+import type { Listener } from '@odradek/ports';
+import { isLoopback } from '@odradek/transport/websocket';
+import { createHttpServer, type HttpHandler } from '../http.ts';
+import { createBrokerRoutes } from '../routes.ts';
+import { HttpGuard } from './http-guard.ts';
+import { allowedHostsOf, type WebListener } from './web-listener.ts';
+import { acceptorOf } from './web-sockets.ts';
+
+export const listenHttp = async (
+  entrances: readonly Entrance[],
+  listener: WebListener,
+): Promise<Listener> => {
+  const { config, host, logger, tls } = listener;
+  const acceptors = new Map<string, ReturnType<typeof acceptorOf>>(
+    entrances
+      .filter((it) => ruleOf(it).transport === 'webSocket')
+      .map((it) => [
+        ruleOf(it).paths[0]!,
+        acceptorOf(it.name as EntranceOver<'webSocket'>, listener),
+      ]),
+  );
+  const server = await createHttpServer({
+    host,
+    port: config.port,
+    allowedHosts: allowedHostsOf(listener),
+    // Load balancers and other brokers use names that the broker does not know.
+    pathsForAllHosts: isLoopback(host)
+      ? []
+      : [...ENTRANCES.health.paths, ...ENTRANCES.peerTicket.paths],
+    logger,
+    tls,
+    routes: routesOf(entrances, listener),
+    onUpgrade: (request, socket, head) => {
+      const [path = ''] = request.url?.split('?', 1) ?? [];
+      // The acceptor for Kafka's protocol refuses an unknown path with an explanation.
+      const acceptor = acceptors.get(path) ?? acceptors.get(ENTRANCES.kafkaOverWebSocket.paths[0])!;
+      acceptor.handleUpgrade(request, socket, head);
+    },
+  });
+  return {
+    address: server.address,
+    close() {
+      for (const acceptor of acceptors.values()) acceptor.close();
+      return server.close();
+    },
+  };
+};
+
+function routesOf(
+  entrances: readonly Entrance[],
+  listener: WebListener,
+): Readonly<Record<string, HttpHandler>> {
+  const { broker, amqp } = listener;
+  const guard = new HttpGuard(listener);
+  const facts = (): Readonly<Record<string, unknown>> => ({
+    nodeId: broker.nodeId,
+    clusterId: broker.clusterId,
+    state: broker.state,
+  });
+  const handlers: Readonly<Record<string, HttpHandler | undefined>> = {
+    ...createBrokerRoutes({
+      live: () => ({ isHealthy: broker.state !== 'failed', details: facts() }),
+      ready: () => ({ isHealthy: broker.isReady, details: facts() }),
+      async problems(request) {
+        // The problems name topics and servers.
+        const refusal = await guard.refusalOf('metrics', request);
+        return refusal === undefined
+          ? broker.problems()
+          : [`not shown: ${String(refusal.body).trim()}`];
+      },
+      metrics: () => broker.metrics(),
+    }),
+    [ENTRANCES.peerTicket.paths[0]]: amqp?.redeemTicket,
+  };
+  return Object.fromEntries(
+    entrances
+      .filter((it) => ruleOf(it).transport === 'http')
+      .flatMap((it) =>
+        ruleOf(it).paths.map((path): [string, HttpHandler] => [
+          path,
+          async (request) => (await guard.refusalOf(it.name, request)) ?? handlers[path]!(request),
+        ]),
+      ),
+  );
+}

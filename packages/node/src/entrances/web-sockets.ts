@@ -1,0 +1,94 @@
+/** Accepts the WebSockets of each entrance, and finds out who the client is. */
+import type { TLSSocket } from 'node:tls';
+import { ENTRANCES, type EntranceOver } from '@odradek/broker/entrances';
+import {
+  createWebSocketAcceptor,
+  type WebSocketAcceptor,
+  type WebSocketAcceptorOptions,
+} from '@odradek/transport/websocket';
+import { acceptsTokensOfPages } from '../peer-listener.ts';
+import { allowedHostsOf, type WebListener } from './web-listener.ts';
+
+const FRAME_LENGTH_BYTES = 4;
+/** The largest message that `ws` supports. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
+type Options = Omit<WebSocketAcceptorOptions, 'path' | 'boundHost' | 'clock'>;
+
+export const acceptorOf = (
+  name: EntranceOver<'webSocket'>,
+  listener: WebListener,
+): WebSocketAcceptor =>
+  createWebSocketAcceptor({
+    path: ENTRANCES[name].paths[0],
+    boundHost: listener.host,
+    allowedHosts: allowedHostsOf(listener),
+    clock: listener.clock,
+    ...OPTIONS[name](listener),
+  });
+
+const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener) => Options>> = {
+  kafkaOverWebSocket: (listener) => ({
+    ...forClients(listener),
+    showsProgress: true,
+    onConnection: (connection) => listener.broker.accept(connection, listener.config.name),
+  }),
+  amqpOverWebSocket: (listener) => ({
+    ...forClients(listener),
+    subprotocol: 'amqp',
+    onConnection: (connection) => listener.amqp!.accept(connection, listener.config.name),
+  }),
+  peer({ broker, config, tls, certificateOfBroker, logger }) {
+    const settings = broker.settings.ofListener(config.name);
+    const acceptsPages = acceptsTokensOfPages(config, settings['sasl.enabled.mechanisms']);
+    return {
+      ...forBrokers({ logger }),
+      allowedOrigins: settings['odradek.peer.allowed.origins'],
+      certificateOf(socket, { headers }) {
+        const certificate = certificateOfBroker(socket);
+        // Pages always send an Origin. It was checked before, but other programs could send the same one, so it does
+        // not replace the token.
+        const isPage = acceptsPages && headers.origin !== undefined;
+        return typeof certificate === 'string' && isPage ? undefined : certificate;
+      },
+      onConnection(connection) {
+        const needsToken = tls !== undefined && connection.peerCertificate === undefined;
+        broker.acceptPeer(connection, needsToken ? config.name : undefined);
+      },
+    };
+  },
+  peerClient: ({ amqp, config, certificateOfBroker, logger }) => ({
+    ...forBrokers({ logger }),
+    // Pages have no AMQP server.
+    allowedOrigins: [],
+    certificateOf: certificateOfBroker,
+    onConnection: (connection, { url }) => amqp!.acceptPeerClient(connection, url!, config.name),
+  }),
+};
+
+function forClients({ broker, tls, logger }: WebListener): Omit<Options, 'onConnection'> {
+  const settings = broker.settings.broker;
+  return {
+    allowedOrigins: settings['odradek.websocket.allowed.origins'],
+    maxPayloadBytes: Math.min(
+      settings['socket.request.max.bytes'] + FRAME_LENGTH_BYTES,
+      MESSAGE_BYTES_MAX,
+    ),
+    maxConnections: settings['max.connections'] + 1,
+    certificateOf: tls && ((socket) => tls.certificateOf(socket as TLSSocket)),
+    onRejected: (remoteAddress, reason) =>
+      logger.warn(`WebSocket refused: ${reason}`, { remoteAddress }),
+  };
+}
+
+const forBrokers = ({
+  logger,
+}: Pick<WebListener, 'logger'>): Omit<Options, 'onConnection' | 'allowedOrigins'> => ({
+  isOriginListed: true,
+  maxPayloadBytes: MESSAGE_BYTES_MAX,
+  onRejected: (remoteAddress, reason) =>
+    logger.warn(
+      `a client cannot join the cluster: ${reason} (see odradek.peer.allowed.origins for web pages)`,
+      { remoteAddress },
+    ),
+});
