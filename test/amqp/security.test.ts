@@ -89,10 +89,7 @@ describe('the AMQP port', () => {
     });
     // A standalone broker takes no one's word for the name of a user.
     const impostor = new WebSocket(broker.websocket.replace('/kafka', '/peer/client?user=alice'));
-    await once(
-      impostor.on('error', () => {}),
-      'close',
-    );
+    await expect(once(impostor, 'open')).rejects.toThrow('404');
   });
 
   it('takes the user from a TLS certificate', async () => {
