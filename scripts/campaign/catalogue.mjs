@@ -206,6 +206,12 @@ export const CAMPAIGNS = [
     rounds: 10,
   },
   {
+    name: 'upgrades',
+    what: 'clusters that change from earlier commits to this one, broker by broker; needs the git history and npm',
+    test: 'test/compatibility/upgrades.campaign.ts',
+    rounds: 1,
+  },
+  {
     name: 'amqp-clients',
     what: "Qpid JMS, Qpid Proton, pika and RabbitMQ's client for AMQP 1.0; needs Java, Maven and Python",
     test: 'test/amqp/other-clients.campaign.ts',

@@ -77,9 +77,28 @@ function programTests(kafka: Kafka): void {
   topicPrograms(programs);
   transactionPrograms(programs);
   configPrograms(programs);
+  featurePrograms(programs);
   consoleAndGroupPrograms(programs);
   performancePrograms(programs);
   verifiablePrograms(programs);
+}
+
+function featurePrograms({ tool }: Programs): void {
+  it('describe, disable and upgrade features', async () => {
+    const features = (...args: string[]) => tool(`${TOOLS}.FeatureCommand`, args);
+    const level = async (): Promise<string | undefined> =>
+      /odradek\.quota\.version\s.*FinalizedVersionLevel: (\d)/.exec(
+        await features('describe'),
+      )?.[1];
+    expect(await level()).toBe('1');
+    await features('disable', '--feature', 'odradek.quota.version');
+    expect(await level()).toBe('0');
+    await features('upgrade', '--feature', 'odradek.quota.version=1');
+    expect(await level()).toBe('1');
+    await expect(features('upgrade', '--feature', 'group.version=2')).rejects.toThrow(
+      'levels 0 to 1',
+    );
+  });
 }
 
 function topicPrograms(programs: Programs): void {

@@ -30,6 +30,7 @@ const IGNORED = new Set([
   'finalizedFeatures',
   'finalizedFeaturesEpoch',
   'zkMigrationReady',
+  'memberVersions',
   'documentation',
   'apiKeys',
   'recordErrors',

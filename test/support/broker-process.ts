@@ -29,6 +29,8 @@ export interface BrokerProcessOptions {
   readonly httpPort?: number;
   /** Kafka's configuration keys. */
   readonly config?: Readonly<Record<string, string>>;
+  /** The file of the command. By default, that of this checkout. */
+  readonly command?: string | undefined;
   /** Further flags of the command. */
   readonly flags?: readonly string[];
   /** Flags for Node itself, for example --max-old-space-size. */
@@ -91,6 +93,7 @@ export class BrokerProcess {
     port = 0,
     httpPort = 0,
     config = {},
+    command = COMMAND,
     flags = [],
     nodeFlags = [],
     within = [],
@@ -106,7 +109,7 @@ export class BrokerProcess {
       String(httpPort),
     ];
     for (const [key, value] of Object.entries(config)) args.push('--set', `${key}=${value}`);
-    const [program, ...rest] = [...within, process.execPath, ...nodeFlags, COMMAND, ...args];
+    const [program, ...rest] = [...within, process.execPath, ...nodeFlags, command, ...args];
     this.#child = spawn(program!, [...rest, ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });

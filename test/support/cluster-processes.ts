@@ -20,6 +20,8 @@ export interface ClusterProcessesOptions {
     nodeId: number,
     ports: { readonly port: number; readonly httpPort: number },
   ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
+  /** The file of the command with which the brokers start first. By default, that of this checkout. */
+  readonly command?: string;
   /** Flags for Node itself. */
   readonly nodeFlags?: readonly string[];
   /** Connections between the brokers that a test can cut. By default the brokers connect directly. */
@@ -65,7 +67,7 @@ export class ClusterProcesses implements AsyncDisposable {
     }
     const shared = { 'controller.quorum.voters': voters, ...config };
     const cluster = new ClusterProcesses(folder, configuredMembers, shared, nodeFlags);
-    await cluster.startAll();
+    await cluster.startAll(options.command);
     return cluster;
   }
 
@@ -104,21 +106,22 @@ export class ClusterProcesses implements AsyncDisposable {
   }
 
   /** Adds a broker that is not a voter. */
-  async add(nodeId: number): Promise<void> {
+  async add(nodeId: number, command?: string): Promise<void> {
     const [port, httpPort] = [await freePort(), await freePort()];
     const folder = join(this.#folder, `broker-${nodeId}`);
     this.#members.push({ nodeId, port, httpPort, folder, config: { 'process.roles': 'broker' } });
-    await this.start(nodeId);
+    await this.start(nodeId, command);
   }
 
-  async startAll(): Promise<void> {
-    await Promise.all(this.nodeIds.map((it) => this.start(it)));
+  async startAll(command?: string): Promise<void> {
+    await Promise.all(this.nodeIds.map((it) => this.start(it, command)));
   }
 
   /** Resolves when the broker is registered and serves clients. */
-  async start(nodeId: number): Promise<void> {
+  async start(nodeId: number, command?: string): Promise<void> {
     const { port, httpPort, folder, config } = this.#members.find((it) => it.nodeId === nodeId)!;
     const broker = BrokerProcess.spawn({
+      command,
       dataDirectory: folder,
       port,
       httpPort,

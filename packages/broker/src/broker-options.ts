@@ -16,6 +16,7 @@ import type {
   Volume,
 } from '@odradek/ports';
 import type { ConfigEntry } from './config/index.ts';
+import type { Software } from './metadata/nodes.ts';
 
 export interface BrokerOptions {
   /** The configuration as the user wrote it. The host has already rejected invalid values. */
@@ -57,6 +58,8 @@ export interface BrokerOptions {
   readonly heapBytes?: number;
   /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */
   readonly loadPatternEngine?: LoadPatternEngine;
+  /** For tests of upgrades only: the version and the features that the broker reports to its cluster. */
+  readonly software?: Software;
   /** For simulations only. */
   readonly probe?: Probe;
 }

@@ -22,6 +22,7 @@ import type { ClusterController } from './controller/cluster-controller.ts';
 import type { Controller } from './controller/controller.ts';
 import type { ProducerIds } from './controller/producer-ids.ts';
 import type { ZooKeeperLink } from './coordination/zookeeper-link.ts';
+import type { Features } from './features/features.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
 import type { FollowedPartitions } from './fetch/followed-partitions.ts';
 import type { InternalTopics } from './internal-topics.ts';
@@ -52,6 +53,8 @@ export interface BrokerServices {
   readonly quotas: ClientQuotas;
   readonly nodeId: NodeId;
   readonly image: MetadataImage;
+  /** Knows which features all members of the cluster have. */
+  readonly features: Features;
   readonly controller: Controller;
   readonly quorum: QuorumMember;
   /** Undefined while another broker of the cluster is the controller. */

@@ -3,7 +3,14 @@
  * broker does not report are `undefined`.
  */
 import type { Cluster, ClusterInfo, QuorumInfo, TopicMetadata } from '@odradek/client';
-import { apiVersionsRequest, apiVersionsResponse } from '@odradek/protocol';
+import {
+  apiVersionsRequest,
+  apiVersionsResponse,
+  describeClusterRequest,
+  describeClusterResponse,
+  type ApiVersionsResponse,
+  type DescribeClusterResponse,
+} from '@odradek/protocol';
 
 export interface Feature {
   readonly name: string;
@@ -19,6 +26,8 @@ export interface BrokerFacts {
   readonly nodeId: number;
   readonly address: string | undefined;
   readonly rack: string | null;
+  /** The version of Odradek. */
+  readonly version: string | undefined;
   readonly isController: boolean;
   /** A running voter of the metadata quorum that is not a broker (process.roles=controller). */
   readonly isVoterOnly: boolean;
@@ -41,16 +50,52 @@ export interface TroubledPartition {
   readonly isr: readonly number[];
 }
 
+const SOFTWARE = { clientSoftwareName: 'odradek', clientSoftwareVersion: 'cli' };
+const BROKERS_ASKED_MAX = 10;
 const apiVersionsApi = {
   request: apiVersionsRequest,
   response: apiVersionsResponse,
   maxVersion: 4,
 };
-export async function readFeatures(client: Cluster): Promise<readonly Feature[]> {
-  const { supportedFeatures, finalizedFeatures } = await client.askAny(apiVersionsApi, {
-    clientSoftwareName: 'odradek',
-    clientSoftwareVersion: 'cli',
-  });
+const describeClusterApi = {
+  request: describeClusterRequest,
+  response: describeClusterResponse,
+  maxVersion: 2,
+};
+
+export interface Versions {
+  /** Empty for Apache Kafka, for version 0.1.0, and for a user who may not describe the cluster. */
+  readonly members: DescribeClusterResponse['memberVersions'];
+  readonly features: readonly Feature[];
+}
+
+/** During an upgrade only some brokers know the versions. The controller knows the most, so it is asked first. */
+export async function readVersions(
+  client: Cluster,
+  info: ClusterInfo,
+  controllerId: number | undefined,
+): Promise<Versions> {
+  const ids = info.brokers.map((it) => it.nodeId);
+  const asked = {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: false,
+    wantsVersions: true,
+  };
+  ids.sort((a, b) => Number(b === controllerId) - Number(a === controllerId));
+  for (const id of ids.slice(0, BROKERS_ASKED_MAX)) {
+    // A broker that has just stopped is shown without a version, or with the one that another broker reports.
+    const answer = await client.ask(id, describeClusterApi, asked).catch(() => undefined);
+    if (answer === undefined || answer.memberVersions.length === 0) continue;
+    const features = featuresIn(await client.ask(id, apiVersionsApi, SOFTWARE));
+    return { members: answer.memberVersions, features };
+  }
+  return { members: [], features: featuresIn(await client.askAny(apiVersionsApi, SOFTWARE)) };
+}
+
+function featuresIn({
+  supportedFeatures,
+  finalizedFeatures,
+}: ApiVersionsResponse): readonly Feature[] {
   const finalized = new Map(
     finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   );
@@ -67,6 +112,7 @@ export function brokerFacts(
   info: ClusterInfo,
   topics: readonly TopicMetadata[],
   quorum: QuorumInfo | undefined,
+  members: Versions['members'] = [],
 ): readonly BrokerFacts[] {
   // In KRaft mode, Metadata names any broker as the controller, because every broker forwards requests to it. Only
   // DescribeQuorum reports the real controller.
@@ -75,6 +121,7 @@ export function brokerFacts(
   const known = new Set([
     ...info.brokers.map(({ nodeId }) => nodeId),
     ...(quorum?.members.map(({ nodeId }) => nodeId) ?? []),
+    ...members.map(({ nodeId }) => nodeId),
     ...partitions.flatMap(({ replicaNodes }) => replicaNodes),
   ]);
   return [...known]
@@ -95,6 +142,7 @@ export function brokerFacts(
         nodeId,
         address: broker && formatAddress(broker),
         rack: broker?.rack ?? null,
+        version: members.find((it) => it.nodeId === nodeId)?.version ?? undefined,
         isController: nodeId === controllerId,
         isVoterOnly,
         isAway: broker === undefined && !isVoterOnly,

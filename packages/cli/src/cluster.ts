@@ -1,7 +1,7 @@
 /** `odradek cluster` prints the state of the cluster. Information that the brokers do not report is left out. */
 import { Admin } from '@odradek/client';
 import type { ClusterInfo, QuorumInfo } from '@odradek/client';
-import { brokerFacts, readFeatures, troubledPartitions } from './cluster-facts.ts';
+import { brokerFacts, readVersions, troubledPartitions } from './cluster-facts.ts';
 import type { BrokerFacts, Feature, TroubledPartition } from './cluster-facts.ts';
 import type { ClientOptions } from './connect-options.ts';
 import { withCluster } from './connect.ts';
@@ -16,7 +16,7 @@ interface ClusterState {
   readonly brokers: readonly BrokerFacts[];
   readonly topics: number;
   readonly partitions: number;
-  readonly features: readonly Feature[];
+  readonly features: readonly (Feature & { readonly missingOn: readonly number[] })[];
   readonly quorum: QuorumInfo | undefined;
   readonly troubled: readonly TroubledPartition[];
 }
@@ -26,18 +26,21 @@ const TROUBLED_SHOWN_MAX = 50;
 export const cluster = (world: World, { json, ...connect }: ClientOptions): Promise<number> =>
   withCluster(world, connect, async (client) => {
     const admin = new Admin(client);
-    const [info, topics, features, quorum] = await Promise.all([
+    const [info, topics, quorum] = await Promise.all([
       admin.describeCluster(),
       admin.listTopics(),
-      readFeatures(client),
       admin.describeQuorum(),
     ]);
+    const { members, features } = await readVersions(client, info, quorum?.leaderId);
     const state: ClusterState = {
       info,
-      brokers: brokerFacts(info, topics, quorum),
+      brokers: brokerFacts(info, topics, quorum, members),
       topics: topics.filter(({ isInternal }) => !isInternal).length,
       partitions: topics.reduce((total, topic) => total + topic.partitions.length, 0),
-      features,
+      features: features.map((feature) => ({
+        ...feature,
+        missingOn: members.filter((it) => it.lacks.includes(feature.name)).map((it) => it.nodeId),
+      })),
       quorum,
       troubled: troubledPartitions(topics),
     };
@@ -70,8 +73,8 @@ async function print(
   );
   await writeTable(
     world,
-    ['ID', 'ADDRESS', 'RACK', 'ROLE', 'LEADS', 'REPLICAS', 'OUT-OF-SYNC'],
-    brokers.map(({ nodeId, address, rack, leads, replicas, outOfSync, ...role }) => [
+    ['ID', 'ADDRESS', 'RACK', 'ROLE', 'LEADS', 'REPLICAS', 'OUT-OF-SYNC', 'VERSION'],
+    brokers.map(({ nodeId, address, rack, leads, replicas, outOfSync, version, ...role }) => [
       nodeId,
       address ?? '-',
       rack ?? '-',
@@ -79,6 +82,7 @@ async function print(
       leads,
       replicas,
       outOfSync,
+      version ?? '-',
     ]),
   );
   if (quorum !== undefined) await printQuorum(world, quorum);
@@ -86,11 +90,12 @@ async function print(
     await world.stdout.write('\n');
     await writeTable(
       world,
-      ['FEATURE', 'SUPPORTED', 'FINALIZED'],
-      features.map(({ name, supported: [min, max], finalized }) => [
+      ['FEATURE', 'SUPPORTED', 'FINALIZED', 'MISSING-ON'],
+      features.map(({ name, supported: [min, max], finalized, missingOn }) => [
         name,
         `${min}-${max}`,
         finalized ?? '-',
+        missingOn.join(',') || '-',
       ]),
     );
   }

@@ -3,6 +3,7 @@
  * version that the client uses.
  */
 import {
+  ODRADEK_VERSION,
   apiVersionsRequest,
   apiVersionsResponse,
   offsetForLeaderEpochRequest,
@@ -32,6 +33,12 @@ export const api = <In, Out>(
   response: Message<Out>,
   maxVersion = request.info.versions[1],
 ): Api<In, Out> => ({ request, response, maxVersion });
+
+/** How the client names itself in ApiVersions. */
+export const CLIENT_SOFTWARE = {
+  clientSoftwareName: 'odradek',
+  clientSoftwareVersion: ODRADEK_VERSION,
+};
 
 export const apiVersionsApi = /*@__PURE__*/ api(apiVersionsRequest, apiVersionsResponse, 3);
 export const metadataApi = /*@__PURE__*/ api(metadataRequest, metadataResponse, 12);

@@ -13,7 +13,7 @@ import {
   encodeRequest,
 } from '@odradek/protocol/core';
 import type { ApiVersionsResponse, Message } from '@odradek/protocol';
-import { apiVersionsApi } from './api.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi } from './api.ts';
 import type { Api } from './api.ts';
 import {
   ClientClosed,
@@ -243,11 +243,10 @@ export class BrokerConnection {
    * supports.
    */
   async #askVersions(version: number): Promise<ApiVersionsResponse> {
-    const body = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0.1.0' };
     const bytes = await this.#exchange(
       apiVersionsApi.request,
       version,
-      body,
+      CLIENT_SOFTWARE,
       this.#options.requestTimeoutMs,
     );
     const errorCode = new DataView(bytes.buffer, bytes.byteOffset).getInt16(4);

@@ -18,7 +18,7 @@ import type {
   Uuid,
   offsetForLeaderEpochRequest,
 } from '@odradek/protocol';
-import { api, apiVersionsApi, offsetForLeaderEpochApi } from './api.ts';
+import { CLIENT_SOFTWARE, api, apiVersionsApi, offsetForLeaderEpochApi } from './api.ts';
 import type { BrokerConnection } from './broker-connection.ts';
 import { Cluster } from './cluster.ts';
 import type { ClusterOptions } from './cluster.ts';
@@ -218,8 +218,7 @@ export class ClusterSource {
   /** The time on the server's clock. Undefined from Apache Kafka, unless it is behind Odradek's gateway. */
   async wallTimeMs(): Promise<number | undefined> {
     const { wallTimeMs } = await this.#cluster.askAny(apiVersionsApi, {
-      clientSoftwareName: 'odradek',
-      clientSoftwareVersion: '0.1.0',
+      ...CLIENT_SOFTWARE,
       wantsTime: true,
     });
     return wallTimeMs < 0 ? undefined : wallTimeMs;

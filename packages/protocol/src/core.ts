@@ -34,3 +34,4 @@ export {
   type MessageInfo,
   write,
 } from './schema/message.ts';
+export { ODRADEK_VERSION } from './version.ts';

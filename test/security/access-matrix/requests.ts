@@ -309,6 +309,11 @@ export const requests: Readonly<Record<string, RequestOfApi>> = {
     }),
   },
   DescribeProducers: { body: () => ({ topics: byName({ partitionIndexes: [0] }) }) },
+  UpdateFeatures: {
+    body: () => ({
+      featureUpdates: [{ feature: 'no.version', maxVersionLevel: 1, allowDowngrade: false }],
+    }),
+  },
   UnregisterBroker: { body: () => ({ brokerId: 77 }) },
   DescribeTransactions: { body: () => ({ transactionalIds: ['txn', 'hidden'] }) },
   ListTransactions: { body: () => ({ stateFilters: [], producerIdFilters: [] }) },

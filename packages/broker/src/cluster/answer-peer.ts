@@ -23,11 +23,12 @@ import type { BrokerServices } from '../services.ts';
 import { SHARE_STATE_KEYS } from '../share-state/peer-apis.ts';
 import { TRANSACTION_KEYS } from '../transactions/peer-apis.ts';
 import type { ControllerRequestHandler } from './controller-request-handler.ts';
-import { memberApis } from './member-apis.ts';
+import { FORWARDED_KEYS } from './forwarded-keys.ts';
+import { memberApis, type MemberApisOptions } from './member-apis.ts';
 import { RELAYED_KEYS } from './relay.ts';
 import { ANONYMOUS } from '../security/principal.ts';
 
-export interface AnsweringOptions {
+export interface AnsweringOptions extends Pick<MemberApisOptions, 'softwareOf' | 'whyTooOld'> {
   readonly quorum: () => QuorumMember | undefined;
   readonly controllerRequests: () => ControllerRequestHandler | undefined;
   /** Undefined until the parts of the broker exist. */
@@ -37,26 +38,6 @@ export interface AnsweringOptions {
   /** -1 before this broker is registered. */
   readonly brokerEpoch: () => number;
 }
-
-/** Client requests that only the controller may answer. Other brokers forward them. */
-export const FORWARDED_KEYS: ReadonlySet<number> = new Set([
-  ApiKey.CreateTopics,
-  ApiKey.DeleteTopics,
-  ApiKey.CreatePartitions,
-  ApiKey.CreateAcls,
-  ApiKey.DeleteAcls,
-  ApiKey.AlterConfigs,
-  ApiKey.IncrementalAlterConfigs,
-  ApiKey.AlterUserScramCredentials,
-  ApiKey.AlterClientQuotas,
-  ApiKey.ElectLeaders,
-  ApiKey.AlterPartitionReassignments,
-  ApiKey.ListPartitionReassignments,
-  ApiKey.UnregisterBroker,
-  ApiKey.DescribeQuorum,
-  ApiKey.AddRaftVoter,
-  ApiKey.RemoveRaftVoter,
-]);
 
 export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
   const member = (): QuorumMember => present(options.quorum(), 'the metadata quorum');
@@ -69,6 +50,8 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
     replicas: () => services().replicas,
     zookeeper: () => services().zookeeper,
     brokerEpoch: options.brokerEpoch,
+    softwareOf: options.softwareOf,
+    whyTooOld: options.whyTooOld,
   });
 
   /** Calls the handler for client requests. Its context contains the member that has sent the request. */
@@ -95,7 +78,10 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
       onClosed: () => () => {},
     };
     const body = read ?? decode(handler.request, apiVersion, request.body);
-    const answer = await handler.handle(services(), body as never, context);
+    const broker = services();
+    const answer = await broker.features.guard(handler, body, (it) =>
+      handler.handle(broker, it as never, context),
+    );
     if (typeof answer === 'symbol') throw new PeerError('the request has no response');
     return encode(handler.response as Message, apiVersion, answer as never);
   };

@@ -18,9 +18,13 @@ import type { Voter } from '../config/voters.ts';
 import type { ClusterController } from '../controller/cluster-controller.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { LeaderProxy } from '../coordination/leader-proxy.ts';
+import type { Features } from '../features/features.ts';
+import { whyTooOld } from '../features/levels.ts';
+import { MetMembers } from '../features/met-members.ts';
 import type { Handler } from '../handlers/handler.ts';
 import type { Identity } from '../identity-file.ts';
 import type { MetadataImage } from '../metadata/image.ts';
+import type { Software } from '../metadata/nodes.ts';
 import type { Hello } from '../peers/hello.ts';
 import type { PeerApi } from '../peers/peer-channel.ts';
 import type { AdmitPeer } from '../peers/peer-channel.ts';
@@ -63,6 +67,7 @@ export interface ClusterOptions {
   readonly logger: Logger;
   readonly image: MetadataImage;
   readonly settings: Settings;
+  readonly features: Features;
   readonly handlers: readonly Handler[];
   readonly identity: () => Identity;
   /** Identifies this process. */
@@ -85,6 +90,7 @@ export class Cluster {
   readonly #peers: Peers;
   readonly #proxy: ControllerProxy;
   readonly #askHere: AskHere;
+  readonly #met = new MetMembers(() => void this.controller?.alignFeatures());
   #quorum: QuorumMember | undefined;
   #localController: LocalController | undefined;
   #membership: Membership | undefined;
@@ -102,6 +108,8 @@ export class Cluster {
       handlers: new Map(options.handlers.map((it) => [it.key, it])),
       listenerName: PEER_LISTENER,
       brokerEpoch,
+      softwareOf: (member) => this.#met.identify(member),
+      whyTooOld: (id, software) => whyTooOld(id, software, image),
     });
     this.#peers = new Peers({
       self: () => this.#self(),
@@ -109,6 +117,7 @@ export class Cluster {
       newToken: options.newToken,
       address: (id) => this.#addressOf(id),
       answer,
+      onUp: (other, channel) => this.#met.connected(other, channel),
       onLost: (id, wasLast) => {
         if (wasLast) this.#localController?.linkLost(id);
         if (id === this.#quorum?.snapshot.leaderId) this.#membership?.heartbeatNow();
@@ -118,7 +127,13 @@ export class Cluster {
       logger: logger.child({ part: 'peers' }),
     });
     this.#askHere = askingHere(answer, () => this.#self());
-    this.quorumPeers = quorumPeers(this.#peers);
+    this.quorumPeers = quorumPeers(this.#peers, (id) => {
+      const software = this.#met.of(id);
+      const reason = software && whyTooOld(id, software, image);
+      // The member may return with another version, and only a new connection shows that.
+      if (reason !== undefined) this.#peers.reach(id);
+      return reason;
+    });
     this.#proxy = new ControllerProxy({
       nodeId: options.nodeId,
       leaderId: () => this.#quorum?.snapshot.leaderId ?? null,
@@ -168,6 +183,7 @@ export class Cluster {
       controller,
       image,
       settings,
+      features: this.#options.features,
       clock,
       random,
       logger,
@@ -195,6 +211,16 @@ export class Cluster {
   /** Undefined while another node is the controller. */
   get controller(): ClusterController | undefined {
     return this.#localController?.cluster;
+  }
+
+  /** Undefined until `attach`. */
+  get quorum(): QuorumMember | undefined {
+    return this.#quorum;
+  }
+
+  /** Undefined if this node has never been connected to the member. */
+  softwareOf(id: NodeId): Software | undefined {
+    return this.#met.of(id);
   }
 
   topicConfigsChanged(topics: ReadonlySet<string>): void {
@@ -229,6 +255,7 @@ export class Cluster {
       directoryId: identity().directoryId,
       processId,
       rack: settings.broker['broker.rack'],
+      software: this.#options.features.software,
       previousBrokerEpoch,
       proxy: this.#proxy,
       clock,
@@ -315,7 +342,8 @@ export class Cluster {
 
   #self(): Hello {
     const { clusterId, directoryId } = this.#options.identity();
-    return { nodeId: this.#options.nodeId, clusterId, directoryId };
+    const { nodeId: own, features } = this.#options;
+    return { nodeId: own, clusterId, directoryId, software: features.software };
   }
 
   /**

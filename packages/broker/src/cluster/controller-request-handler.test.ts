@@ -1,4 +1,5 @@
 /** Tests which requests are refused before they reach the controller. */
+import { silentLogger } from '@odradek/ports';
 import { ErrorCode, nodeId, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import {
@@ -12,6 +13,7 @@ const ID = '0123456789abcdef0123456789abcdef' as Uuid;
 /** The controller behind the request handler must not be called. */
 const controllerRequests = (isActive: boolean): ControllerRequestHandler =>
   new ControllerRequestHandler({
+    logger: silentLogger,
     isActive: () => isActive,
     clusterId: () => 'ours',
     cluster: {} as ControllerRequestHandlerOptions['cluster'],
@@ -26,6 +28,7 @@ const registration = (brokerId: number, clusterId = 'ours') => ({
   incarnationId: ID,
   listeners: [],
   features: [],
+  softwareVersion: '',
   rack: null,
   isMigratingZkBroker: false,
   logDirs: [ID],

@@ -2,6 +2,7 @@
  * Handles the requests that brokers send to the controller, such as registrations and heartbeats. If this node is not
  * the active controller, it responds with NOT_CONTROLLER.
  */
+import type { Logger } from '@odradek/ports';
 import {
   ErrorCode,
   type AllocateProducerIdsRequest,
@@ -21,7 +22,9 @@ import {
 } from '@odradek/protocol';
 import type { ClusterController } from '../controller/cluster-controller.ts';
 import type { Controller } from '../controller/controller.ts';
+import { EARLY_0_1_0, parseSoftware } from '../features/software.ts';
 import { PRODUCER_ID_BLOCK_SIZE } from '../limits.ts';
+import type { Software } from '../metadata/nodes.ts';
 import type { COMPLETE_DELETION } from './controller-apis.ts';
 
 export interface ControllerRequestHandlerOptions {
@@ -29,11 +32,23 @@ export interface ControllerRequestHandlerOptions {
   readonly clusterId: () => string;
   readonly cluster: ClusterController;
   readonly controller: Pick<Controller, 'completeDeletion'>;
+  readonly logger: Logger;
 }
 
 /** A Kafka broker may have several log directories. A broker of Odradek has one, and its id identifies the storage. */
 const storageOf = ({ logDirs, incarnationId }: BrokerRegistrationRequest) =>
   logDirs[0] ?? incarnationId;
+
+const softwareIn = ({
+  softwareVersion,
+  features,
+}: BrokerRegistrationRequest): Software | undefined =>
+  parseSoftware({
+    version: softwareVersion,
+    features: Object.fromEntries(
+      features.map((it) => [it.name, [it.minSupportedVersion, it.maxSupportedVersion]]),
+    ),
+  });
 
 /**
  * In each method, `from` is the node id of the sender. A broker may send requests only on its own behalf, so the broker
@@ -50,9 +65,11 @@ export class ControllerRequestHandler {
     return this.#options.cluster;
   }
 
+  /** `assumed` is the software of a broker that does not register its own. */
   async register(
     from: NodeId,
     request: BrokerRegistrationRequest,
+    assumed: Software = EARLY_0_1_0,
   ): Promise<Input<typeof brokerRegistrationResponse>> {
     const { isActive, cluster, clusterId } = this.#options;
     if (!isActive()) return { errorCode: ErrorCode.NOT_CONTROLLER };
@@ -65,10 +82,14 @@ export class ControllerRequestHandler {
       listeners: request.listeners.map(({ name, host, port }) => ({ name, host, port })),
       rack: request.rack,
       previousBrokerEpoch: request.previousBrokerEpoch,
+      software: softwareIn(request) ?? assumed,
     });
-    return registered.ok
-      ? { errorCode: ErrorCode.NONE, brokerEpoch: registered.value }
-      : { errorCode: registered.errorCode };
+    if (registered.ok) return { errorCode: ErrorCode.NONE, brokerEpoch: registered.value };
+    const { errorCode, message } = registered;
+    if (errorCode !== ErrorCode.UNSUPPORTED_VERSION) return { errorCode };
+    // A broker of version 0.1.0 shows only the error code.
+    this.#options.logger.warn(`a registration was refused: ${message}`);
+    return { errorCode, reason: message ?? '' };
   }
 
   async heartbeat(

@@ -30,6 +30,7 @@ const CONTROLLER_KEYS: ReadonlySet<number> = new Set([
   ApiKey.DescribeQuorum,
   ApiKey.DescribeCluster,
   ApiKey.UnregisterBroker,
+  ApiKey.UpdateFeatures,
   ApiKey.AddRaftVoter,
   ApiKey.RemoveRaftVoter,
 ]);

@@ -8,6 +8,7 @@ import {
   ClusterController,
   type ClusterControllerOptions,
 } from '../controller/cluster-controller.ts';
+import type { Member } from '../features/levels.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { Settings } from '../settings.ts';
 
@@ -16,6 +17,7 @@ export const createClusterController = (
   image: MetadataImage,
   settings: Settings,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
+  members: () => readonly Member[],
   askLogInfo?: ClusterControllerOptions['askLogInfo'],
 ): ClusterController =>
   new ClusterController({
@@ -27,6 +29,7 @@ export const createClusterController = (
     },
     clock,
     random,
+    members,
     heartbeatTimes: () => ({
       sessionTimeoutMs: settings.broker['broker.session.timeout.ms'],
       linkLossTimeoutMs: settings.broker['odradek.broker.link.loss.timeout.ms'],

@@ -9,8 +9,8 @@ import type { Body, Input, Message } from '@odradek/protocol';
 import { refusalOf } from '../handlers/refusals.ts';
 import { PeerError } from '../peers/peer-channel.ts';
 import type { ApiSchemas, Forwarding } from '../service-interfaces.ts';
-import { FORWARDED_KEYS } from './answer-peer.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
+import { FORWARDED_KEYS } from './forwarded-keys.ts';
 
 /** The timeout of requests that do not contain one. A longer timeout in a request is reduced to this value. */
 const TIMEOUT_MS = 30_000;

@@ -7,6 +7,8 @@ import type { NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import type { ClusterController } from '../controller/cluster-controller.ts';
 import type { Controller } from '../controller/controller.ts';
+import type { Features } from '../features/features.ts';
+import { featureOps, firstStates } from '../features/levels.ts';
 import { newClusterId } from '../identity-file.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import { periodically, type PeriodicTask } from '../periodically.ts';
@@ -22,6 +24,7 @@ export interface LocalControllerOptions {
   readonly controller: Controller;
   readonly image: MetadataImage;
   readonly settings: Settings;
+  readonly features: Features;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -40,15 +43,22 @@ export class LocalController {
 
   constructor(options: LocalControllerOptions) {
     this.#options = options;
-    const { nodeId, quorum, controller, image, settings, clock, logger, random } = options;
-    const cluster = createClusterController(quorum, image, settings, options, (node, partitions) =>
-      askLogInfo(options.ask, nodeId, node, partitions),
+    const { nodeId, quorum, controller, image, settings, clock, logger, random, features } =
+      options;
+    const cluster = createClusterController(
+      quorum,
+      image,
+      settings,
+      options,
+      () => features.members(),
+      (node, partitions) => askLogInfo(options.ask, nodeId, node, partitions),
     );
     this.requests = new ControllerRequestHandler({
       isActive: () => this.isActive,
       clusterId: () => image.clusterId,
       cluster,
       controller,
+      logger,
     });
     this.#active = new ActiveController({
       quorum,
@@ -56,7 +66,11 @@ export class LocalController {
       controller: cluster,
       clock,
       logger,
-      formatCluster: () => controller.formatCluster(newClusterId(random)),
+      formatCluster: () =>
+        controller.formatCluster(
+          newClusterId(random),
+          featureOps(image, firstStates(features.software)),
+        ),
       unreachable: options.unreachable,
     });
     this.#balancing = periodically(

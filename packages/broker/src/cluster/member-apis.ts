@@ -8,9 +8,17 @@
  *
  * Members use only one version of each API.
  */
-import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
+import {
+  decode,
+  encode,
+  type Body,
+  type Input,
+  type Message,
+  type NodeId,
+} from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import { CALL_ZOOKEEPER_LEADER, type ZooKeeperLink } from '../coordination/zookeeper-link.ts';
+import type { Software } from '../metadata/nodes.ts';
 import type { Hello } from '../peers/hello.ts';
 import { PeerError, type PeerApi, type PeerRequest } from '../peers/peer-channel.ts';
 import {
@@ -38,6 +46,9 @@ export interface MemberApisOptions {
   readonly replicas: () => ReplicaManager;
   readonly zookeeper: () => ZooKeeperLink;
   readonly brokerEpoch: () => number;
+  readonly softwareOf: (member: Hello) => Promise<Software>;
+  /** Why a member with this software cannot belong to the cluster. */
+  readonly whyTooOld: (nodeId: NodeId, software: Software) => string | undefined;
 }
 
 export type MemberApi = (from: Hello, request: PeerRequest) => Promise<readonly Uint8Array[]>;
@@ -49,13 +60,28 @@ export const memberApis = ({
   replicas,
   zookeeper,
   brokerEpoch,
-}: MemberApisOptions): ReadonlyMap<number, MemberApi> =>
-  new Map([
-    answering(VOTE, (body) => quorum().answerVote(body)),
-    answering(BEGIN_QUORUM_EPOCH, (body) => quorum().answerBeginQuorumEpoch(body)),
+  softwareOf,
+  whyTooOld,
+}: MemberApisOptions): ReadonlyMap<number, MemberApi> => {
+  const withSoftware = <T>(from: Hello, answer: (software: Software) => Promise<T>): Promise<T> =>
+    from.software === undefined ? softwareOf(from).then(answer) : answer(from.software);
+  /** A member that is too old must not become the controller, because it would then accept its own registration. */
+  const ifMayLead = <T>(from: Hello, answer: () => Promise<T>): Promise<T> =>
+    withSoftware(from, (software) => {
+      const reason = whyTooOld(from.nodeId, software);
+      if (reason !== undefined) throw new PeerError(reason);
+      return answer();
+    });
+  return new Map([
+    answering(VOTE, (body, _, from) => ifMayLead(from, () => quorum().answerVote(body))),
+    answering(BEGIN_QUORUM_EPOCH, (body, _, from) =>
+      ifMayLead(from, () => quorum().answerBeginQuorumEpoch(body)),
+    ),
     answering(END_QUORUM_EPOCH, (body) => quorum().answerEndQuorumEpoch(body)),
     answering(FETCH_SNAPSHOT, (body) => quorum().answerFetchSnapshot(body)),
-    answering(BROKER_REGISTRATION, (body, from) => controllerRequests().register(from, body)),
+    answering(BROKER_REGISTRATION, (body, id, from) =>
+      withSoftware(from, (it) => controllerRequests().register(id, body, it)),
+    ),
     answering(BROKER_HEARTBEAT, (body, from) => controllerRequests().heartbeat(from, body)),
     answering(ALTER_PARTITION, (body, from) => controllerRequests().alterPartition(from, body)),
     answering(ALLOCATE_PRODUCER_IDS, (body, from) =>
@@ -70,16 +96,17 @@ export const memberApis = ({
       bytes: await zookeeper().answer(bytes),
     })),
   ]);
+};
 
 const answering = <Request extends Message, Response extends Message>(
   { request, response, version }: PeerApi<Request, Response>,
-  answer: (body: Body<Request>, from: Hello['nodeId']) => Promise<Input<Response>>,
+  answer: (body: Body<Request>, from: NodeId, hello: Hello) => Promise<Input<Response>>,
 ): readonly [key: number, api: MemberApi] => [
   request.info.key!,
   async (from, { apiVersion, body }) => {
     if (apiVersion !== version)
       throw new PeerError(`members use version ${version} of ${request.info.name}`);
     const asked = decode(request, apiVersion, body) as Body<Request>;
-    return encode(response, apiVersion, (await answer(asked, from.nodeId)) as never);
+    return encode(response, apiVersion, (await answer(asked, from.nodeId, from)) as never);
   },
 ];

@@ -5,6 +5,7 @@ import { ErrorCode, nodeId, type Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { settle } from '../testing/turns.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
+import { OWN_SOFTWARE } from '../features/software.ts';
 import { Membership } from './membership.ts';
 
 const INTERVAL_MS = 2_000;
@@ -17,6 +18,7 @@ const membershipWith = (clock: ManualClock, ask: () => Promise<void>): Membershi
     directoryId: 'disk 1' as Uuid,
     processId: 'process 1' as Uuid,
     rack: null,
+    software: OWN_SOFTWARE,
     previousBrokerEpoch: -1,
     proxy: {
       askUntilAnswered: async () => ({ errorCode: ErrorCode.NONE, brokerEpoch: 7 }),

@@ -5,7 +5,7 @@
  */
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
-import type { ListenerAddress } from '../metadata/nodes.ts';
+import type { ListenerAddress, Software } from '../metadata/nodes.ts';
 import { PeerError } from '../peers/peer-channel.ts';
 import { BROKER_HEARTBEAT, BROKER_REGISTRATION } from './controller-apis.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
@@ -35,6 +35,7 @@ export interface MembershipOptions {
   /** Identifies this process. */
   readonly processId: Uuid;
   readonly rack: string | null;
+  readonly software: Software;
   /** -1 unless the last stop was clean. */
   readonly previousBrokerEpoch: number;
   readonly proxy: ControllerProxy;
@@ -150,6 +151,7 @@ export class Membership {
 
   async #register(previousBrokerEpoch: number): Promise<void> {
     const { nodeId, clusterId, directoryId, processId, rack, proxy, clock, logger } = this.#options;
+    const { software } = this.#options;
     const waitMs = this.#options.sessionTimeoutMs() * DUPLICATE_TIMEOUT_FACTOR;
     const duplicateAtMs = clock.monotonicMs() + waitMs;
     let hasWarned = false;
@@ -174,7 +176,12 @@ export class Membership {
           clusterId: clusterId(),
           incarnationId: processId,
           listeners: this.#listeners.map((it) => ({ ...it, securityProtocol: PLAINTEXT })),
-          features: [],
+          features: Object.entries(software.features).map(([name, [min, max]]) => ({
+            name,
+            minSupportedVersion: min,
+            maxSupportedVersion: max,
+          })),
+          softwareVersion: software.version,
           rack,
           logDirs: [directoryId],
           previousBrokerEpoch,
@@ -193,6 +200,8 @@ export class Membership {
       );
     }
     if (answer.errorCode !== ErrorCode.NONE) {
+      if (answer.errorCode === ErrorCode.UNSUPPORTED_VERSION)
+        throw new RegistrationError(answer.reason);
       if (answer.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION)
         throw new RegistrationError(
           `another broker with node.id=${nodeId} is running (${this.#options.registeredAddresses() ?? 'its address is unknown'}): each broker needs its own node.id (DUPLICATE_BROKER_REGISTRATION)`,

@@ -10,9 +10,14 @@ export type ServeRequest = (handler: Handler, request: unknown, context: Request
 
 export const serveBy =
   (broker: BrokerServices): ServeRequest =>
-  (handler, request, context) =>
-    broker.forwarding?.forward(handler, context.apiVersion, request) ??
-    broker.relay?.answer(handler, context.apiVersion, request, (own) =>
-      handler.handle(broker, own as never, context),
-    ) ??
-    handler.handle(broker, request as never, context);
+  (handler, asked, context) =>
+    broker.features.guard(
+      handler,
+      asked,
+      (request) =>
+        broker.forwarding?.forward(handler, context.apiVersion, request) ??
+        broker.relay?.answer(handler, context.apiVersion, request, (own) =>
+          handler.handle(broker, own as never, context),
+        ) ??
+        handler.handle(broker, request as never, context),
+    );

@@ -16,6 +16,14 @@ import {
   type Offset,
 } from '@odradek/protocol';
 import type { QuorumMember, TreeOp } from '@odradek/quorum';
+import {
+  decideAlignment,
+  decideFirstUse,
+  decideUpdates,
+  type LevelUpdate,
+} from '../features/change-levels.ts';
+import { featureOps, statesFor, whyTooOld, type Member } from '../features/levels.ts';
+import type { Feature } from '../features/table.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import { encodeNode } from '../metadata/nodes.ts';
 import { PRODUCER_IDS_PATH } from '../metadata/paths.ts';
@@ -61,6 +69,8 @@ export interface ClusterControllerOptions {
   readonly heartbeatTimes: () => HeartbeatTimes;
   /** The offset up to which the metadata log is committed and applied here. */
   readonly metadataOffset: () => Offset;
+  /** The members on which the feature levels depend. Without this, the controller stores no levels. */
+  readonly members?: () => readonly Member[];
   /** The states of a broker's replica logs, by `replicaLogKey`. Empty if the broker does not answer. */
   readonly askLogInfo?: (
     node: NodeId,
@@ -105,20 +115,63 @@ export class ClusterController {
     void this.#change('interrupted changes', () =>
       decided({ ops: interruptedChanges(image, policy), value: null }),
     );
+    void this.alignFeatures();
+  }
+
+  /** Call this when the members, or what is known about them, may have changed. */
+  async alignFeatures(): Promise<void> {
+    const { image, members } = this.#options;
+    if (members === undefined || decideAlignment(image, members()).length === 0) return;
+    // After a failure the next change stores the levels. Until then, brokers compute them.
+    await this.#changeFeatures((all) => decided(decideAlignment(image, all)));
+  }
+
+  /** Call this before the first use of features. Afterwards a broker that lacks them cannot join. */
+  useFeatures(features: readonly Feature[]): Promise<Decision<null>> {
+    return this.#changeFeatures((all) => decideFirstUse(features, this.#options.image, all));
+  }
+
+  updateFeatures(updates: readonly LevelUpdate[], validateOnly: boolean): Promise<Decision<null>> {
+    return this.#changeFeatures((all) => {
+      const decision = decideUpdates(updates, this.#options.image, all);
+      return decision.ok && validateOnly ? decided([]) : decision;
+    });
+  }
+
+  #changeFeatures(
+    decide: (members: readonly Member[]) => Decision<readonly TreeOp[]>,
+  ): Promise<Decision<null>> {
+    return this.#change('feature levels', () => {
+      const decision = decide(this.#options.members?.() ?? []);
+      return decision.ok ? decided({ ops: decision.value, value: null }) : decision;
+    });
+  }
+
+  /** The change of the levels when this broker joins. It precedes the registration in the log. */
+  #levelsWith({ nodeId, software }: ClusterRegistration): readonly TreeOp[] {
+    const { image, members } = this.#options;
+    if (members === undefined) return [];
+    const others = members().filter((it) => it.nodeId !== nodeId);
+    return featureOps(image, statesFor(image, [...others, { nodeId, software, isAway: false }]));
   }
 
   /** Returns the broker epoch. */
   async register(registration: ClusterRegistration): Promise<Decision<number>> {
     const { image, policy, metadataOffset } = this.#options;
-    const { nodeId } = registration;
+    const { nodeId, software } = registration;
     const result = await this.#change(`broker ${nodeId}`, () => {
+      const tooOld = software && whyTooOld(nodeId, software, image);
+      if (tooOld !== undefined) return refuse(ErrorCode.UNSUPPORTED_VERSION, tooOld);
       const isSuccessor =
         this.heartbeats.isAssumed(nodeId) &&
         image.brokers.get(nodeId)?.incarnation === registration.directoryId;
       const isAlive = !isSuccessor && this.heartbeats.isAlive(nodeId);
       const decision = decideClusterRegistration(registration, image, policy, isAlive);
       return decision.ok
-        ? decided({ ops: decision.value.ops, value: decision.value.brokerEpoch })
+        ? decided({
+            ops: [...this.#levelsWith(registration), ...decision.value.ops],
+            value: decision.value.brokerEpoch,
+          })
         : decision;
     });
     if (result.ok) this.heartbeats.registered(nodeId, metadataOffset());
@@ -133,11 +186,14 @@ export class ClusterController {
     // A heartbeat counts at once, even if its decision has to wait.
     this.heartbeats.received(nodeId, currentMetadataOffset);
     let beginsShutdown = false;
-    const wasFenced = checked.value.fenced;
+    const { fenced: wasFenced, software } = checked.value;
+    // A controller of an earlier version may have admitted the broker.
+    const isTooOld = software !== undefined && whyTooOld(nodeId, software, image) !== undefined;
     const decide = (): Decision<PendingChange<HeartbeatReply>> => {
       const decision = decideHeartbeat(
         {
           ...request,
+          wantFence: request.wantFence || isTooOld,
           isCaughtUp: this.heartbeats.isCaughtUp(nodeId),
           isShutdownKnown: this.heartbeats.isShutdownKnown(nodeId),
         },
@@ -188,6 +244,7 @@ export class ClusterController {
     });
     if (!result.ok) return result;
     this.heartbeats.unregistered(nodeId);
+    await this.alignFeatures();
     await this.#repairNewPartitions();
     return result;
   }

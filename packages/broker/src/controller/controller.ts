@@ -85,7 +85,7 @@ export class Controller {
   /**
    * Creates the cluster id and the root nodes when a cluster starts for the first time. A second call changes nothing.
    */
-  async formatCluster(clusterId: string): Promise<void> {
+  async formatCluster(clusterId: string, more: readonly TreeOp[] = []): Promise<void> {
     if (this.#image.clusterId !== '') return;
     const folders = ROOT_PATHS.map((path): TreeOp => ({
       op: 'create',
@@ -98,7 +98,7 @@ export class Controller {
       path: PRODUCER_IDS_PATH,
       value: encodeNode({ nextProducerId: firstProducerId(this.#random) }),
     };
-    const result = await this.#propose([...folders, cluster, ids], 'the cluster');
+    const result = await this.#propose([...folders, cluster, ids, ...more], 'the cluster');
     if (!result.ok) throw new Error(`the metadata log cannot be formatted: ${result.message}`);
   }
 

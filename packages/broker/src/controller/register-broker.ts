@@ -6,7 +6,12 @@
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';
 import type { MetadataImage } from '../metadata/image.ts';
-import { encodeNode, type BrokerNode, type ListenerAddress } from '../metadata/nodes.ts';
+import {
+  encodeNode,
+  type BrokerNode,
+  type ListenerAddress,
+  type Software,
+} from '../metadata/nodes.ts';
 import { brokerPath, deletionsPath } from '../metadata/paths.ts';
 import { brokerRestarted, brokerStoppedUncleanly } from './broker-changes.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
@@ -58,6 +63,7 @@ export interface ClusterRegistration {
   readonly rack: string | null;
   /** The broker epoch of the last run if that run stopped cleanly, else -1. */
   readonly previousBrokerEpoch: number;
+  readonly software?: Software;
 }
 
 export interface Registered {
@@ -75,7 +81,7 @@ export const decideClusterRegistration = (
   policy: TopicPolicy,
   isAlive: boolean,
 ): Decision<Registered> => {
-  const { nodeId, directoryId, processId, listeners, rack } = registration;
+  const { nodeId, directoryId, processId, listeners, rack, software } = registration;
   const known = image.brokers.get(nodeId);
   if (known !== undefined && known.processId === processId) {
     // The broker repeats its request because it has no response.
@@ -96,6 +102,7 @@ export const decideClusterRegistration = (
     listeners,
     rack,
     fenced: true,
+    ...(software && { software }),
   };
   const isEmpty = known !== undefined && known.incarnation !== directoryId;
   const isClean =

@@ -6,6 +6,7 @@
 import {
   ApiKey,
   ErrorCode,
+  ODRADEK_VERSION,
   apiVersionsRequest,
   apiVersionsResponse,
   type ApiVersionsRequest,
@@ -54,7 +55,7 @@ export class Capabilities {
   async check(brokers: Iterable<NodeId>): Promise<string | undefined> {
     const present = new Set(brokers);
     for (const id of this.#brokers.keys()) if (!present.has(id)) this.#brokers.delete(id);
-    const asked = { clientSoftwareName: 'odradek-gateway', clientSoftwareVersion: '0.1.0' };
+    const asked = { clientSoftwareName: 'odradek-gateway', clientSoftwareVersion: ODRADEK_VERSION };
     await Promise.allSettled(
       [...present].map(async (id) => {
         const answer = await this.#upstream.ask(id, VERSIONS, asked, {

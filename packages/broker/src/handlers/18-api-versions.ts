@@ -9,21 +9,18 @@ import {
   type ApiVersionsRequest,
   type Input,
 } from '@odradek/protocol';
+import { FEATURES } from '../features/table.ts';
 import type { ServedApi } from '../service-interfaces.ts';
 import { UNSUPPORTED_API_VERSIONS, handler, type RequestContext } from './handler.ts';
 
 /** Valid client names and versions: letters, digits, dots and dashes, with a letter or digit at both ends. */
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/;
 
-/** The features that clients look at. All of them have their highest version. */
-const FEATURES = [
-  /** Consumer groups whose partitions the broker assigns (KIP-848). */
-  { name: 'group.version', minVersion: 0, maxVersion: 1 },
-  /** Share groups (KIP-932). */
-  { name: 'share.version', minVersion: 0, maxVersion: 1 },
-  /** Each transaction has its own producer epoch (KIP-890). */
-  { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
-];
+interface Finalized {
+  readonly epoch: number;
+  readonly levels: ReadonlyMap<string, number>;
+}
+
 /** Older clients do not accept a feature with the minimum version 0 (KAFKA-17011). */
 const FEATURES_FROM_ZERO_SINCE = 4;
 
@@ -32,9 +29,12 @@ export const apiVersions = handler({
   request: apiVersionsRequest,
   response: apiVersionsResponse,
   versions: [0, 4],
-  notes: 'Finalized features: group.version 1, share.version 1, transaction.version 2.',
+  notes: 'A feature is finalized when all brokers of the cluster support it.',
   handle: (broker, request, context) => ({
-    ...describeVersions(broker.handlers, request, context),
+    ...describeVersions(broker.handlers, request, context, {
+      epoch: broker.image.features?.epoch ?? 0,
+      levels: broker.features.levels(),
+    }),
     ...timeIfWanted(request, broker.clock),
   }),
 });
@@ -45,11 +45,12 @@ export const timeIfWanted = (
   clock: Pick<Clock, 'wallTimeMs'>,
 ): { readonly wallTimeMs?: number } => (wantsTime ? { wallTimeMs: clock.wallTimeMs() } : {});
 
-/** Describes the versions of these APIs. A gateway uses it with the APIs of its cluster. */
+/** Describes the versions of these APIs. A gateway uses it with the APIs of its cluster, and gets the highest levels. */
 export function describeVersions(
   handlers: readonly Pick<ServedApi, 'advertisedMin' | 'key' | 'versions'>[],
   request: ApiVersionsRequest,
   context: RequestContext,
+  finalized?: Finalized,
 ): Input<typeof apiVersionsResponse> {
   const ranges = handlers.map((it) => ({
     apiKey: it.key,
@@ -71,13 +72,15 @@ export function describeVersions(
   return {
     errorCode: ErrorCode.NONE,
     apiKeys: ranges,
-    supportedFeatures: context.apiVersion >= FEATURES_FROM_ZERO_SINCE ? FEATURES : [],
-    // The features never change at runtime.
-    finalizedFeaturesEpoch: 0,
-    finalizedFeatures: FEATURES.map(({ name, maxVersion }) => ({
-      name,
-      maxVersionLevel: maxVersion,
-      minVersionLevel: maxVersion,
-    })),
+    supportedFeatures:
+      context.apiVersion >= FEATURES_FROM_ZERO_SINCE
+        ? FEATURES.map(({ name, level }) => ({ name, minVersion: 0, maxVersion: level }))
+        : [],
+    finalizedFeaturesEpoch: finalized?.epoch ?? 0,
+    // As in Kafka, a feature with level 0 is left out.
+    finalizedFeatures: FEATURES.flatMap(({ name, level: highest }) => {
+      const level = finalized?.levels.get(name) ?? highest;
+      return level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [];
+    }),
   };
 }

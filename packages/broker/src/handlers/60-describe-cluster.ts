@@ -7,9 +7,12 @@ import {
   describeClusterRequest,
   describeClusterResponse,
   type DescribeClusterRequest,
+  type DescribeClusterResponse,
   type Input,
 } from '@odradek/protocol';
 import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from '../authorized-operations.ts';
+import { membersBelow } from '../features/levels.ts';
+import { FEATURES } from '../features/table.ts';
 import { addressesOf } from './addresses.ts';
 import type { BrokerServices } from '../services.ts';
 import { handler, type RequestContext } from './handler.ts';
@@ -53,9 +56,23 @@ export const describeCluster = handler({
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
         ? CLUSTER_OPERATIONS
         : OPERATIONS_NOT_ASKED,
+      memberVersions: request.wantsVersions ? memberVersions(broker) : [],
     };
   },
 });
+
+function memberVersions({
+  features,
+  image,
+}: BrokerServices): DescribeClusterResponse['memberVersions'] {
+  return features.members().map((member) => ({
+    nodeId: member.nodeId,
+    version: member.software?.version ?? null,
+    lacks: FEATURES.filter((it) => membersBelow(it.name, it.level, image, [member]).length > 0).map(
+      (it) => it.name,
+    ),
+  }));
+}
 
 /**
  * Every controller node forwards requests to the active controller (KIP-590), so each node returns its own address

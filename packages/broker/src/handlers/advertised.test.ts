@@ -449,6 +449,12 @@ const questions: Readonly<Record<string, Question>> = {
     body: () => ({ clusterId: null, voterId: 77, voterDirectoryId: '7'.repeat(32) as Uuid }),
     codes: () => [ErrorCode.VOTER_NOT_FOUND],
   },
+  UpdateFeatures: {
+    body: () => ({
+      featureUpdates: [{ feature: 'no.version', maxVersionLevel: 1, allowDowngrade: false }],
+    }),
+    codes: () => [ErrorCode.INVALID_UPDATE_VERSION],
+  },
   UnregisterBroker: {
     body: () => ({ brokerId: 77 }),
     codes: () => [ErrorCode.BROKER_ID_NOT_REGISTERED],

@@ -18,8 +18,6 @@ import {
   pushTelemetryResponse,
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
-  updateFeaturesRequest,
-  updateFeaturesResponse,
   type Message,
 } from '@odradek/protocol';
 import type { Handler } from './handler.ts';
@@ -48,7 +46,6 @@ export const unservedHandlers: readonly Handler[] = [
   unserved(renewDelegationTokenRequest, renewDelegationTokenResponse),
   unserved(expireDelegationTokenRequest, expireDelegationTokenResponse),
   unserved(describeDelegationTokenRequest, describeDelegationTokenResponse),
-  unserved(updateFeaturesRequest, updateFeaturesResponse),
   unserved(getTelemetrySubscriptionsRequest, getTelemetrySubscriptionsResponse),
   unserved(pushTelemetryRequest, pushTelemetryResponse),
 ];

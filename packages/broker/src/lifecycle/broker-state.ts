@@ -12,6 +12,8 @@ import type { BrokerOptions } from '../broker-options.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Connections } from '../connection/connections.ts';
 import { DecompressionLimit } from '../decompression-limit.ts';
+import { Features } from '../features/features.ts';
+import { OWN_SOFTWARE } from '../features/software.ts';
 import type { Housekeeping } from '../housekeeping.ts';
 import type { Identity } from '../identity-file.ts';
 import { MetadataImage } from '../metadata/image.ts';
@@ -42,6 +44,7 @@ export class BrokerState {
   readonly nodeId: NodeId;
   readonly image = new MetadataImage();
   readonly settings: Settings;
+  readonly features: Features;
   readonly logger: Logger;
   readonly requestMetrics = new RequestMetrics();
   readonly decompressionLimit: DecompressionLimit;
@@ -77,6 +80,12 @@ export class BrokerState {
     this.logger = options.logger;
     this.decompressionLimit = new DecompressionLimit(options.compression);
     this.logResources = new LogResources({ clock: options.clock, traits: options.volume.traits });
+    this.features = new Features({
+      nodeId: this.nodeId,
+      software: options.software ?? OWN_SOFTWARE,
+      image: this.image,
+      cluster: () => this.cluster,
+    });
     this.cluster = createCluster(this);
     this.changes = new MetadataChanges({
       nodeId: this.nodeId,

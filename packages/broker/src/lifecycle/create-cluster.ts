@@ -6,6 +6,7 @@ import type { NodeId } from '@odradek/protocol';
 import { BrokerFailure, type BrokerOptions } from '../broker-options.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { parseVoters, type Voter } from '../config/voters.ts';
+import type { Features } from '../features/features.ts';
 import { handlers } from '../handlers/index.ts';
 import { randomUuid, type Identity } from '../identity-file.ts';
 import type { MetadataImage } from '../metadata/image.ts';
@@ -19,6 +20,7 @@ export interface ClusterContext {
   readonly nodeId: NodeId;
   readonly image: MetadataImage;
   readonly settings: Settings;
+  readonly features: Features;
   readonly isBroker: boolean;
   readonly isBehind: boolean;
   readonly knownIdentity: Identity;
@@ -48,6 +50,7 @@ export const createCluster = (broker: ClusterContext): Cluster | undefined => {
     logger: options.logger,
     image: broker.image,
     settings,
+    features: broker.features,
     handlers,
     identity: () => broker.knownIdentity,
     processId: randomUuid(random),

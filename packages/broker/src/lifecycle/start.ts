@@ -13,6 +13,7 @@ import { BrokerFailure } from '../broker-options.ts';
 import type { brokerMachine } from '../broker.machine.ts';
 import { takeCleanShutdown } from '../clean-shutdown.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { whyTooOld } from '../features/levels.ts';
 import { housekeeping } from '../housekeeping.ts';
 import { adoptCluster, establishIdentity, newClusterId, type Identity } from '../identity-file.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
@@ -48,6 +49,9 @@ export const joinQuorum = async (broker: BrokerState, actor: BrokerActor): Promi
     });
   }
   await checkClusterId(broker, identity);
+  // The registration checks this too, but standalone brokers and controllers do not register with a controller.
+  const tooOld = whyTooOld(nodeId, broker.features.software, broker.image);
+  if (tooOld !== undefined) throw new BrokerFailure(tooOld);
 };
 
 const addParts = (broker: BrokerState, quorum: QuorumMember, actor: BrokerActor): BrokerParts => {

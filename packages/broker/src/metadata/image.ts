@@ -22,6 +22,7 @@ import {
   type ClusterNode,
   type ConfigNode,
   type DeletionNode,
+  type FeaturesNode,
   type LinkNode,
   type MirrorOrigin,
   type ProducerIdsNode,
@@ -72,6 +73,8 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
 
 export class MetadataImage {
   clusterId = '';
+  /** Undefined until a controller has stored feature levels. A standalone broker needs none. */
+  features: FeaturesNode | undefined;
   nextProducerId = 0;
   /** The largest broker epoch of unregistered brokers. Undefined if no broker was ever unregistered. */
   lastBrokerEpoch: number | undefined;
@@ -155,6 +158,9 @@ export class MetadataImage {
     switch (at.kind) {
       case 'cluster':
         if (value) this.clusterId = decodeNode<ClusterNode>(value).clusterId;
+        return;
+      case 'features':
+        if (value) this.features = decodeNode<FeaturesNode>(value);
         return;
       case 'broker':
         delta.brokers = true;

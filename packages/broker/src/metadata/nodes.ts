@@ -30,6 +30,31 @@ export interface BrokerNode {
   readonly fenced: boolean;
   /** The broker is about to stop and hands its leaderships over. It gets no new ones. */
   readonly inControlledShutdown?: true;
+  /** Absent for a standalone broker, and after a registration with a controller of version 0.1.0. */
+  readonly software?: Software;
+}
+
+/** What a member of a cluster runs. */
+export interface Software {
+  /** The version of Odradek. */
+  readonly version: string;
+  /** The supported levels of each feature. */
+  readonly features: Readonly<Record<string, readonly [min: number, max: number]>>;
+}
+
+/** The finalized feature levels (features/levels.ts). */
+export interface FeaturesNode {
+  /** Increases with each change. */
+  readonly epoch: number;
+  readonly states: Readonly<Record<string, FeatureState>>;
+}
+
+export interface FeatureState {
+  readonly level: number;
+  /** The cluster has used this level, or an operator has set it. A broker that lacks it cannot join. */
+  readonly floor?: number;
+  /** An operator has set this level, so it does not rise by itself. */
+  readonly ceiling?: number;
 }
 
 /**

@@ -3,6 +3,7 @@
  * place that builds them. The table shows each path and the value stored there.
  *
  * /cluster                                {clusterId}
+ * /features                               FeaturesNode     created when needed
  * /brokers/<broker id>                    BrokerNode
  * /topics/<name>                          TopicNode
  * /topics/<name>/<partition>              PartitionAssignment
@@ -23,6 +24,7 @@
 import type { NodeId, Uuid } from '@odradek/protocol';
 
 export const CLUSTER_PATH = '/cluster';
+export const FEATURES_PATH = '/features';
 export const PRODUCER_IDS_PATH = '/ids/producers';
 export const BROKER_EPOCHS_PATH = '/ids/brokers';
 export const REMOVED_VOTERS_PATH = '/ids/removed-voters';
@@ -71,6 +73,7 @@ export const encodeName = (name: string): string => encodeURIComponent(name).rep
 
 export type MetadataPath =
   | { readonly kind: 'cluster' }
+  | { readonly kind: 'features' }
   | { readonly kind: 'broker'; readonly nodeId: NodeId }
   | { readonly kind: 'topic'; readonly topic: string }
   | { readonly kind: 'partition'; readonly topic: string; readonly partition: number }
@@ -96,6 +99,7 @@ export const parsePath = (path: string): MetadataPath => {
     return { kind: 'scramUser', mechanism: second!, user: decodeURIComponent(third) };
   if (third !== undefined) return { kind: 'other' };
   if (root === 'cluster' && first === undefined) return { kind: 'cluster' };
+  if (path === FEATURES_PATH) return { kind: 'features' };
   if (root === 'brokers' && first !== undefined && second === undefined) {
     return { kind: 'broker', nodeId: Number(first) as NodeId };
   }

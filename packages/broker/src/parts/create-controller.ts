@@ -52,9 +52,12 @@ const partitionsLimit = (
  * A standalone broker decides its own elections and reassignments. Its controller is created when it is first needed.
  */
 export const standaloneController = (
-  { options, image, settings }: BrokerState,
+  { options, image, settings, features }: BrokerState,
   quorum: QuorumMember,
 ): (() => ClusterController) => {
   let controller: ClusterController | undefined;
-  return () => (controller ??= createClusterController(quorum, image, settings, options));
+  return () =>
+    (controller ??= createClusterController(quorum, image, settings, options, () =>
+      features.members(),
+    ));
 };

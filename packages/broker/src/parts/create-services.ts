@@ -61,6 +61,7 @@ export const createServices = (broker: BrokerState, parts: ServiceParts): Broker
     quotas: new ClientQuotas({ image, settings, clock }),
     nodeId,
     image,
+    features: broker.features,
     controller,
     quorum,
     ...(cluster === undefined

@@ -3,6 +3,8 @@
  * This module also decides whether a hello must be refused, for example because the cluster ids differ.
  */
 import { utf8Decode, utf8Encode, type NodeId, type Uuid } from '@odradek/protocol';
+import { parseSoftware } from '../features/software.ts';
+import type { Software } from '../metadata/nodes.ts';
 
 /** The version of the frames between peers. Members with different versions cannot communicate. */
 const PEER_PROTOCOL_VERSION = 2;
@@ -18,6 +20,8 @@ export interface Hello {
    * `incarnation`.
    */
   readonly directoryId: Uuid;
+  /** Members before version 0.2.0 send none. */
+  readonly software?: Software;
 }
 
 /** What a member has received. The token is no part of `Hello`, so that it is not kept or logged. */
@@ -28,7 +32,7 @@ export interface ReceivedHello extends Hello {
 }
 
 export const encodeHello = (
-  { nodeId, clusterId, directoryId }: Hello,
+  { nodeId, clusterId, directoryId, software }: Hello,
   token?: string,
 ): Uint8Array =>
   utf8Encode(
@@ -38,6 +42,7 @@ export const encodeHello = (
       incarnation: directoryId,
       version: PEER_PROTOCOL_VERSION,
       token,
+      software,
     }),
   );
 
@@ -55,7 +60,15 @@ export const decodeHello = (
     return undefined;
   }
   if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const { nodeId, clusterId, incarnation, version, token } = parsed as Record<string, unknown>;
+  const {
+    nodeId,
+    clusterId,
+    incarnation,
+    version,
+    token,
+    software: sent,
+  } = parsed as Record<string, unknown>;
+  const software = parseSoftware(sent);
   const isHello =
     Number.isInteger(nodeId) &&
     (nodeId as number) >= 0 &&
@@ -63,6 +76,7 @@ export const decodeHello = (
     typeof incarnation === 'string' &&
     /^[0-9a-f]{32}$/.test(incarnation) &&
     Number.isInteger(version) &&
+    (sent === undefined || software !== undefined) &&
     (token === undefined || typeof token === 'string');
   if (!isHello) return undefined;
   return {
@@ -70,6 +84,7 @@ export const decodeHello = (
     clusterId: clusterId as string | null,
     directoryId: incarnation as Uuid,
     version: version as number,
+    ...(software && { software }),
     ...(token !== undefined && { token: token as string }),
   };
 };

@@ -60,6 +60,9 @@ export class PeerError extends Error {
 /** Nothing was sent: the peer has certainly not handled the request. */
 export class RequestNotSentError extends PeerError {}
 
+/** The peer has answered the request with a refusal. */
+export class RequestRefusedError extends PeerError {}
+
 /** One of the two sides has refused the other: they do not belong together. */
 export class PeerRefusedError extends PeerError {}
 
@@ -116,6 +119,8 @@ export interface PeerChannelOptions {
    * token.
    */
   readonly admit?: AdmitPeer | undefined;
+  /** Called when the channel is up, before it handles a request. */
+  readonly onUp?: ((other: Hello, channel: PeerChannel) => void) | undefined;
   /** Called for an unexpected error in `answer`. The sender of the request gets only the message. */
   readonly onDefect: (error: unknown, request: PeerRequest) => void;
 }
@@ -324,6 +329,7 @@ export class PeerChannel {
       },
     });
     this.#onReady(other);
+    this.#options.onUp?.(other, this);
   }
 
   #handle(bytes: Uint8Array): void {
@@ -362,7 +368,7 @@ export class PeerChannel {
     const body = bytes.subarray(CORRELATION_BYTES);
     if (kind === REFUSAL)
       return openRequest.reject(
-        new PeerError(`node ${this.#other?.nodeId} refused: ${reasonIn(body)}`),
+        new RequestRefusedError(`node ${this.#other?.nodeId} refused: ${reasonIn(body)}`),
       );
     let answer: unknown;
     try {

@@ -13,6 +13,7 @@ import {
   type AdmitPeer,
   type AnswerPeer,
   type PeerApi,
+  type PeerChannelOptions,
 } from './peer-channel.ts';
 import { PeerLink, type PeerToken } from './peer-link.ts';
 
@@ -28,6 +29,7 @@ export interface PeersOptions {
   readonly answer: AnswerPeer;
   /** Only for a member in a page: returns a token for each connection. */
   readonly newToken?: PeerToken | undefined;
+  readonly onUp?: PeerChannelOptions['onUp'];
   /** Called when a connection that was up has ended. If it was the last one to the node, the node may be gone. */
   readonly onLost?: (nodeId: NodeId, wasLast: boolean) => void;
   readonly clock: Clock;
@@ -52,7 +54,7 @@ export class Peers {
   accept(connection: Connection, admit?: AdmitPeer): void {
     if (this.#isClosed || this.#incoming.size >= PEERS_MAX) return connection.destroy();
     if (admit !== undefined && this.#unadmitted >= UNADMITTED_MAX) return connection.destroy();
-    const { self, clock, answer, logger } = this.#options;
+    const { self, clock, answer, onUp, logger } = this.#options;
     const channel = new PeerChannel({
       connection,
       self,
@@ -60,6 +62,7 @@ export class Peers {
       clock,
       answer,
       admit,
+      onUp,
       onDefect: this.#onDefect,
     });
     this.#incoming.add(channel);

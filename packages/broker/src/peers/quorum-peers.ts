@@ -13,8 +13,10 @@ import {
   fetchSnapshotResponse,
   voteRequest,
   voteResponse,
+  type NodeId,
 } from '@odradek/protocol';
 import type { QuorumPeers } from '@odradek/quorum';
+import { RequestNotSentError } from './peer-channel.ts';
 import type { Peers } from './peers.ts';
 
 export const VOTE = { request: voteRequest, response: voteResponse, version: 2 };
@@ -39,10 +41,19 @@ export const FETCH_SNAPSHOT = {
 /** The quorum member has its own timeouts. This timeout only ends requests that would never be answered. */
 const ANSWER_TIMEOUT_MS = 10_000;
 
-export const quorumPeers = (peers: Peers): QuorumPeers => ({
+/** `whyNoLeader` says why this member must not follow another one. It then elects a new leader. */
+export const quorumPeers = (
+  peers: Peers,
+  whyNoLeader: (id: NodeId) => string | undefined,
+): QuorumPeers => ({
   vote: (to, body) => peers.ask(to, VOTE, body, ANSWER_TIMEOUT_MS),
   beginQuorumEpoch: (to, body) => peers.ask(to, BEGIN_QUORUM_EPOCH, body, ANSWER_TIMEOUT_MS),
   endQuorumEpoch: (to, body) => peers.ask(to, END_QUORUM_EPOCH, body, ANSWER_TIMEOUT_MS),
-  fetch: (to, body) => peers.ask(to, QUORUM_FETCH, body, ANSWER_TIMEOUT_MS),
+  fetch(to, body) {
+    const reason = whyNoLeader(to);
+    return reason === undefined
+      ? peers.ask(to, QUORUM_FETCH, body, ANSWER_TIMEOUT_MS)
+      : Promise.reject(new RequestNotSentError(reason));
+  },
   fetchSnapshot: (to, body) => peers.ask(to, FETCH_SNAPSHOT, body, ANSWER_TIMEOUT_MS),
 });

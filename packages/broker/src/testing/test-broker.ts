@@ -15,6 +15,7 @@ import {
 } from '@odradek/ports';
 import { createWebCryptography } from '@odradek/ports/cryptography';
 import { crc32cJs } from '@odradek/protocol';
+import type { BrokerOptions } from '../broker-options.ts';
 import { Broker } from '../broker.ts';
 import { connectTo, type TestClient } from './loopback.ts';
 
@@ -75,6 +76,7 @@ const noCompression: Compression = {
 export interface TestBrokerOptions {
   readonly config?: Readonly<Record<string, string>>;
   readonly disk?: MemoryDisk;
+  readonly software?: BrokerOptions['software'];
   readonly compression?: Compression;
   readonly logger?: Logger;
   /** The default is real time. */
@@ -110,6 +112,7 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
     compression: options.compression ?? noCompression,
     bootId: `boot ${options.boots ?? 0}`,
     ...(options.createTokenVerifier && { createTokenVerifier: options.createTokenVerifier }),
+    ...(options.software && { software: options.software }),
     ...(options.dialPeer && { dialPeer: options.dialPeer }),
   });
   const again = (cuts: number): Promise<TestBroker> =>

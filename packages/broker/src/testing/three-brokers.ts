@@ -10,25 +10,19 @@ const LISTENER = { name: 'PLAINTEXT', host: 'broker', port: 9092 };
 const STEP_MS = 10;
 const WAIT_MS_MAX = 60_000;
 
+type MemberOptions = Pick<TestBrokerOptions, 'disk' | 'software'>;
+
 export class ThreeBrokers {
   /** The connections between brokers. `ends` has the two node ids. */
   readonly links: { readonly ends: string; cut(): void }[] = [];
   readonly #clock = new ManualClock();
-  readonly #members: readonly TestBroker[];
+  readonly #members: TestBroker[];
+  readonly #running: Set<TestBroker>;
+  #starts = 0;
 
-  constructor(optionsOf: (id: number) => Pick<TestBrokerOptions, 'disk'> = () => ({})) {
-    this.#members = NODE_IDS.map((id) =>
-      prepareTestBroker({
-        ...optionsOf(id),
-        clock: this.#clock,
-        seed: id,
-        config: {
-          'node.id': String(id),
-          'controller.quorum.voters': NODE_IDS.map((it) => `${it}@node:${it}`).join(','),
-        },
-        dialPeer: ({ port }) => this.#connect(id, port),
-      }),
-    );
+  constructor(optionsOf: (id: number) => MemberOptions = () => ({})) {
+    this.#members = NODE_IDS.map((id) => this.#prepare(id, optionsOf(id)));
+    this.#running = new Set(this.#members);
   }
 
   member(id: number): TestBroker {
@@ -36,15 +30,28 @@ export class ThreeBrokers {
   }
 
   async start(): Promise<void> {
-    const starts = this.#members.map(async ({ broker }) => {
-      await broker.recover([LISTENER]);
-      await broker.open([LISTENER]);
+    await this.finish(Promise.all(this.#members.map(open)));
+  }
+
+  /** Starts a stopped broker again, with its disk. An id above 3 adds a broker that is no voter. */
+  async startAgain(id: number, options: MemberOptions = {}): Promise<void> {
+    const disk = this.#members[id - 1]?.disk;
+    const member = this.#prepare(id, { ...(disk && { disk }), ...options });
+    this.#members[id - 1] = member;
+    this.#running.add(member);
+    await this.finish(open(member)).catch(async (error: unknown) => {
+      this.#running.delete(member);
+      await member.volume.close();
+      throw error;
     });
-    await this.finish(Promise.all(starts));
+  }
+
+  async stopOne(id: number): Promise<void> {
+    if (this.#running.delete(this.member(id))) await this.finish(this.member(id).stop());
   }
 
   async stop(): Promise<void> {
-    await this.finish(Promise.all(this.#members.map((it) => it.stop())));
+    await this.finish(Promise.all([...this.#running].map((it) => it.stop())));
   }
 
   /** Advances the clock until the condition holds, but by at most `maxMs`. Returns whether the condition holds. */
@@ -64,10 +71,30 @@ export class ThreeBrokers {
     throw new Error(`the cluster did not finish within ${WAIT_MS_MAX} ms`);
   }
 
+  #prepare(id: number, options: MemberOptions): TestBroker {
+    return prepareTestBroker({
+      ...options,
+      clock: this.#clock,
+      seed: ++this.#starts,
+      config: {
+        'node.id': String(id),
+        'controller.quorum.voters': NODE_IDS.map((it) => `${it}@node:${it}`).join(','),
+        ...(!NODE_IDS.includes(id) && { 'process.roles': 'broker' }),
+      },
+      dialPeer: ({ port }) => this.#connect(id, port),
+    });
+  }
+
   #connect(from: number, to: number): Promise<Connection> {
+    if (!this.#running.has(this.member(to))) return Promise.reject(new Error('nobody listens'));
     const pair = connectionPair();
     this.links.push({ ends: `${from}-${to}`, cut: () => pair.cut(new Error('the cable')) });
     this.member(to).broker.acceptPeer(pair.ends[1]);
     return Promise.resolve(pair.ends[0]);
   }
+}
+
+async function open({ broker }: TestBroker): Promise<void> {
+  await broker.recover([LISTENER]);
+  await broker.open([LISTENER]);
 }

@@ -1,6 +1,6 @@
 /** Chooses the group protocol of a consumer: the classic protocol or the consumer protocol (KIP-848). */
 import { ErrorCode } from '@odradek/protocol';
-import { apiVersionsApi } from '../api.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi } from '../api.ts';
 import type { Cluster } from '../cluster.ts';
 import { BrokerError, UnsupportedApi } from '../errors.ts';
 import { withRetries } from '../retry.ts';
@@ -39,10 +39,7 @@ export async function chooseProtocol(
   // A static member that has crashed can return at once only with the classic protocol.
   if (classic !== undefined || groupInstanceId !== undefined) return 'classic';
   const { finalizedFeatures } = await withRetries(cluster.host, cluster.retry, () =>
-    cluster.askAny(apiVersionsApi, {
-      clientSoftwareName: 'odradek',
-      clientSoftwareVersion: '0.1.0',
-    }),
+    cluster.askAny(apiVersionsApi, CLIENT_SOFTWARE),
   );
   const level = finalizedFeatures.find(({ name }) => name === FEATURE)?.maxVersionLevel ?? 0;
   return level > 0 ? 'consumer' : 'classic';

@@ -9,7 +9,7 @@ import {
   errorName,
 } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';
-import { api, apiVersionsApi, initProducerIdApi, produceApi } from '../api.ts';
+import { CLIENT_SOFTWARE, api, apiVersionsApi, initProducerIdApi, produceApi } from '../api.ts';
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
@@ -119,8 +119,7 @@ export class Upstream {
    */
   async timeMs(): Promise<number | undefined> {
     const { wallTimeMs } = await this.#cluster.askAny(apiVersionsApi, {
-      clientSoftwareName: 'odradek',
-      clientSoftwareVersion: '0.1.0',
+      ...CLIENT_SOFTWARE,
       wantsTime: true,
     });
     if (wallTimeMs >= 0) return wallTimeMs;

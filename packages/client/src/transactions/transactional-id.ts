@@ -4,7 +4,7 @@
  * arrives twice does no harm.
  */
 import { ErrorCode } from '@odradek/protocol';
-import { apiVersionsApi, initProducerIdApi } from '../api.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi, initProducerIdApi } from '../api.ts';
 import type { Api } from '../api.ts';
 import type { Cluster } from '../cluster.ts';
 import { findCoordinatorApi } from '../consumer/group-api.ts';
@@ -160,10 +160,7 @@ export class TransactionalId {
   async #negotiate(): Promise<TransactionApis> {
     const { host, retry } = this.#cluster;
     const { finalizedFeatures } = await withRetries(host, retry, () =>
-      this.#cluster.askAny(apiVersionsApi, {
-        clientSoftwareName: 'odradek',
-        clientSoftwareVersion: '0',
-      }),
+      this.#cluster.askAny(apiVersionsApi, CLIENT_SOFTWARE),
     );
     const level = finalizedFeatures.find((it) => it.name === 'transaction.version');
     return (level?.maxVersionLevel ?? 0) >= V2_LEVEL ? TRANSACTIONS_V2 : TRANSACTIONS_V1;

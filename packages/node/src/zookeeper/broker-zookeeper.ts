@@ -30,6 +30,8 @@ export class BrokerZooKeeper {
   readonly #settings: ZooKeeperSettings;
   #server: ZooKeeperServer | undefined;
   #listener: Listener | undefined;
+  /** Why the cluster cannot serve ZooKeeper's clients now. */
+  #whyOff: () => string | undefined = () => undefined;
 
   /** @throws BrokerConfigError if the configuration does not allow a ZooKeeper server */
   constructor(options: BrokerZooKeeperOptions) {
@@ -77,7 +79,8 @@ export class BrokerZooKeeper {
 
   #attach(addresses: MemberAddresses | undefined): Promise<void> {
     return this.#options.broker.attachEarly(
-      ({ nodeId, quorum, access, image, zookeeper, clock, random }) => {
+      ({ nodeId, quorum, access, image, features, zookeeper, clock, random }) => {
+        this.#whyOff = () => features.whyOff('odradek.tree.version');
         const server = new ZooKeeperServer({
           nodeId,
           quorum,
@@ -107,6 +110,11 @@ export class BrokerZooKeeper {
   #accept(connection: Connection): void {
     const { broker } = this.#options;
     const { remoteAddress } = connection;
+    const reason = this.#whyOff();
+    if (reason !== undefined) {
+      this.#logger.warn(`connection refused: ${reason}`, { remoteAddress });
+      return connection.destroy();
+    }
     const principal = broker.authenticationOf(connection, this.#entrance.listener.name)?.principal;
     if (this.#server !== undefined && principal !== undefined) {
       const host = canonicalHost(remoteAddress.replace(/:\d+$/, ''));

@@ -10,6 +10,9 @@ import { array, boolean, errorCode, int8, int32, string } from '../schema/fields
 import { type Body, message } from '../schema/message.ts';
 import { authorizedOperations, errorMessage, throttleTimeMs } from './common-fields.ts';
 
+/** Far above the tags that Apache Kafka assigns. */
+const EXTENSION_TAG = 10_000;
+
 /** Returns the brokers, the controller and the id of the cluster (KIP-700). */
 export const describeClusterRequest = /*@__PURE__*/ message(
   { key: 60, name: 'DescribeClusterRequest', versions: [0, 2], flexible: 0 },
@@ -18,6 +21,8 @@ export const describeClusterRequest = /*@__PURE__*/ message(
     /** 1: brokers. 2: controllers. */
     endpointType: int8({ since: 1, default: 1 }),
     includeFencedBrokers: boolean({ since: 2 }),
+    /** An extension of Odradek: asks for `memberVersions`. Other brokers ignore the field. */
+    wantsVersions: boolean({ since: 0, default: false, tag: EXTENSION_TAG }),
   }),
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -40,6 +45,17 @@ export const describeClusterResponse = /*@__PURE__*/ message(
       isFenced: boolean({ since: 2 }),
     }),
     clusterAuthorizedOperations: authorizedOperations(),
+    /** An extension of Odradek: the registered brokers and the voters, for a client that may describe the cluster. */
+    memberVersions: array(
+      {
+        nodeId: int32(),
+        /** The version of Odradek. Null if it is not known. */
+        version: string({ nullable: true }),
+        /** The features that the member keeps the cluster from using. */
+        lacks: array(string()),
+      },
+      { since: 0, tag: EXTENSION_TAG },
+    ),
   }),
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;

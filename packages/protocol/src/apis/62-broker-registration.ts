@@ -22,6 +22,9 @@ import {
 import { type Body, message } from '../schema/message.ts';
 import { throttleTimeMs } from './common-fields.ts';
 
+/** Far above the tags that Apache Kafka assigns. */
+const EXTENSION_TAG = 10_000;
+
 /** Registers a starting broker with the controller (KIP-631). */
 export const brokerRegistrationRequest = /*@__PURE__*/ message(
   { key: 62, name: 'BrokerRegistrationRequest', versions: [0, 4], flexible: 0 },
@@ -46,6 +49,8 @@ export const brokerRegistrationRequest = /*@__PURE__*/ message(
     logDirs: array(uuid(), { since: 2 }),
     /** The epoch before a clean shutdown, otherwise -1. */
     previousBrokerEpoch: int64({ since: 3, default: -1 }),
+    /** An extension of Odradek: the broker's version of Odradek. */
+    softwareVersion: string({ since: 0, default: '', tag: EXTENSION_TAG }),
   }),
 );
 export type BrokerRegistrationRequest = Body<typeof brokerRegistrationRequest>;
@@ -60,6 +65,8 @@ export const brokerRegistrationResponse = /*@__PURE__*/ message(
     throttleTimeMs: throttleTimeMs(),
     errorCode: errorCode(),
     brokerEpoch: int64({ default: -1 }),
+    /** An extension of Odradek: the reason for UNSUPPORTED_VERSION. */
+    reason: string({ since: 0, default: '', tag: EXTENSION_TAG }),
   }),
 );
 export type BrokerRegistrationResponse = Body<typeof brokerRegistrationResponse>;

@@ -49,7 +49,15 @@ export const operationsOnGroups: AccessRule = ofItems(
 /** A client that may not describe the cluster gets no operation, as in Kafka. */
 export const operationsOnCluster: AccessRule = onAnswer((call, answer) => {
   const bits = answer['clusterAuthorizedOperations'];
-  if (!isAsked(bits)) return answer;
+  const hasVersions = ((answer['memberVersions'] ?? []) as readonly unknown[]).length > 0;
+  if (!isAsked(bits) && !hasVersions) return answer;
   const isVisible = call.mayDo(Operation.DESCRIBE, CLUSTER);
-  return { ...answer, clusterAuthorizedOperations: isVisible ? allowedOf(call, bits, CLUSTER) : 0 };
+  return {
+    ...answer,
+    ...(isAsked(bits) && {
+      clusterAuthorizedOperations: isVisible ? allowedOf(call, bits, CLUSTER) : 0,
+    }),
+    // The versions of the brokers tell which weaknesses they have.
+    ...(!isVisible && { memberVersions: [] }),
+  };
 });

@@ -208,6 +208,7 @@ export const accessTable = {
   DescribeUserScramCredentials: onCluster(DESCRIBE),
   AlterUserScramCredentials: onCluster(ALTER),
   DescribeQuorum: onCluster(DESCRIBE),
+  UpdateFeatures: onCluster(ALTER),
   DescribeCluster: operationsOnCluster,
   DescribeProducers: onTopics(READ, ['topics', 'topics'], { order: 'as requested' }),
   UnregisterBroker: onCluster(ALTER),
