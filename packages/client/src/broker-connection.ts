@@ -243,23 +243,23 @@ export class BrokerConnection {
    * supports.
    */
   async #askVersions(version: number): Promise<ApiVersionsResponse> {
+    const { request, response } = apiVersionsApi;
     const bytes = await this.#exchange(
-      apiVersionsApi.request,
+      request,
       version,
       CLIENT_SOFTWARE,
       this.#options.requestTimeoutMs,
     );
     const errorCode = new DataView(bytes.buffer, bytes.byteOffset).getInt16(4);
-    if (errorCode === ErrorCode.NONE)
-      return decodeResponse(apiVersionsApi.response, version, bytes).body;
-    const known =
-      version > 0 && errorCode === ErrorCode.UNSUPPORTED_VERSION
-        ? decodeResponse(apiVersionsApi.response, 0, bytes).body.apiKeys
-        : [];
+    if (errorCode === ErrorCode.NONE) return decodeResponse(response, version, bytes).body;
     if (version === 0)
       throw new ProtocolViolation(`${this.#address}: ApiVersions failed with error ${errorCode}`);
-    const range = known.find(({ apiKey }) => apiKey === apiVersionsApi.request.info.key);
-    return this.#askVersions(range === undefined ? 0 : Math.min(version - 1, range.maxVersion));
+    const known =
+      errorCode === ErrorCode.UNSUPPORTED_VERSION
+        ? decodeResponse(response, 0, bytes).body.apiKeys
+        : [];
+    const highest = known.find(({ apiKey }) => apiKey === request.info.key)?.maxVersion ?? 0;
+    return this.#askVersions(Math.min(version - 1, highest));
   }
 
   #exchange<In>(
