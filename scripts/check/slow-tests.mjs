@@ -30,7 +30,7 @@ const NEARBY_TESTS = [
   'packages/broker/src/quotas/throttling.test.ts',
   'packages/broker/src/replicas/shortages.test.ts',
   'packages/coordinator/src/consumer-groups/*.property.test.ts',
-  'packages/coordinator/src/share-partitions/*.property.test.ts',
+  'packages/coordinator/src/share-groups/partitions/*.property.test.ts',
   'packages/transport/src/message-port/*.test.ts',
   'packages/transport/src/websocket/websocket.test.ts',
 ];

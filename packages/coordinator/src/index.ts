@@ -1,23 +1,27 @@
-export { defaultGroupConfig, defaultGroupLimits, NEW_MEMBER_JOIN_TIMEOUT_MS } from './config.ts';
-export type { GroupConfig, GroupLimits } from './config.ts';
+export {
+  defaultGroupConfig,
+  defaultGroupLimits,
+  NEW_MEMBER_JOIN_TIMEOUT_MS,
+} from './groups/config.ts';
+export type { GroupConfig, GroupLimits } from './groups/config.ts';
 export { consumerGroupMachine } from './consumer-groups/consumer-group.machine.ts';
-export { withoutTopics } from './consumer-groups/consumer-protocol.ts';
-export type { ConsumerGroupConfig } from './consumer-groups/consumer-group-config.ts';
-export { CoordinatorLoadError } from './coordinator-load-error.ts';
-export { GroupCoordinator } from './group-coordinator.ts';
-export { groupMachine } from './group.machine.ts';
-export type { GroupEvent, GroupPhase } from './group.machine.ts';
-export type { CoordinatorHost } from './host.ts';
-export type { RequestContext } from './messages.ts';
-export { partitionFor } from './partition-for.ts';
-export { decodeRecord, encodeRecord } from './records/records.ts';
+export { withoutTopics } from './classic-groups/consumer-protocol.ts';
+export type { ConsumerGroupConfig } from './groups/consumer-group-config.ts';
+export { CoordinatorLoadError } from './shards/coordinator-load-error.ts';
+export { GroupCoordinator } from './groups/group-coordinator.ts';
+export { groupMachine } from './classic-groups/group.machine.ts';
+export type { GroupEvent, GroupPhase } from './classic-groups/group.machine.ts';
+export type { CoordinatorHost } from './groups/host.ts';
+export type { RequestContext } from './groups/messages.ts';
+export { partitionFor } from './shards/partition-for.ts';
+export { decodeRecord, encodeRecord } from './groups/records/records.ts';
 export type {
   CommittedOffset,
   CoordinatorRecord,
   GroupMetadata,
   RecordBytes,
   UnknownRecord,
-} from './records/records.ts';
+} from './groups/records/records.ts';
 export type {
   MarkerOutcome,
   TransactionConfig,
@@ -31,12 +35,16 @@ export type {
   TransactionStatus,
   TransactionVersion,
 } from './transactions/metadata.ts';
-export type { AcknowledgementBatch } from './share-partitions/acknowledge.ts';
-export type { AcquireRequest, AcquiredRecords, BatchSpan } from './share-partitions/acquire.ts';
-export type { DeadLetters } from './share-partitions/archiver.ts';
-export type { GivenUpRecords } from './share-partitions/given-up.ts';
-export { MemoryPersister } from './share-partitions/memory-persister.ts';
-export { DeliveryState } from './share-partitions/persister.ts';
+export type { AcknowledgementBatch } from './share-groups/partitions/acknowledge.ts';
+export type {
+  AcquireRequest,
+  AcquiredRecords,
+  BatchSpan,
+} from './share-groups/partitions/acquire.ts';
+export type { DeadLetters } from './share-groups/partitions/archiver.ts';
+export type { GivenUpRecords } from './share-groups/partitions/given-up.ts';
+export { MemoryPersister } from './share-groups/partitions/memory-persister.ts';
+export { DeliveryState } from './share-groups/partitions/persister.ts';
 export type {
   ReadStateResult,
   SharePartitionKey,
@@ -44,18 +52,26 @@ export type {
   SharePartitionWrite,
   SharePersister,
   StateBatch,
-} from './share-partitions/persister.ts';
-export { SharePartitionActors } from './share-partitions/share-partition-actors.ts';
-export { sharePartitionMachine } from './share-partitions/share-partition.machine.ts';
-export { SharePartition } from './share-partitions/share-partition.ts';
-export type { DeliverySettings } from './share-partitions/share-partition.ts';
-export type { ShareGroupConfig, ShareGroupHost } from './share-groups/services.ts';
-export type { AppendedRecords, ShareStateConfig, ShareStateHost } from './share-state/host.ts';
-export { ShareStateCoordinator } from './share-state/share-state-coordinator.ts';
-export { archivingCountOf } from './share-state/share-state.ts';
-export { ShareStateClient } from './share-state/state-client.ts';
-export type { ShareStateApi, ShareStateSummary } from './share-state/state-client.ts';
-export { parseSharePartitionKey } from './share-state/state-partition.ts';
+} from './share-groups/partitions/persister.ts';
+export { SharePartitionActors } from './share-groups/partitions/share-partition-actors.ts';
+export { sharePartitionMachine } from './share-groups/partitions/share-partition.machine.ts';
+export { SharePartition } from './share-groups/partitions/share-partition.ts';
+export type { DeliverySettings } from './share-groups/partitions/share-partition.ts';
+export type { ShareGroupConfig, ShareGroupHost } from './share-groups/groups/services.ts';
+export type {
+  AppendedRecords,
+  ShareStateConfig,
+  ShareStateHost,
+} from './share-groups/state/host.ts';
+export { ShareStateCoordinator } from './share-groups/state/share-state-coordinator.ts';
+export { archivingCountOf } from './share-groups/state/share-state.ts';
+export { ShareStateClient } from './share-groups/state/state-client.ts';
+export type { ShareStateApi, ShareStateSummary } from './share-groups/state/state-client.ts';
+export { parseSharePartitionKey } from './share-groups/state/state-partition.ts';
 export { TransactionCoordinator } from './transactions/transaction-coordinator.ts';
 export type { TransactionDescription } from './transactions/transaction-coordinator.ts';
-export type { Compare, Comparison, LoadPatternEngine } from './topic-patterns/pattern-engine.ts';
+export type {
+  Compare,
+  Comparison,
+  LoadPatternEngine,
+} from './consumer-groups/topic-patterns/pattern-engine.ts';

@@ -5,8 +5,8 @@ import { assignRanges } from './assignors/range.ts';
 import { assignUniformly } from './assignors/uniform.ts';
 import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts';
 import type { ConsumerGroupState } from './group-state.ts';
-import { NO_PARTITIONS, samePartitions } from './partitions.ts';
-import type { TopicSource } from './topic-source.ts';
+import { NO_PARTITIONS, samePartitions } from '../groups/partitions.ts';
+import type { TopicSource } from '../groups/topic-source.ts';
 
 const ASSIGNORS: Readonly<Record<string, Assignor>> = {
   uniform: assignUniformly,

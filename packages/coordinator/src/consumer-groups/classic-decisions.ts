@@ -5,20 +5,23 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
-import type { Protocol } from '../member.ts';
+import type { Protocol } from '../classic-groups/member.ts';
 import { decideAssignment } from './assignment-decision.ts';
-import type { NamedPartitions } from './consumer-protocol.ts';
-import { readClassicSubscription, writeClassicAssignment } from './consumer-protocol.ts';
+import type { NamedPartitions } from '../classic-groups/consumer-protocol.ts';
+import {
+  readClassicSubscription,
+  writeClassicAssignment,
+} from '../classic-groups/consumer-protocol.ts';
 import type { Draft } from './draft.ts';
 import type { MemberSubscription } from './group-records.ts';
 import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
 import { findMember } from './heartbeat-check.ts';
 import { reconcile, updateEpoch } from './heartbeat-decision.ts';
 import type { HeartbeatOptions } from './heartbeat-decision.ts';
-import { ownedTopicPartitions } from './partitions.ts';
-import type { OwnedPartitions } from './partitions.ts';
+import { ownedTopicPartitions } from '../groups/partitions.ts';
+import type { OwnedPartitions } from '../groups/partitions.ts';
 import { decideSubscription, subscriptionOf, topicsAfter } from './subscription-decision.ts';
-import type { TopicSource } from './topic-source.ts';
+import type { TopicSource } from '../groups/topic-source.ts';
 
 export interface ClassicJoin {
   readonly memberId: string;

@@ -11,8 +11,8 @@ import type {
   RequestContext,
   SyncGroupReply,
   SyncGroupRequest,
-} from '../messages.ts';
-import { joinRefusal, NO_MEMBER_ID, syncRefusal } from '../replies.ts';
+} from '../groups/messages.ts';
+import { joinRefusal, NO_MEMBER_ID, syncRefusal } from '../classic-groups/replies.ts';
 import {
   classicAssignmentOf,
   decideClassicJoin,

@@ -4,11 +4,11 @@
  * appended records have been committed, that is, replicated.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { Settled } from '../append-queue.ts';
-import { Deadlines } from '../deadlines.ts';
-import { PendingChanges } from '../pending-changes.ts';
-import type { GroupMetadataRecord } from '../records/records.ts';
-import { groupErrorOf } from '../replies.ts';
+import type { Settled } from '../shards/append-queue.ts';
+import { Deadlines } from '../groups/deadlines.ts';
+import { PendingChanges } from '../groups/pending-changes.ts';
+import type { GroupMetadataRecord } from '../groups/records/records.ts';
+import { groupErrorOf } from '../classic-groups/replies.ts';
 import { assignmentDelayMs, decideAssignment } from './assignment-decision.ts';
 import type { ConsumerGroupActor } from './consumer-group-actors.ts';
 import type { ConsumerGroupEvent } from './consumer-group.machine.ts';

@@ -5,8 +5,8 @@
  * timeouts, and tracks the changes that are not yet committed to the log.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { GroupFamily } from '../group-family.ts';
-import type { CoordinatorRecord } from '../records/records.ts';
+import type { GroupFamily } from '../groups/group-family.ts';
+import type { CoordinatorRecord } from '../groups/records/records.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerGroupActor } from './consumer-group-actors.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';

@@ -2,8 +2,8 @@
 import { ErrorCode } from '@odradek/protocol';
 import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
 import type { DescribedGroup } from './messages.ts';
-import { ownedTopicPartitions, topicPartitions } from './partitions.ts';
-import type { TopicPartitions } from './partitions.ts';
+import { ownedTopicPartitions, topicPartitions } from '../groups/partitions.ts';
+import type { TopicPartitions } from '../groups/partitions.ts';
 
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;

@@ -3,7 +3,7 @@
  * record is applied to the group's in-memory state as it is added, so later steps of the same request see its effect.
  * The draft also collects undo records, which restore the previous state if the append to the log fails.
  */
-import type { GroupMetadataRecord } from '../records/records.ts';
+import type { GroupMetadataRecord } from '../groups/records/records.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';
 import type { ConsumerGroupState } from './group-state.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { ConsumerGroupRecord } from './group-records.ts';
 import type { ConsumerGroupState } from './group-state.ts';
-import { hashOf } from './topic-source.ts';
-import type { TopicSource } from './topic-source.ts';
+import { hashOf } from '../groups/topic-source.ts';
+import type { TopicSource } from '../groups/topic-source.ts';
 
 /**
  * Begins the next epoch if the subscriptions or the partitions of their topics have changed. The partitions are looked up

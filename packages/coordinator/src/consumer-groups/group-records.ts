@@ -3,8 +3,8 @@
  * identifies one part of a group's state, such as the group epoch or one member's assignment. A later record with the
  * same key replaces that part completely, or deletes it if the value is null.
  */
-import type { Protocol } from '../member.ts';
-import type { OwnedPartitions, Partitions } from './partitions.ts';
+import type { Protocol } from '../classic-groups/member.ts';
+import type { OwnedPartitions, Partitions } from '../groups/partitions.ts';
 
 interface Record<Type extends string, Value> {
   readonly type: Type;

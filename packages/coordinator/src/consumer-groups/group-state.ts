@@ -13,8 +13,8 @@ import type {
   ResolvedPattern,
   TargetEpoch,
 } from './group-records.ts';
-import { NO_PARTITIONS } from './partitions.ts';
-import type { OwnedPartitions, Partitions } from './partitions.ts';
+import { NO_PARTITIONS } from '../groups/partitions.ts';
+import type { OwnedPartitions, Partitions } from '../groups/partitions.ts';
 import { SubscribedTopics } from './subscribed-topics.ts';
 import type { TopicListener } from './subscribed-topics.ts';
 

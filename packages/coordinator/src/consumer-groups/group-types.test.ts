@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import type { GroupConfig } from '../config.ts';
+import type { GroupConfig } from '../groups/config.ts';
 import { describeGroup, stableGroup, startBroker, untilStable } from '../testing/consumer-group.ts';
 import type { FakeBroker } from '../testing/fake-broker.ts';
 import { ClassicMember } from '../testing/classic-member.ts';

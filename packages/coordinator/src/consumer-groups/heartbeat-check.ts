@@ -5,8 +5,8 @@
 import { ErrorCode } from '@odradek/protocol';
 import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
 import type { HeartbeatRequest } from './messages.ts';
-import { isWithin } from './partitions.ts';
-import type { TopicPartitions } from './partitions.ts';
+import { isWithin } from '../groups/partitions.ts';
+import type { TopicPartitions } from '../groups/partitions.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
 /** Special epochs in requests. */

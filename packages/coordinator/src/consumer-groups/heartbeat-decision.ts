@@ -19,8 +19,8 @@ import {
   refuseJoin,
 } from './heartbeat-check.ts';
 import type { HeartbeatContext, HeartbeatReply, HeartbeatRequest } from './messages.ts';
-import { NO_PARTITIONS, ownedTopicPartitions, sameOwned } from './partitions.ts';
-import type { OwnedPartitions } from './partitions.ts';
+import { NO_PARTITIONS, ownedTopicPartitions, sameOwned } from '../groups/partitions.ts';
+import type { OwnedPartitions } from '../groups/partitions.ts';
 import { decideReconciliation } from './reconciliation.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import {
@@ -30,8 +30,8 @@ import {
   subscriptionAfter,
   subscriptionOf,
 } from './subscription-decision.ts';
-import type { PatternSource } from '../topic-patterns/topic-patterns.ts';
-import type { TopicSource } from './topic-source.ts';
+import type { PatternSource } from './topic-patterns/topic-patterns.ts';
+import type { TopicSource } from '../groups/topic-source.ts';
 
 /** A member that waits for a new target, or for partitions of others, asks again after this time. */
 const EARLY_HEARTBEAT_MS = 1_000;

@@ -4,7 +4,7 @@ import type {
   consumerGroupHeartbeatResponse,
   Input,
 } from '@odradek/protocol';
-import type { RequestContext } from '../messages.ts';
+import type { RequestContext } from '../groups/messages.ts';
 
 export type {
   ConsumerGroupDescribeRequest as DescribeRequest,

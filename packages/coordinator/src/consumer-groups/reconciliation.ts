@@ -9,8 +9,8 @@
 import type { Uuid } from '@odradek/protocol';
 import type { ConsumerGroupRecord, MemberAssignment } from './group-records.ts';
 import { isReconciled, type ConsumerGroupState, type ConsumerMember } from './group-state.ts';
-import { includesAny, NO_PARTITIONS, sameOwned } from './partitions.ts';
-import type { OwnedPartitions, Partitions, TopicPartitions } from './partitions.ts';
+import { includesAny, NO_PARTITIONS, sameOwned } from '../groups/partitions.ts';
+import type { OwnedPartitions, Partitions, TopicPartitions } from '../groups/partitions.ts';
 
 export interface Reconciliation {
   readonly memberId: string;

@@ -4,12 +4,12 @@
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message, Uuid } from '@odradek/protocol';
-import { versioned, versionedBy } from '../records/versioned.ts';
-import type { RecordBytes, UnknownRecord } from '../records/record-bytes.ts';
+import { versioned, versionedBy } from '../shards/versioned.ts';
+import type { RecordBytes, UnknownRecord } from '../shards/record-bytes.ts';
 import type { ConsumerGroupRecord, MemberAssignment, MemberState } from './group-records.ts';
 import { readMember, writeMember } from './member-value.ts';
-import { ascending, partitionsOf, topicPartitions } from './partitions.ts';
-import type { OwnedPartitions } from './partitions.ts';
+import { ascending, partitionsOf, topicPartitions } from '../groups/partitions.ts';
+import type { OwnedPartitions } from '../groups/partitions.ts';
 import {
   ASSIGNMENT_KEY,
   assignmentValue,

@@ -1,13 +1,13 @@
 /** The interface through which a consumer group uses its coordinator, for example to write records to the log. */
 import type { Clock, Logger } from '@odradek/ports';
-import type { Settled } from '../append-queue.ts';
-import type { GroupMetadataRecord } from '../records/records.ts';
-import type { PatternSource } from '../topic-patterns/topic-patterns.ts';
+import type { Settled } from '../shards/append-queue.ts';
+import type { GroupMetadataRecord } from '../groups/records/records.ts';
+import type { PatternSource } from './topic-patterns/topic-patterns.ts';
 import type { ConsumerGroupActors } from './consumer-group-actors.ts';
-import type { ConsumerGroupConfig } from './consumer-group-config.ts';
+import type { ConsumerGroupConfig } from '../groups/consumer-group-config.ts';
 import type { Draft } from './draft.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';
-import type { TopicSource } from './topic-source.ts';
+import type { TopicSource } from '../groups/topic-source.ts';
 
 export interface ConsumerGroupServices {
   readonly clock: Clock;

@@ -7,8 +7,8 @@ import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts
 import { NO_SUBSCRIPTION } from './group-state.ts';
 import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
 import type { HeartbeatContext, HeartbeatRequest } from './messages.ts';
-import { NO_PARTITIONS } from './partitions.ts';
-import type { OwnedPartitions } from './partitions.ts';
+import { NO_PARTITIONS } from '../groups/partitions.ts';
+import type { OwnedPartitions } from '../groups/partitions.ts';
 
 /** The subscription after this request. Null and -1 in the request mean no change. */
 export function subscriptionAfter(

@@ -3,7 +3,7 @@
  * when a topic changes. Each group updates this index when its subscriptions change.
  */
 import type { TopicListener } from './subscribed-topics.ts';
-import type { TopicInfo, TopicSource } from './topic-source.ts';
+import type { TopicInfo, TopicSource } from '../groups/topic-source.ts';
 
 interface SubscribedTopic {
   readonly groupIds: Set<string>;

@@ -11,8 +11,8 @@ import {
   readClassicAssignment,
   readClassicSubscription,
   writeClassicAssignment,
-} from '../consumer-groups/consumer-protocol.ts';
-import type { JoinGroupReply } from '../messages.ts';
+} from '../classic-groups/consumer-protocol.ts';
+import type { JoinGroupReply } from '../groups/messages.ts';
 import type { FakeBroker } from './fake-broker.ts';
 import { TestConsumer } from './test-consumer.ts';
 

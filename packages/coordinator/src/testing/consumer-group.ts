@@ -1,8 +1,8 @@
 /** Functions for tests of consumer groups, for example to create a stable group. */
 import type { Random } from '@odradek/ports';
-import { defaultConsumerGroupConfig } from '../config.ts';
-import type { GroupConfig } from '../config.ts';
-import type { ConsumerGroupConfig } from '../consumer-groups/consumer-group-config.ts';
+import { defaultConsumerGroupConfig } from '../groups/config.ts';
+import type { GroupConfig } from '../groups/config.ts';
+import type { ConsumerGroupConfig } from '../groups/consumer-group-config.ts';
 import type { DescribedGroup } from '../consumer-groups/messages.ts';
 import { FakeBroker } from './fake-broker.ts';
 import { TestMember } from './test-member.ts';

@@ -9,7 +9,7 @@ import type {
   OffsetCommitReply,
   RequestContext,
   SyncGroupReply,
-} from '../messages.ts';
+} from '../groups/messages.ts';
 import type { FakeBroker } from './fake-broker.ts';
 
 export interface TestConsumerOptions {

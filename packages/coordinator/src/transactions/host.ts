@@ -1,7 +1,7 @@
 /** The services that the broker provides to its transaction coordinator. */
 import type { Clock, Compression, Logger } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';
-import type { RecordBytes } from '../records/records.ts';
+import type { RecordBytes } from '../groups/records/records.ts';
 import type { ProducerIdentity, TransactionPartition, TransactionVersion } from './metadata.ts';
 
 /** Kafka's configuration keys. */

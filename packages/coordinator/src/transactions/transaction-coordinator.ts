@@ -5,10 +5,10 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';
-import { CoordinatorLoadError } from '../coordinator-load-error.ts';
-import { TIMER_DELAY_MS_MAX } from '../config.ts';
-import { replayLog } from '../load.ts';
-import { partitionFor } from '../partition-for.ts';
+import { CoordinatorLoadError } from '../shards/coordinator-load-error.ts';
+import { TIMER_DELAY_MS_MAX } from '../groups/config.ts';
+import { replayLog } from '../shards/load.ts';
+import { partitionFor } from '../shards/partition-for.ts';
 import {
   decideAdd,
   decideEnd,

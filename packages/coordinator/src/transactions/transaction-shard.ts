@@ -9,7 +9,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { TimerHandle } from '@odradek/ports';
-import { AppendQueue } from '../append-queue.ts';
+import { AppendQueue } from '../shards/append-queue.ts';
 import { completed } from './decisions.ts';
 import type { MarkerOutcome, TransactionHost, TransactionMarker } from './host.ts';
 import { isEnding } from './metadata.ts';

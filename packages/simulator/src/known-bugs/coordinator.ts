@@ -11,7 +11,7 @@ export const COORDINATOR_BUGS: readonly KnownBug[] = [
     isRare: true,
     edits: [
       {
-        file: 'packages/coordinator/src/offset-requests.ts',
+        file: 'packages/coordinator/src/offsets/offset-requests.ts',
         find: 'return group.acceptCommit(committer);',
         replace: 'return (group.acceptCommit(committer), ErrorCode.NONE);',
       },

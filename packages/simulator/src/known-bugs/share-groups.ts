@@ -13,7 +13,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     what: 'the leader confirms that a message is finished before this is stored',
     edits: [
       {
-        file: 'packages/coordinator/src/share-partitions/share-partition.ts',
+        file: 'packages/coordinator/src/share-groups/partitions/share-partition.ts',
         find: 'if (deliveries.availableAt(0) !== undefined) this.#options.onChanged(); return stored.then(errorForMembers);',
         replace:
           'if (deliveries.availableAt(0) !== undefined) this.#options.onChanged(); void stored; return ErrorCode.NONE;',
@@ -26,7 +26,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     what: 'after a restart the leader knows the first unfinished message, and forgets which later ones are finished',
     edits: [
       {
-        file: 'packages/coordinator/src/share-partitions/share-partition.ts',
+        file: 'packages/coordinator/src/share-groups/partitions/share-partition.ts',
         find: 'restore(active.deliveries, state.batches, ',
         replace: 'restore(active.deliveries, [], ',
       },
@@ -38,7 +38,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     what: 'the stored start offset of a queue moves past messages that members are still processing',
     edits: [
       {
-        file: 'packages/coordinator/src/share-partitions/stored-state.ts',
+        file: 'packages/coordinator/src/share-groups/partitions/stored-state.ts',
         find: 'if (!isFinal(range.state) ||',
         replace: "if (range.state === 'available' ||",
       },
@@ -50,7 +50,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     what: 'a lock ends earlier than its member was told, and another member gets the messages',
     edits: [
       {
-        file: 'packages/coordinator/src/share-partitions/share-partition.ts',
+        file: 'packages/coordinator/src/share-groups/partitions/share-partition.ts',
         find: 'locks.create(request.memberId, first, settings.lockDurationMs)',
         replace: 'locks.create(request.memberId, first, settings.lockDurationMs / 4)',
       },
@@ -62,7 +62,7 @@ export const SHARE_GROUP_BUGS: readonly KnownBug[] = [
     what: 'a message that a member gives back is never delivered again',
     edits: [
       {
-        file: 'packages/coordinator/src/share-partitions/deliveries.ts',
+        file: 'packages/coordinator/src/share-groups/partitions/deliveries.ts',
         find: 'if (range.deliveryCount >= deliveriesMax) {',
         replace: 'if (range.deliveryCount >= 1) {',
       },

@@ -3,7 +3,7 @@
  * effects.
  */
 import type { Uuid } from '@odradek/protocol';
-import type { Partitions } from '../partitions.ts';
+import type { Partitions } from '../../groups/partitions.ts';
 
 export interface AssignedMember {
   readonly memberId: string;
