@@ -56,6 +56,19 @@ const folderOf = (name) => (name === 'demo' ? 'demo' : `packages/${name}`);
 /** The packages that others may import. The demo is not a library. */
 const names = Object.keys(table).filter((name) => name !== 'demo');
 
+const GROUP_CORE = ['groups', 'offsets', 'classic-groups', 'shards'];
+/** The folders of the coordinator, and those whose code each may import. */
+const coordinatorFolders = {
+  shards: [],
+  transactions: ['shards'],
+  groups: GROUP_CORE,
+  offsets: GROUP_CORE,
+  'classic-groups': GROUP_CORE,
+  'consumer-groups': GROUP_CORE,
+  'share-groups': GROUP_CORE,
+};
+const coordinatorTargets = [...Object.keys(coordinatorFolders), 'all-kinds'];
+
 let folder;
 let violations;
 
@@ -87,6 +100,15 @@ beforeAll(() => {
     plant(from, 'randomness', 'export const y = Math.random();\n');
     plant(from, 'timer', 'export const y = setTimeout(() => {}, 1);\n');
   }
+  for (const from of Object.keys(coordinatorFolders)) {
+    const importing = (path) => `import { x } from '${path}';\nexport const y = x;\n`;
+    for (const to of coordinatorTargets)
+      plant('coordinator', `${from}/${to}`, importing(`../${to}/x.ts`));
+    plant('coordinator', `${from}/root`, importing('../index.ts'));
+    plant('coordinator', `${from}/broker`, importing('@odradek/broker'));
+    plant('coordinator', `${from}/log`, importing('@odradek/log'));
+    plant('coordinator', `${from}/node`, importing('node:fs'));
+  }
   violations = lint();
 });
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -111,7 +133,7 @@ function lint() {
   }
   return new Set(
     [
-      ...output.matchAll(/(?:packages\/)?([a-z]+)\/src\/([a-z-]+)\.ts:\d+:\d+: .*no-restricted/g),
+      ...output.matchAll(/(?:packages\/)?([a-z]+)\/src\/([a-z/-]+)\.ts:\d+:\d+: .*no-restricted/g),
     ].map(([, from, name]) => `${from}/${name}`),
   );
 }
@@ -157,3 +179,15 @@ it('the simulator imports only the memory volume of storage', () => {
   expect(isAllowed('simulator', 'memory')).toBe(true);
   expect(isAllowed('simulator', 'disk')).toBe(false);
 });
+
+it.each(Object.entries(coordinatorFolders))(
+  "the coordinator's %s imports only %j",
+  (from, allowed) => {
+    const others = [...coordinatorTargets, 'root', 'broker', 'log', 'node'].filter(
+      (to) => to !== from,
+    );
+    expect(others.filter((to) => isAllowed('coordinator', `${from}/${to}`))).toEqual(
+      others.filter((to) => allowed.includes(to)),
+    );
+  },
+);

@@ -1,3 +1,4 @@
+/** Everything in the package. A program that loads code on demand imports the entries of the folders instead. */
 export {
   defaultGroupConfig,
   defaultGroupLimits,
@@ -8,20 +9,16 @@ export { consumerGroupMachine } from './consumer-groups/consumer-group.machine.t
 export { withoutTopics } from './classic-groups/consumer-protocol.ts';
 export type { ConsumerGroupConfig } from './groups/consumer-group-config.ts';
 export { CoordinatorLoadError } from './shards/coordinator-load-error.ts';
-export { GroupCoordinator } from './groups/group-coordinator.ts';
+export { GroupCoordinator } from './all-kinds/group-coordinator.ts';
 export { groupMachine } from './classic-groups/group.machine.ts';
 export type { GroupEvent, GroupPhase } from './classic-groups/group.machine.ts';
-export type { CoordinatorHost } from './groups/host.ts';
+export type { CoordinatorHost } from './all-kinds/group-coordinator.ts';
 export type { RequestContext } from './groups/messages.ts';
 export { partitionFor } from './shards/partition-for.ts';
-export { decodeRecord, encodeRecord } from './groups/records/records.ts';
-export type {
-  CommittedOffset,
-  CoordinatorRecord,
-  GroupMetadata,
-  RecordBytes,
-  UnknownRecord,
-} from './groups/records/records.ts';
+export { decodeRecord, encodeRecord } from './all-kinds/records.ts';
+export type { CommittedOffset, GroupMetadata } from './groups/records/records.ts';
+export type { CoordinatorRecord } from './all-kinds/records.ts';
+export type { RecordBytes, UnknownRecord } from './shards/record-bytes.ts';
 export type {
   MarkerOutcome,
   TransactionConfig,

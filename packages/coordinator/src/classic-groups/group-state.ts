@@ -9,8 +9,9 @@ import type { GroupConfig } from '../groups/config.ts';
 import { phaseOf } from './group-actors.ts';
 import type { GroupActor, GroupActors, GroupEffects } from './group-actors.ts';
 import type { GroupEvent, GroupPhase } from './group.machine.ts';
-import type { CoordinatorRecord, GroupMetadata } from '../groups/records/records.ts';
-import { dismiss, groupErrorOf } from './replies.ts';
+import type { GroupRecord, GroupMetadata } from '../groups/records/records.ts';
+import { dismiss } from './replies.ts';
+import { groupErrorOf } from '../shards/append-errors.ts';
 import { Roster } from './roster.ts';
 import type { Member } from './member.ts';
 import { Sessions } from './sessions.ts';
@@ -27,7 +28,7 @@ export interface GroupEnvironment {
    * Calls `settled` once, after `append` has returned: with NONE when the records are committed and replayed, otherwise
    * with the error of the append.
    */
-  append(records: readonly CoordinatorRecord[], settled: (errorCode: ErrorCode) => void): void;
+  append(records: readonly GroupRecord[], settled: (errorCode: ErrorCode) => void): void;
   /** Whether groups get no partitions of the topic for now. */
   isPaused(topic: string): boolean;
   /** The last committed metadata of the group. */

@@ -17,8 +17,8 @@ import { runs, seededRandom } from '@odradek/ports/testing';
 import fc from 'fast-check';
 import { it } from 'vitest';
 import { OffsetsImage } from '../offsets/offsets-image.ts';
-import type { ImageRecord } from '../offsets/offsets-image.ts';
-import { decodeRecord } from '../groups/records/records.ts';
+import type { ImageRecord } from '../groups/records/records.ts';
+import { decodeRecord } from '../all-kinds/records.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { subscriptionTo, TestConsumer } from '../testing/test-consumer.ts';
 

@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { readClassicAssignment, withoutTopics } from './consumer-protocol.ts';
-import type { Committer } from '../consumer-groups/offset-checks.ts';
+import type { Committer } from '../offsets/committer.ts';
 import type { GroupActor } from './group-actors.ts';
 import { GroupMachineEffects } from './group-effects.ts';
 import { GroupJoins } from './group-joins.ts';

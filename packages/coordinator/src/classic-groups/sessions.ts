@@ -3,7 +3,8 @@
  * the group has a single timer, which is set for the earliest deadline.
  */
 import type { Clock } from '@odradek/ports';
-import { STANDSTILL_MS, TIMER_DELAY_MS_MAX } from '../groups/config.ts';
+import { STANDSTILL_MS } from '../groups/config.ts';
+import { TIMER_DELAY_MS_MAX } from '../shards/timer-delay.ts';
 import type { Member } from './member.ts';
 import type { Roster } from './roster.ts';
 

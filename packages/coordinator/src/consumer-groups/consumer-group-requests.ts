@@ -3,23 +3,26 @@
  * (KIP-848), as opposed to a classic group.
  */
 import { ErrorCode } from '@odradek/protocol';
-import { ClassicMembers } from './classic-members.ts';
+import type { ConsumerGroups } from './consumer-groups.ts';
 import type { Upgrade } from './consumer-members.ts';
 import { describeConsumerGroup, refuseConsumerGroup } from './describe.ts';
 import { JOINING_EPOCH } from './heartbeat-check.ts';
 import { refusedHeartbeat } from './heartbeat-decision.ts';
 import type {
   DescribedGroup,
+  DescribeReply,
+  DescribeRequest,
   HeartbeatContext,
   HeartbeatReply,
   HeartbeatRequest,
 } from './messages.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { upgradeRecords } from './group-conversions.ts';
-import type { CoordinatorHost } from '../groups/host.ts';
-import { newMemberId, newUuid } from '../groups/member-id.ts';
+import type { GroupHost } from '../groups/host.ts';
+import { newUuid } from '../groups/member-id.ts';
 import type { Shard } from '../groups/shard.ts';
 import type { Shards } from '../groups/shards.ts';
+import type { TopicPatterns } from './topic-patterns/topic-patterns.ts';
 
 /** From this version on, a member creates its own id. */
 const OWN_ID_SINCE = 1;
@@ -30,13 +33,20 @@ const PATTERN_UNKNOWN = refusal(
   'the broker cannot look up the topics of a new regular expression now',
 );
 
-export class ConsumerGroupRequests {
-  readonly #host: CoordinatorHost;
-  readonly #shards: Shards;
+export interface ConsumerGroupSource {
+  readonly patterns: TopicPatterns;
+  groupsOf(shard: Shard): ConsumerGroups;
+}
 
-  constructor(host: CoordinatorHost, shards: Shards) {
+export class ConsumerGroupRequests {
+  readonly #host: GroupHost;
+  readonly #shards: Shards;
+  readonly #source: ConsumerGroupSource;
+
+  constructor(host: GroupHost, shards: Shards, source: ConsumerGroupSource) {
     this.#host = host;
     this.#shards = shards;
+    this.#source = source;
   }
 
   /** Resolves when the effect of the request is committed. */
@@ -48,9 +58,9 @@ export class ConsumerGroupRequests {
         shard !== undefined &&
         pattern !== null &&
         pattern !== '' &&
-        shard.families.consumer.state(groupId)?.topics.hasPattern(pattern) !== true;
+        this.#source.groupsOf(shard).state(groupId)?.topics.hasPattern(pattern) !== true;
       if (!isNewPattern) return this.#answer(request, context, resolve);
-      this.#shards.patterns.whenKnown(pattern, (isKnown) => {
+      this.#source.patterns.whenKnown(pattern, (isKnown) => {
         try {
           if (isKnown) this.#answer(request, context, resolve);
           else resolve(refusedHeartbeat(PATTERN_UNKNOWN));
@@ -74,7 +84,7 @@ export class ConsumerGroupRequests {
     const isJoining = request.memberEpoch === JOINING_EPOCH;
     const needsId = isJoining && context.apiVersion < OWN_ID_SINCE && request.memberId === '';
     const identified = needsId ? { ...request, memberId: newUuid(this.#host.random) } : request;
-    const { consumer } = shard.families;
+    const consumer = this.#source.groupsOf(shard);
     const upgrade = isJoining ? this.#upgradeOf(shard, request.groupId) : undefined;
     if (typeof upgrade === 'object') return answer(refusedHeartbeat(upgrade));
     consumer.heartbeat(identified, context, answer, upgrade);
@@ -82,21 +92,14 @@ export class ConsumerGroupRequests {
       shard.replaceClassic(request.groupId);
   }
 
-  /** For members with the classic protocol. Undefined if the group is not a consumer group with members. */
-  classicMembersOf(shard: Shard, groupId: string): ClassicMembers | undefined {
-    const group = shard.families.consumer.group(groupId);
-    return group === undefined || group.state.members.size === 0
-      ? undefined
-      : new ClassicMembers(group, {
-          newMemberId: (prefix) => newMemberId(prefix, this.#host.random),
-          topicName: (topicId) => this.#host.topicName(topicId),
-        });
+  describe({ groupIds }: DescribeRequest): DescribeReply {
+    return { groups: groupIds.map((groupId) => this.#describe(groupId)) };
   }
 
-  describe(groupId: string): DescribedGroup {
+  #describe(groupId: string): DescribedGroup {
     const { errorCode, shard } = this.#shards.of(groupId);
     if (shard === undefined) return refuseConsumerGroup(groupId, errorCode, null);
-    const state = shard.families.consumer.state(groupId);
+    const state = this.#source.groupsOf(shard).state(groupId);
     if (state === undefined) {
       const message = shard.has(groupId)
         ? `Group ${groupId} is not a consumer group.`

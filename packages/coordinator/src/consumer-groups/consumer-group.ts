@@ -8,7 +8,7 @@ import type { Settled } from '../shards/append-queue.ts';
 import { Deadlines } from '../groups/deadlines.ts';
 import { PendingChanges } from '../groups/pending-changes.ts';
 import type { GroupMetadataRecord } from '../groups/records/records.ts';
-import { groupErrorOf } from '../classic-groups/replies.ts';
+import { groupErrorOf } from '../shards/append-errors.ts';
 import { assignmentDelayMs, decideAssignment } from './assignment-decision.ts';
 import type { ConsumerGroupActor } from './consumer-group-actors.ts';
 import type { ConsumerGroupEvent } from './consumer-group.machine.ts';

@@ -5,8 +5,12 @@
  * timeouts, and tracks the changes that are not yet committed to the log.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { GroupFamily } from '../groups/group-family.ts';
-import type { CoordinatorRecord } from '../groups/records/records.ts';
+import type { CheckedCommit, GroupFamily } from '../groups/group-family.ts';
+import type { GroupHost } from '../groups/host.ts';
+import { newMemberId } from '../groups/member-id.ts';
+import type { Committer } from '../offsets/committer.ts';
+import type { GroupRecord } from '../groups/records/records.ts';
+import { ClassicMembers } from './classic-members.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerGroupActor } from './consumer-group-actors.ts';
 import type { ConsumerGroupRecord } from './group-records.ts';
@@ -17,6 +21,7 @@ import type { Upgrade } from './consumer-members.ts';
 import { JOINING_EPOCH, refuseRequest } from './heartbeat-check.ts';
 import { refusedHeartbeat } from './heartbeat-decision.ts';
 import type { HeartbeatContext, HeartbeatReply, HeartbeatRequest } from './messages.ts';
+import { refuseCommit, refuseOffsetFetch } from './offset-checks.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import type { ConsumerGroupServices } from './services.ts';
 import { tombstonesOf } from './subscription-decision.ts';
@@ -36,21 +41,25 @@ export const isConsumerGroupRecord = (record: {
   readonly type: string;
 }): record is ConsumerGroupRecord => CONSUMER_GROUP_TYPES.has(record.type);
 
+type Host = Pick<GroupHost, 'random' | 'topicId' | 'topicName'>;
+
 export class ConsumerGroups implements GroupFamily {
   readonly type = 'consumer';
   readonly protocolType = 'consumer';
   readonly isForgotten = true;
   readonly #services: ConsumerGroupServices;
+  readonly #host: Host;
   readonly #index: TopicIndex;
   readonly #states = new Map<string, ConsumerGroupState>();
   readonly #groups = new Map<string, ConsumerGroup>();
 
-  constructor(services: ConsumerGroupServices) {
+  constructor(services: ConsumerGroupServices, host: Host) {
     this.#services = services;
+    this.#host = host;
     this.#index = new TopicIndex(services.topics);
   }
 
-  replay(record: CoordinatorRecord): boolean {
+  replay(record: GroupRecord): boolean {
     if (!isConsumerGroupRecord(record)) return false;
     const state = this.#stateOf(record.groupId);
     state.replay(record);
@@ -127,9 +136,31 @@ export class ConsumerGroups implements GroupFamily {
     if (group.isIdle) this.#release(group);
   }
 
-  /** The group with members. Undefined if it is empty or does not exist. */
-  group(groupId: string): ConsumerGroup | undefined {
-    return this.#groups.get(groupId);
+  classicMembers(groupId: string): ClassicMembers | undefined {
+    const group = this.#groups.get(groupId);
+    return group === undefined || group.state.members.size === 0
+      ? undefined
+      : new ClassicMembers(group, {
+          newMemberId: (prefix) => newMemberId(prefix, this.#host.random),
+          topicName: (topicId) => this.#host.topicName(topicId),
+        });
+  }
+
+  refuseCommit(
+    groupId: string,
+    committer: Committer,
+    { apiVersion, records }: CheckedCommit,
+  ): ErrorCode {
+    const state = this.#states.get(groupId);
+    if (state === undefined) return ErrorCode.GROUP_ID_NOT_FOUND;
+    const partitions = () =>
+      records.map(({ topic, partition }) => ({ topicId: this.#host.topicId(topic), partition }));
+    return refuseCommit(state, committer, partitions, apiVersion);
+  }
+
+  refuseFetch(groupId: string, memberId: string | null, memberEpoch: number): ErrorCode {
+    const state = this.#states.get(groupId);
+    return state === undefined ? ErrorCode.NONE : refuseOffsetFetch(state, memberId, memberEpoch);
   }
 
   topicChanged(topic: string): void {

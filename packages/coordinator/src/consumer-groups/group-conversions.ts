@@ -15,13 +15,13 @@ import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
 import { ownedTopicPartitions, partitionsOf } from '../groups/partitions.ts';
 import type { OwnedPartitions } from '../groups/partitions.ts';
 import type { Group } from '../classic-groups/group.ts';
-import type { CoordinatorHost } from '../groups/host.ts';
+import type { GroupHost } from '../groups/host.ts';
 import type { Member } from '../classic-groups/member.ts';
 import { metadataFor, selectProtocol } from '../classic-groups/protocol-selection.ts';
 import type { GroupMetadata } from '../groups/records/records.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic-groups/subscription.ts';
 
-type Topics = Pick<CoordinatorHost, 'topicId' | 'topicName'>;
+type Topics = Pick<GroupHost, 'topicId' | 'topicName'>;
 
 /**
  * Returns the records of a consumer group with the members, the partitions and the generation of this group. Undefined

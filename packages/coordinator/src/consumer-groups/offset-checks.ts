@@ -1,16 +1,8 @@
 /** Decides whether a client may commit or fetch the offsets of a consumer group. */
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
+import type { Committer } from '../offsets/committer.ts';
 import type { ConsumerGroupState, ConsumerMember } from './group-state.ts';
-
-/** The sender of an offset commit. */
-export interface Committer {
-  readonly memberId: string;
-  readonly groupInstanceId: string | null;
-  /** The epoch of the member. -1 if the sender is not a member. */
-  readonly generation: number;
-  readonly isTransactional: boolean;
-}
 
 export interface CommittedPartition {
   readonly topicId: Uuid | undefined;

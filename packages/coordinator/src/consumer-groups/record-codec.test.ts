@@ -6,7 +6,7 @@ import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeRecord, encodeRecord } from '../groups/records/records.ts';
+import { decodeRecord, encodeRecord } from '../all-kinds/records.ts';
 import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts';
 
 const TIMESTAMP_MS = 1_700_000_000_000;

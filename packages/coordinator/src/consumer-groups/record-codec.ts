@@ -5,6 +5,7 @@
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message, Uuid } from '@odradek/protocol';
 import { versioned, versionedBy } from '../shards/versioned.ts';
+import type { KindCodec } from '../groups/records/codec.ts';
 import type { RecordBytes, UnknownRecord } from '../shards/record-bytes.ts';
 import type { ConsumerGroupRecord, MemberAssignment, MemberState } from './group-records.ts';
 import { readMember, writeMember } from './member-value.ts';
@@ -32,6 +33,11 @@ import {
 /** The states of members, by their number in the log. */
 const STATES: readonly MemberState[] = ['stable', 'unrevoked', 'unreleased'];
 const UNKNOWN_STATE = 127;
+
+export const consumerGroupCodec: KindCodec<ConsumerGroupRecord> = {
+  encode: encodeConsumerGroupRecord,
+  decode: decodeConsumerGroupRecord,
+};
 
 /** Throws UnencodableValue if a value does not fit its type. */
 export function encodeConsumerGroupRecord(record: ConsumerGroupRecord): RecordBytes {

@@ -90,8 +90,5 @@ export const defaultGroupConfig: GroupConfig = {
 /** A new member cannot send heartbeats until its JoinGroup is answered. If that takes longer, the member is removed. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000;
 
-/** The longest delay that the timers of all hosts support. Longer delays need several timers. */
-export const TIMER_DELAY_MS_MAX = 0x7fffffff;
-
 /** If a timer fires late by more than this, the process was suspended and could not receive heartbeats. */
 export const STANDSTILL_MS = 1_000;

@@ -4,7 +4,8 @@
  * timer.
  */
 import type { Clock } from '@odradek/ports';
-import { STANDSTILL_MS, TIMER_DELAY_MS_MAX } from './config.ts';
+import { STANDSTILL_MS } from './config.ts';
+import { TIMER_DELAY_MS_MAX } from '../shards/timer-delay.ts';
 
 interface Deadline {
   atMs: number;

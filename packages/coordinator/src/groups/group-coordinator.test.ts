@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { GroupConfig } from './config.ts';
 import { CoordinatorLoadError } from '../shards/coordinator-load-error.ts';
 import type { RequestContext } from './messages.ts';
-import { encodeRecord } from './records/records.ts';
+import { encodeRecord } from '../all-kinds/records.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { subscriptionTo, TestConsumer } from '../testing/test-consumer.ts';
 import type { TestConsumerOptions } from '../testing/test-consumer.ts';

@@ -1,21 +1,14 @@
 /**
- * Coordinates three types of groups: classic groups, consumer groups that use the new protocol (KIP-848), and share
- * groups (KIP-932). The coordinator manages the members, assignments and committed offsets of the groups. A group
- * belongs to the broker that leads the group's partition of __consumer_offsets.
+ * The group coordinator manages the members, assignments and committed offsets of groups. A group belongs to the broker
+ * that leads the group's partition of __consumer_offsets. Classic groups are built in. Consumer groups that use the new
+ * protocol (KIP-848) and share groups (KIP-932) are added with `addKind`.
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { AnyActor } from 'xstate';
-import { ConsumerGroupRequests } from '../consumer-groups/consumer-group-requests.ts';
-import type {
-  HeartbeatContext,
-  HeartbeatReply as ConsumerGroupHeartbeatReply,
-} from '../consumer-groups/messages.ts';
+import type { GroupKind } from './group-kind.ts';
 import { describeGroup, listedGroups, refuseDescription } from './group-listing.ts';
-import type { CoordinatorHost } from './host.ts';
+import type { GroupHost } from './host.ts';
 import type {
-  ConsumerGroupDescribeReply,
-  ConsumerGroupDescribeRequest,
-  ConsumerGroupHeartbeatRequest,
   DeleteGroupsReply,
   DeleteGroupsRequest,
   DescribeGroupsReply,
@@ -41,12 +34,10 @@ import type {
   TxnOffsetCommitRequest,
 } from './messages.ts';
 import type { GroupFamily } from './group-family.ts';
-import type { Shard } from './shard.ts';
-import { groupErrorOf, joinRefusal, NO_MEMBER_ID, syncRefusal } from '../classic-groups/replies.ts';
+import { joinRefusal, NO_MEMBER_ID, syncRefusal } from '../classic-groups/replies.ts';
+import { groupErrorOf } from '../shards/append-errors.ts';
 import { OffsetRequests } from '../offsets/offset-requests.ts';
 import { Shards } from './shards.ts';
-import { ShareGroupRequests } from '../share-groups/groups/share-group-requests.ts';
-import { shareGroupSource } from '../share-groups/groups/share-group-source.ts';
 import type { TransactionMarker } from '../transactions/host.ts';
 
 /** From this SyncGroup version on, a member must name its protocol (KIP-559). */
@@ -62,19 +53,21 @@ const LEAVING_MEMBERS_SINCE = 3;
  * are returned as error codes, not thrown.
  */
 export class GroupCoordinator {
-  readonly #host: CoordinatorHost;
+  readonly #host: GroupHost;
   readonly #shards: Shards;
   readonly #offsets: OffsetRequests;
-  readonly #consumers: ConsumerGroupRequests;
-  /** Answers the requests for share groups (KIP-932). */
-  readonly shareGroups: ShareGroupRequests;
 
-  constructor(host: CoordinatorHost) {
+  constructor(host: GroupHost) {
     this.#host = host;
     this.#shards = new Shards(host);
     this.#offsets = new OffsetRequests(host, this.#shards);
-    this.#consumers = new ConsumerGroupRequests(host, this.#shards);
-    this.shareGroups = new ShareGroupRequests(shareGroupSource(host, this.#shards));
+  }
+
+  /** Adds a kind of group, at any time. Throws if the coordinator already has this kind. */
+  addKind<Kind extends GroupKind>(create: (host: GroupHost, shards: Shards) => Kind): Kind {
+    const kind = create(this.#host, this.#shards);
+    this.#shards.addKind(kind);
+    return kind;
   }
 
   /** The partition of __consumer_offsets whose leader coordinates the group. */
@@ -85,7 +78,8 @@ export class GroupCoordinator {
   /**
    * Call this when the broker becomes the leader of the partition with this epoch. Until the log is read, requests for
    * its groups receive COORDINATOR_LOAD_IN_PROGRESS; only heartbeats succeed. `batches` has the whole log, with one or
-   * more complete record batches in each element. Throws CoordinatorLoadError if the log cannot be read.
+   * more complete record batches in each element. At a record of a missing kind of group, reading waits
+   * until the host has added the kind. Throws CoordinatorLoadError if the log cannot be read.
    */
   load(partition: number, leaderEpoch: number, batches: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#shards.load(partition, leaderEpoch, batches);
@@ -122,24 +116,10 @@ export class GroupCoordinator {
       const isNamed = request.protocolType !== null && request.protocolName !== null;
       if (context.apiVersion >= PROTOCOL_NAMED_SINCE && !isNamed)
         return resolve(syncRefusal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
-      const group =
-        this.#consumers.classicMembersOf(shard, request.groupId) ??
-        shard.groups.get(request.groupId);
+      const group = shard.classicRequestsOf(request.groupId);
       if (group === undefined) return resolve(syncRefusal(ErrorCode.UNKNOWN_MEMBER_ID));
       group.sync(request, resolve);
     });
-  }
-
-  /** The only request of a member of a consumer group. Resolves when its effect is committed. */
-  consumerGroupHeartbeat(
-    request: ConsumerGroupHeartbeatRequest,
-    context: HeartbeatContext,
-  ): Promise<ConsumerGroupHeartbeatReply> {
-    return this.#consumers.heartbeat(request, context);
-  }
-
-  consumerGroupDescribe({ groupIds }: ConsumerGroupDescribeRequest): ConsumerGroupDescribeReply {
-    return { groups: groupIds.map((groupId) => this.#consumers.describe(groupId)) };
   }
 
   /** Answers at once. */
@@ -152,8 +132,7 @@ export class GroupCoordinator {
           errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode,
       };
     }
-    const group =
-      this.#consumers.classicMembersOf(shard, request.groupId) ?? shard.groups.get(request.groupId);
+    const group = shard.classicRequestsOf(request.groupId);
     return { errorCode: group?.heartbeat(request) ?? ErrorCode.UNKNOWN_MEMBER_ID };
   }
 
@@ -169,8 +148,7 @@ export class GroupCoordinator {
       groupInstanceId,
       errorCode: ErrorCode.UNKNOWN_MEMBER_ID,
     }));
-    const group =
-      this.#consumers.classicMembersOf(shard, request.groupId) ?? shard.groups.get(request.groupId);
+    const group = shard.classicRequestsOf(request.groupId);
     const members = group?.leave(leaving) ?? unknown;
     return isBatch
       ? { errorCode: ErrorCode.NONE, members }
@@ -195,10 +173,9 @@ export class GroupCoordinator {
    * committed.
    */
   endTransaction(partition: number, marker: TransactionMarker): Promise<ErrorCode> {
-    const shard = this.#shards.get(partition);
+    const { errorCode, shard } = this.#shards.find(partition);
     // The marker must pass through the coordinator, whose state depends on the marker.
-    if (shard?.errorCode !== ErrorCode.NONE)
-      return Promise.resolve(shard?.errorCode ?? ErrorCode.NOT_COORDINATOR);
+    if (shard === undefined) return Promise.resolve(errorCode);
     return new Promise((resolve) => shard.endTransaction(marker, resolve));
   }
 
@@ -281,7 +258,7 @@ export class GroupCoordinator {
     if (refusal !== ErrorCode.NONE) return answer(joinRefusal(memberId, refusal));
     if (shard === undefined) return answer(joinRefusal(memberId, errorCode));
     const family = shard.familyOf(groupId);
-    if (family !== undefined) return this.#joinFamily(family, shard, request, context, answer);
+    if (family !== undefined) return this.#joinFamily(family, request, context, answer);
     if (!shard.groups.has(groupId)) {
       // The member id is unknown: its group no longer exists, or was on another broker.
       if (memberId !== NO_MEMBER_ID)
@@ -302,14 +279,13 @@ export class GroupCoordinator {
   /** A member with the classic protocol joins a consumer group. An empty one becomes a classic group. */
   #joinFamily(
     family: GroupFamily,
-    shard: Shard,
     request: JoinGroupRequest,
     context: RequestContext,
     answer: (reply: JoinGroupReply) => void,
   ): void {
     const { groupId, memberId } = request;
     const { upgrade, downgrade } = this.#host.config.migration;
-    const members = this.#consumers.classicMembersOf(shard, groupId);
+    const members = family.classicMembers?.(groupId);
     const isAllowed = members === undefined ? family.type === 'consumer' : upgrade || downgrade;
     if (!isAllowed) return answer(joinRefusal(memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
     if (members !== undefined) return members.join(request, context, answer);

@@ -1,93 +1,66 @@
-/**
- * A group family manages all groups of one type in one partition of __consumer_offsets: either the consumer groups
- * (KIP-848) or the share groups (KIP-932). `FamilyFactory` creates the families for each partition, and holds the
- * objects that are shared across partitions.
- */
-import type { Settled } from '../shards/append-queue.ts';
-import { ConsumerGroupActors } from '../consumer-groups/consumer-group-actors.ts';
-import { ConsumerGroups } from '../consumer-groups/consumer-groups.ts';
-import type { ConsumerGroupServices } from '../consumer-groups/services.ts';
-import type { TopicSource } from './topic-source.ts';
+/** The families of one shard. A family manages all groups of one kind in one partition of __consumer_offsets. */
+import type { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from './group-family.ts';
-import type { CoordinatorHost } from './host.ts';
-import type { CoordinatorRecord } from './records/records.ts';
-import { ShareGroupActors } from '../share-groups/groups/share-group-actors.ts';
-import { ShareGroups } from '../share-groups/groups/share-groups.ts';
-import { loadPatternEngine } from '../consumer-groups/topic-patterns/load-engine.ts';
-import {
-  TopicPatterns,
-  type PatternHost,
-} from '../consumer-groups/topic-patterns/topic-patterns.ts';
+import type { GroupKind, PartitionServices } from './group-kind.ts';
+import type { GroupKinds } from './group-kinds.ts';
+import { GROUP_KINDS, kindOfKey, type GroupKindName } from './records/codec.ts';
 
-/** What the groups need from their partition. */
-export interface PartitionServices extends Pick<
-  ConsumerGroupServices,
-  'logger' | 'onlyClassicLeft' | 'onGone'
-> {
-  append(records: readonly CoordinatorRecord[], settled: Settled, concluded: Settled): void;
-}
+export class GroupFamilies {
+  readonly #kinds: GroupKinds;
+  readonly #partition: PartitionServices;
+  readonly #byKind = new Map<GroupKind, GroupFamily>();
+  #all: readonly GroupFamily[] = [];
+  /** The reading of the log has stopped at a record of this kind. */
+  #awaited: { readonly name: GroupKindName; resume(): void } | undefined;
 
-export interface GroupFamilies {
-  readonly consumer: ConsumerGroups;
-  /** Undefined if the host does not support share groups. */
-  readonly share: ShareGroups | undefined;
-  readonly all: readonly GroupFamily[];
-}
-
-export class FamilyFactory {
-  readonly patterns: TopicPatterns;
-  readonly #host: CoordinatorHost;
-  readonly #topics: TopicSource;
-  /** The same without the partitions of paused topics, which consumer groups do not get. */
-  readonly #assignable: TopicSource;
-  readonly #consumerActors: ConsumerGroupActors;
-  readonly #shareActors: ShareGroupActors;
-
-  constructor(host: CoordinatorHost, subscribers: Pick<PatternHost, 'isUsed' | 'onChanged'>) {
-    this.#host = host;
-    this.patterns = new TopicPatterns({
-      ...subscribers,
-      clock: host.clock,
-      logger: host.logger,
-      loadEngine: host.loadPatternEngine ?? loadPatternEngine,
-      topicNames: () => host.topicNames(),
-    });
-    this.#consumerActors = new ConsumerGroupActors(host.clock);
-    this.#shareActors = new ShareGroupActors(host.clock);
-    this.#topics = {
-      topic(name) {
-        const topicId = host.topicId(name);
-        return topicId && { topicId, partitionCount: host.partitionCount(name) };
-      },
-    };
-    this.#assignable = {
-      topic: (name) => {
-        const found = this.#topics.topic(name);
-        return found && host.isPaused?.(name) ? { ...found, partitionCount: 0 } : found;
-      },
-    };
+  constructor(kinds: GroupKinds, partition: PartitionServices) {
+    this.#kinds = kinds;
+    this.#partition = partition;
+    for (const kind of kinds) this.add(kind);
   }
 
-  create(partition: PartitionServices): GroupFamilies {
-    const consumer = new ConsumerGroups({
-      ...partition,
-      clock: this.#host.clock,
-      topics: this.#assignable,
-      patterns: this.patterns,
-      actors: this.#consumerActors,
-      config: (groupId) => this.#host.config.consumerGroup(groupId),
+  /** The order does not depend on when the kinds were added. */
+  get all(): readonly GroupFamily[] {
+    return this.#all;
+  }
+
+  get awaitedKind(): GroupKindName | undefined {
+    return this.#awaited?.name;
+  }
+
+  of<Family extends GroupFamily>(kind: GroupKind<Family>): Family | undefined {
+    return this.#byKind.get(kind) as Family | undefined;
+  }
+
+  /** The new family is empty, because the shard has not read past any record of a kind that it lacks. */
+  add(kind: GroupKind): void {
+    const family = kind.createFamily(this.#partition);
+    if (family !== undefined) {
+      this.#byKind.set(kind, family);
+      this.#all = [...this.#all, family].sort(
+        (a, b) => GROUP_KINDS.indexOf(a.type) - GROUP_KINDS.indexOf(b.type),
+      );
+    }
+    if (this.#awaited?.name === kind.name) this.#resume();
+  }
+
+  /** Undefined if the record with this key can be read now. Otherwise resolves when it can, or when the shard closes. */
+  prepare(key: Uint8Array): Promise<void> | undefined {
+    const name = kindOfKey(key);
+    if (name === undefined || this.#kinds.has(name)) return undefined;
+    return new Promise((resume) => {
+      this.#awaited = { name, resume };
+      this.#kinds.request(name);
     });
-    const { clock, shareGroups } = this.#host;
-    const share =
-      shareGroups &&
-      new ShareGroups({
-        ...shareGroups,
-        clock,
-        logger: partition.logger,
-        topics: this.#topics,
-        actors: this.#shareActors,
-        append: partition.append,
-      });
-    return { consumer, share, all: share === undefined ? [consumer] : [consumer, share] };
+  }
+
+  close(errorCode: ErrorCode): void {
+    for (const family of this.#all) family.close(errorCode);
+    this.#resume();
+  }
+
+  #resume(): void {
+    this.#awaited?.resume();
+    this.#awaited = undefined;
   }
 }

@@ -5,16 +5,27 @@
  */
 import type { ErrorCode } from '@odradek/protocol';
 import type { AnyActor } from 'xstate';
-import type { CoordinatorRecord } from './records/records.ts';
+import type { Committer } from '../offsets/committer.ts';
+import type { Group } from '../classic-groups/group.ts';
+import type { GroupKindName } from './records/codec.ts';
+import type { GroupRecord, OffsetCommitRecord } from './records/records.ts';
+
+/** Answers the members of a group that use the classic protocol. */
+export type ClassicRequests = Pick<Group, 'join' | 'sync' | 'heartbeat' | 'leave'>;
+
+export interface CheckedCommit {
+  readonly apiVersion: number;
+  readonly records: readonly OffsetCommitRecord[];
+}
 
 export interface GroupFamily {
   /** Kafka's name in ListGroups. */
-  readonly type: 'consumer' | 'share';
+  readonly type: GroupKindName;
   readonly protocolType: string;
   /** Whether empty groups without offsets are deleted after a while. */
   readonly isForgotten: boolean;
   /** Applies a record while the log is read. Returns false if it belongs to another family. */
-  replay(record: CoordinatorRecord): boolean;
+  replay(record: GroupRecord): boolean;
   /** The log was read. Groups continue where they were. */
   activate(): void;
   /** Another broker leads the partition. Waiting members receive this error. */
@@ -29,4 +40,14 @@ export interface GroupFamily {
   delete(groupId: string): Promise<ErrorCode>;
   /** The state machines of the groups in memory, by group id. */
   actors(): Iterable<readonly [groupId: string, actor: AnyActor]>;
+  /** NONE if the sender may commit these offsets. */
+  refuseCommit(groupId: string, committer: Committer, commit: CheckedCommit): ErrorCode;
+  /** NONE if the sender may read the offsets of the group. */
+  refuseFetch?(groupId: string, memberId: string | null, memberEpoch: number): ErrorCode;
+  /** Undefined if the group has no members. */
+  classicMembers?(groupId: string): ClassicRequests | undefined;
+  /** True while the last records of the group are being deleted. */
+  isEnding?(groupId: string): boolean;
+  /** The topic was created, changed or deleted. */
+  topicChanged?(topic: string): void;
 }

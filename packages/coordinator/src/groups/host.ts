@@ -2,13 +2,12 @@
 import type { ErrorCode, Uuid } from '@odradek/protocol';
 import type { Clock, Compression, Logger, Random } from '@odradek/ports';
 import type { GroupConfig } from './config.ts';
-import type { RecordBytes } from './records/records.ts';
-import type { ShareGroupHost } from '../share-groups/groups/services.ts';
-import type { LoadPatternEngine } from '../consumer-groups/topic-patterns/pattern-engine.ts';
+import type { RecordBytes } from '../shards/record-bytes.ts';
+import type { GroupKindName } from './records/codec.ts';
 import type { TransactionMarker } from '../transactions/host.ts';
 import type { ProducerIdentity } from '../transactions/metadata.ts';
 
-export interface CoordinatorHost {
+export interface GroupHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -40,8 +39,9 @@ export interface CoordinatorHost {
   isPaused?(topic: string): boolean;
   /** All topics. Patterns may select internal ones, too, as in Kafka. */
   topicNames(): Iterable<string>;
-  /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */
-  readonly loadPatternEngine?: LoadPatternEngine | undefined;
-  /** For share groups. Without it there are none. */
-  readonly shareGroups?: ShareGroupHost;
+  /**
+   * Loads the code for a kind of group, and adds the kind to the coordinator. The coordinator calls this when it finds
+   * a record of a kind that it lacks, and calls it again after a failure. Without it, such a log cannot be loaded.
+   */
+  loadKind?(kind: GroupKindName): Promise<unknown>;
 }

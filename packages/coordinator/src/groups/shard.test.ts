@@ -2,7 +2,7 @@ import { ErrorCode } from '@odradek/protocol';
 import { seededRandom } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';
 import { GroupActors } from '../classic-groups/group-actors.ts';
-import { FamilyFactory } from './group-families.ts';
+import { GroupKinds } from './group-kinds.ts';
 import type { JoinGroupReply, RequestContext } from './messages.ts';
 import { Shard } from './shard.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
@@ -24,7 +24,7 @@ it('restores a group from the log after a violated invariant', async () => {
   const broker = new FakeBroker(seededRandom(1), { initialRebalanceDelayMs: 0 });
   const shard = new Shard(0, 1, broker, {
     actors: new GroupActors(broker.clock),
-    families: new FamilyFactory(broker, { isUsed: () => false, onChanged: () => {} }),
+    kinds: new GroupKinds(broker, () => false),
   });
   shard.activate();
   const replies: JoinGroupReply[] = [];

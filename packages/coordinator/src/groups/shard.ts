@@ -7,22 +7,21 @@ import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from '../shards/append-queue.ts';
 import type { Settled } from '../shards/append-queue.ts';
 import type { GroupConfig } from './config.ts';
-import type { Draft } from '../consumer-groups/draft.ts';
-import { tombstonesOf } from '../consumer-groups/subscription-decision.ts';
 import { Group } from '../classic-groups/group.ts';
 import type { GroupServices } from '../classic-groups/group.ts';
 import type { GroupActors } from '../classic-groups/group-actors.ts';
-import { downgradedGroup } from '../consumer-groups/group-conversions.ts';
-import type { FamilyFactory, GroupFamilies } from './group-families.ts';
-import type { GroupFamily } from './group-family.ts';
-import type { CoordinatorHost } from './host.ts';
+import { GroupFamilies } from './group-families.ts';
+import type { GroupKinds } from './group-kinds.ts';
+import type { ClassicRequests, GroupFamily } from './group-family.ts';
+import type { GroupHost } from './host.ts';
 import { decideExpiry, tombstone } from '../offsets/offset-decisions.ts';
 import type { ExpiryRule } from '../offsets/offset-decisions.ts';
 import { OffsetsImage } from '../offsets/offsets-image.ts';
-import type { ImageRecord } from '../offsets/offsets-image.ts';
-import { encodeRecord } from './records/records.ts';
-import type { CoordinatorRecord, GroupMetadata, OffsetCommitRecord } from './records/records.ts';
-import { groupErrorOf } from '../classic-groups/replies.ts';
+import type { ImageRecord } from './records/records.ts';
+import { encodeWith } from './records/codec.ts';
+import { isImageRecord } from './records/records.ts';
+import type { GroupRecord, GroupMetadata, OffsetCommitRecord } from './records/records.ts';
+import { groupErrorOf } from '../shards/append-errors.ts';
 import type { TransactionMarker } from '../transactions/host.ts';
 
 interface TransactionEnd {
@@ -33,9 +32,9 @@ interface TransactionEnd {
 export class Shard implements GroupServices {
   readonly partition: number;
   readonly leaderEpoch: number;
-  readonly clock: CoordinatorHost['clock'];
-  readonly random: CoordinatorHost['random'];
-  readonly logger: CoordinatorHost['logger'];
+  readonly clock: GroupHost['clock'];
+  readonly random: GroupHost['random'];
+  readonly logger: GroupHost['logger'];
   readonly actors: GroupActors;
   /**
    * The committed offsets of all groups, and the metadata of classic groups. A record changes the image only after it
@@ -44,13 +43,14 @@ export class Shard implements GroupServices {
   readonly image = new OffsetsImage();
   /** The consumer groups with the new protocol (KIP-848), and the share groups. */
   readonly families: GroupFamilies;
-  readonly #host: CoordinatorHost;
+  readonly #host: GroupHost;
+  readonly #kinds: GroupKinds;
   /**
    * Classic groups with members, or with a member id that a client has received but not used yet. All other classic
    * groups are Empty, and `image` contains everything about them.
    */
   readonly #groups = new Map<string, Group>();
-  readonly #queue: AppendQueue<CoordinatorRecord | TransactionEnd>;
+  readonly #queue: AppendQueue<GroupRecord | TransactionEnd>;
   /** Topics that were deleted while the log was read. Their offsets are removed afterwards. */
   readonly #topicsDeletedDuringLoad = new Set<string>();
   #state: 'loading' | 'active' | 'closed' = 'loading';
@@ -58,8 +58,8 @@ export class Shard implements GroupServices {
   constructor(
     partition: number,
     leaderEpoch: number,
-    host: CoordinatorHost,
-    { actors, families }: { readonly actors: GroupActors; readonly families: FamilyFactory },
+    host: GroupHost,
+    { actors, kinds }: { readonly actors: GroupActors; readonly kinds: GroupKinds },
   ) {
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
@@ -68,6 +68,7 @@ export class Shard implements GroupServices {
     this.logger = host.logger.child({ partition: `__consumer_offsets-${partition}` });
     this.actors = actors;
     this.#host = host;
+    this.#kinds = kinds;
     this.#queue = new AppendQueue({
       clock: host.clock,
       append: (records) => this.#write(records),
@@ -83,10 +84,9 @@ export class Shard implements GroupServices {
       inFlightMax: () => host.config.limits.appendsInFlightMax,
       timeoutMs: () => host.config.offsetsCommitTimeoutMs,
     });
-    this.families = families.create({
+    this.families = new GroupFamilies(kinds, {
       logger: this.logger,
       append: (records, settled, concluded) => this.#queue.append(records, settled, concluded),
-      onlyClassicLeft: (draft) => this.#downgrade(draft),
       onGone: (groupId) => this.#continueAsClassic(groupId),
     });
   }
@@ -109,7 +109,7 @@ export class Shard implements GroupServices {
   }
 
   /** Applies a record that was read from the log. */
-  replay(record: CoordinatorRecord): void {
+  replay(record: GroupRecord): void {
     if (isImageRecord(record)) this.image.replay(record);
     else this.families.all.some((family) => family.replay(record));
   }
@@ -132,7 +132,7 @@ export class Shard implements GroupServices {
     this.#state = 'closed';
     for (const group of this.#groups.values()) group.close(errorCode);
     this.#groups.clear();
-    for (const family of this.families.all) family.close(errorCode);
+    this.families.close(errorCode);
     this.#queue.close(errorCode);
   }
 
@@ -159,6 +159,11 @@ export class Shard implements GroupServices {
   /** Undefined for a classic group, and for a group that does not exist. */
   familyOf(groupId: string): GroupFamily | undefined {
     return this.families.all.find((family) => family.has(groupId));
+  }
+
+  /** What answers members with the classic protocol: their consumer group (KIP-848), or their classic group. */
+  classicRequestsOf(groupId: string): ClassicRequests | undefined {
+    return this.familyOf(groupId)?.classicMembers?.(groupId) ?? this.#groups.get(groupId);
   }
 
   isEmpty(groupId: string): boolean {
@@ -269,16 +274,6 @@ export class Shard implements GroupServices {
     }
   }
 
-  #downgrade(draft: Draft): void {
-    const { state } = draft;
-    const { migration, groupMaxSize } = this.config();
-    if (!migration.downgrade || state.members.size > groupMaxSize) return;
-    const value = downgradedGroup(state, this.#host, this.clock.wallTimeMs());
-    if (value === undefined) return;
-    draft.apply(tombstonesOf(state));
-    draft.applyToClassic({ type: 'groupMetadata', groupId: state.groupId, value });
-  }
-
   /** The group was a consumer group, or could not become one. */
   #continueAsClassic(groupId: string): void {
     const stored = this.image.metadata(groupId);
@@ -296,7 +291,7 @@ export class Shard implements GroupServices {
     return this.#host.isPaused?.(topic) ?? false;
   }
 
-  append(records: readonly CoordinatorRecord[], settled: Settled): void {
+  append(records: readonly GroupRecord[], settled: Settled): void {
     this.#queue.append(records, settled);
   }
 
@@ -332,7 +327,7 @@ export class Shard implements GroupServices {
     return group;
   }
 
-  async #write(written: readonly (CoordinatorRecord | TransactionEnd)[]): Promise<ErrorCode> {
+  async #write(written: readonly (GroupRecord | TransactionEnd)[]): Promise<ErrorCode> {
     const records = written.filter((it) => it.type !== 'transactionEnd');
     const [first] = written;
     try {
@@ -340,7 +335,8 @@ export class Shard implements GroupServices {
         return await this.#host.appendMarker(this.partition, first.marker);
       // An append never mixes offsets of a transaction with other records.
       const producer = first?.type === 'offsetCommit' ? first.producer : undefined;
-      return await this.#host.append(this.partition, records.map(encodeRecord), producer);
+      const encoded = records.map((record) => encodeWith(this.#kinds.codecOf, record));
+      return await this.#host.append(this.partition, encoded, producer);
     } catch (error) {
       this.logger.error('could not append records', { records: records.length, error });
       return ErrorCode.UNKNOWN_SERVER_ERROR;
@@ -348,7 +344,7 @@ export class Shard implements GroupServices {
   }
 
   /** Records in the append queue, and records of running transactions. */
-  *#unsettledRecords(): Generator<CoordinatorRecord, void, undefined> {
+  *#unsettledRecords(): Generator<GroupRecord, void, undefined> {
     yield* this.image.pending;
     for (const record of this.#queue.pending()) if (record.type !== 'transactionEnd') yield record;
   }
@@ -407,9 +403,6 @@ export class Shard implements GroupServices {
       this.logger.warn(message, { errorCode });
   }
 }
-
-const isImageRecord = (record: CoordinatorRecord | TransactionEnd): record is ImageRecord =>
-  record.type === 'offsetCommit' || record.type === 'groupMetadata';
 
 function add(keys: Map<string, ImageRecord>, record: OffsetCommitRecord): void {
   keys.set(keyOf(record), record);

@@ -1,5 +1,6 @@
 /** Defines what consumer groups need to know about a topic: the topic id and the number of partitions. */
 import type { Uuid } from '@odradek/protocol';
+import type { GroupHost } from './host.ts';
 
 export interface TopicInfo {
   readonly topicId: Uuid;
@@ -10,6 +11,15 @@ export interface TopicSource {
   /** Undefined if the topic does not exist. */
   topic(name: string): TopicInfo | undefined;
 }
+
+export const topicSourceOf = (
+  host: Pick<GroupHost, 'topicId' | 'partitionCount'>,
+): TopicSource => ({
+  topic(name) {
+    const topicId = host.topicId(name);
+    return topicId && { topicId, partitionCount: host.partitionCount(name) };
+  },
+});
 
 const HASH_SEED_LOW = 0xdeadbeef;
 const HASH_SEED_HIGH = 0x41c6ce57;

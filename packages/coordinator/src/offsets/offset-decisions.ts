@@ -6,7 +6,7 @@
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { GroupConfig } from '../groups/config.ts';
-import type { CoordinatorHost } from '../groups/host.ts';
+import type { GroupHost } from '../groups/host.ts';
 import type {
   OffsetCommitReply,
   OffsetCommitRequest,
@@ -25,7 +25,7 @@ export interface OffsetDecision<Reply> {
   replyAfter(appendError: ErrorCode): Reply;
 }
 
-type Topics = Pick<CoordinatorHost, 'topicExists' | 'topicName'>;
+type Topics = Pick<GroupHost, 'topicExists' | 'topicName'>;
 type CommittedPartition = OffsetCommitRequest['topics'][number]['partitions'][number];
 
 /** In OffsetCommit v2-4 this value means that the retention of the broker applies. */

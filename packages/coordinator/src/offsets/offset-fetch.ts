@@ -4,7 +4,7 @@
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
-import type { CoordinatorHost } from '../groups/host.ts';
+import type { GroupHost } from '../groups/host.ts';
 import type { OffsetFetchReply, OffsetFetchRequest, RequestContext } from '../groups/messages.ts';
 import type { TopicOffsets } from './offsets-image.ts';
 import type { CommittedOffset } from '../groups/records/records.ts';
@@ -27,7 +27,7 @@ interface RequestedTopic {
 export type FetchedGroup = NonNullable<OffsetFetchReply['groups']>[number];
 type FetchedTopic = FetchedGroup['topics'][number];
 type FetchedPartition = FetchedTopic['partitions'][number];
-type Topics = Pick<CoordinatorHost, 'topicName' | 'topicId'>;
+type Topics = Pick<GroupHost, 'topicName' | 'topicId'>;
 /** Returns true if a running transaction may still commit another offset (KIP-447). */
 export type IsUnstable = (topic: string, partition: number) => boolean;
 

@@ -1,8 +1,8 @@
 /** Handles OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete. */
 import { ErrorCode } from '@odradek/protocol';
-import { refuseCommit, refuseOffsetFetch } from '../consumer-groups/offset-checks.ts';
-import type { Committer } from '../consumer-groups/offset-checks.ts';
-import type { CoordinatorHost } from '../groups/host.ts';
+import type { CheckedCommit } from '../groups/group-family.ts';
+import type { Committer } from './committer.ts';
+import type { GroupHost } from '../groups/host.ts';
 import type {
   OffsetCommitReply,
   OffsetCommitRequest,
@@ -17,8 +17,7 @@ import type {
 import { asOffsetCommit, decideCommit, decideOffsetDelete } from './offset-decisions.ts';
 import { fetchOffsets, requestedGroups, offsetFetchReply, refuseFetch } from './offset-fetch.ts';
 import type { FetchedGroup, RequestedGroup } from './offset-fetch.ts';
-import type { OffsetCommitRecord } from '../groups/records/records.ts';
-import { groupErrorOf } from '../classic-groups/replies.ts';
+import { groupErrorOf } from '../shards/append-errors.ts';
 import type { Shard } from '../groups/shard.ts';
 import type { Shards } from '../groups/shards.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic-groups/subscription.ts';
@@ -29,16 +28,11 @@ import { CONSUMER_PROTOCOL_TYPE } from '../classic-groups/subscription.ts';
  */
 const COMMIT_NOT_FOUND_SINCE = 9;
 
-interface CheckedCommit {
-  readonly apiVersion: number;
-  readonly records: readonly OffsetCommitRecord[];
-}
-
 export class OffsetRequests {
-  readonly #host: CoordinatorHost;
+  readonly #host: GroupHost;
   readonly #shards: Shards;
 
-  constructor(host: CoordinatorHost, shards: Shards) {
+  constructor(host: GroupHost, shards: Shards) {
     this.#host = host;
     this.#shards = shards;
   }
@@ -142,22 +136,16 @@ export class OffsetRequests {
     shard: Shard,
     groupId: string,
     committer: Committer,
-    { apiVersion, records }: CheckedCommit,
+    commit: CheckedCommit,
   ): ErrorCode {
     const { generation } = committer;
     const family = shard.familyOf(groupId);
-    if (family !== undefined) {
-      const state = shard.families.consumer.state(groupId);
-      if (state === undefined) return ErrorCode.GROUP_ID_NOT_FOUND;
-      const partitions = () =>
-        records.map(({ topic, partition }) => ({ topicId: this.#host.topicId(topic), partition }));
-      return refuseCommit(state, committer, partitions, apiVersion);
-    }
+    if (family !== undefined) return family.refuseCommit(groupId, committer, commit);
     const group = shard.groups.get(groupId);
     if (group !== undefined) return group.acceptCommit(committer);
     if (generation >= 0) {
       if (shard.has(groupId)) return ErrorCode.UNKNOWN_MEMBER_ID;
-      return apiVersion >= COMMIT_NOT_FOUND_SINCE
+      return commit.apiVersion >= COMMIT_NOT_FOUND_SINCE
         ? ErrorCode.GROUP_ID_NOT_FOUND
         : ErrorCode.ILLEGAL_GENERATION;
     }
@@ -184,8 +172,9 @@ export class OffsetRequests {
       const { groupId } = asked;
       const { errorCode, shard } = this.#shards.of(groupId, 'allowEmptyId');
       if (shard === undefined) return resolve(refuseFetch(asked, errorCode, context));
-      const state = shard.families.consumer.state(groupId);
-      const refusal = state && refuseOffsetFetch(state, asked.memberId, asked.memberEpoch);
+      const refusal = shard
+        .familyOf(groupId)
+        ?.refuseFetch?.(groupId, asked.memberId, asked.memberEpoch);
       if (refusal) return resolve(refuseFetch(asked, refusal, context));
       if (!requireStable)
         return resolve(fetchOffsets(asked, shard.image.offsets(groupId), this.#host, context));

@@ -4,14 +4,7 @@
  * could still be lost. A new leader of the partition rebuilds the same state by replaying the records.
  */
 import { PendingOffsets } from './pending-offsets.ts';
-import type {
-  CommittedOffset,
-  GroupMetadata,
-  GroupMetadataRecord,
-  OffsetCommitRecord,
-} from '../groups/records/records.ts';
-
-export type ImageRecord = OffsetCommitRecord | GroupMetadataRecord;
+import type { CommittedOffset, GroupMetadata, ImageRecord } from '../groups/records/records.ts';
 
 export interface GroupImage {
   /** Undefined if the group has only offsets (a simple consumer) or was never stored. */

@@ -2,7 +2,7 @@
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { AppendQueue } from './append-queue.ts';
-import type { CoordinatorRecord } from '../groups/records/records.ts';
+import type { CoordinatorRecord } from '../all-kinds/records.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 
 function record(offset: number): CoordinatorRecord {

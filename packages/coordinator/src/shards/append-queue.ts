@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { Clock } from '@odradek/ports';
-import { TIMER_DELAY_MS_MAX } from '../groups/config.ts';
+import { TIMER_DELAY_MS_MAX } from './timer-delay.ts';
 
 export type Settled = (errorCode: ErrorCode) => void;
 

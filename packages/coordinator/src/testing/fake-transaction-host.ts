@@ -5,7 +5,7 @@
 import { silentLogger } from '@odradek/ports';
 import type { Compression } from '@odradek/ports';
 import { buildBatch, crc32cJs, ErrorCode } from '@odradek/protocol';
-import type { RecordBytes } from '../groups/records/records.ts';
+import type { RecordBytes } from '../shards/record-bytes.ts';
 import type {
   MarkerOutcome,
   TransactionConfig,

@@ -1,7 +1,7 @@
 /** The services that the broker provides to its transaction coordinator. */
 import type { Clock, Compression, Logger } from '@odradek/ports';
 import type { ErrorCode } from '@odradek/protocol';
-import type { RecordBytes } from '../groups/records/records.ts';
+import type { RecordBytes } from '../shards/record-bytes.ts';
 import type { ProducerIdentity, TransactionPartition, TransactionVersion } from './metadata.ts';
 
 /** Kafka's configuration keys. */
@@ -43,7 +43,7 @@ export interface TransactionHost {
   readonly config: TransactionConfig;
   /** For logs that Kafka wrote with compression. */
   readonly compression: Compression;
-  /** Like CoordinatorHost.append, for `__transaction_state-<partition>`. */
+  /** Like GroupHost.append, for `__transaction_state-<partition>`. */
   append(partition: number, records: readonly RecordBytes[]): Promise<ErrorCode>;
   /** Returns an unused producer id, or the error if none is available now. */
   nextProducerId(): Promise<{ readonly producerId: number } | { readonly errorCode: ErrorCode }>;

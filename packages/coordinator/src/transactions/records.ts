@@ -5,7 +5,7 @@
  */
 import { decode, Reader } from '@odradek/protocol';
 import { array, int8, int16, int32, int64, message, string } from '@odradek/protocol/schema';
-import type { RecordBytes, UnknownRecord } from '../groups/records/records.ts';
+import type { RecordBytes, UnknownRecord } from '../shards/record-bytes.ts';
 import { isVersionOf, versioned } from '../shards/versioned.ts';
 import type { TransactionMetadata, TransactionPartition, TransactionStatus } from './metadata.ts';
 

@@ -4,10 +4,7 @@
  * leads this partition is the coordinator for the id.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { TimerHandle } from '@odradek/ports';
-import { CoordinatorLoadError } from '../shards/coordinator-load-error.ts';
-import { TIMER_DELAY_MS_MAX } from '../groups/config.ts';
-import { replayLog } from '../shards/load.ts';
+import { ShardTable, type FoundShard } from '../shards/shard-table.ts';
 import { partitionFor } from '../shards/partition-for.ts';
 import {
   decideAdd,
@@ -28,7 +25,7 @@ import type {
   TransactionPartition,
   TransactionVersion,
 } from './metadata.ts';
-import { decodeTransaction } from './records.ts';
+import { decodeTransaction, type TransactionRecord } from './records.ts';
 import { TransactionShard } from './transaction-shard.ts';
 
 /**
@@ -55,12 +52,33 @@ const refusal = (errorCode: ErrorCode): TransactionOutcome => ({
 
 export class TransactionCoordinator {
   readonly #host: TransactionHost;
-  readonly #shards = new Map<number, TransactionShard>();
-  readonly #timers: { timeout?: TimerHandle | undefined; expiry?: TimerHandle | undefined } = {};
-  #isClosed = false;
+  readonly #shards: ShardTable<TransactionShard, TransactionRecord>;
 
   constructor(host: TransactionHost) {
     this.#host = host;
+    this.#shards = new ShardTable({
+      host,
+      topic: '__transaction_state',
+      consequence: 'Its transactional ids have no coordinator',
+      open: (partition, leaderEpoch) => new TransactionShard(partition, leaderEpoch, host),
+      readerOf: (shard) => ({
+        decode: decodeTransaction,
+        replay: (record) => shard.replay(record),
+      }),
+      // In a log from a backup, an open transaction lacks its later records. Its producer may still run, and must not
+      // commit this part together with its next transaction.
+      onLoaded: (shard) => this.#abortTimedOut(shard),
+      checks: [
+        {
+          intervalMs: () => host.config.timeoutCheckIntervalMs,
+          run: (shard) => this.#abortTimedOut(shard),
+        },
+        {
+          intervalMs: () => host.config.idExpirationCheckIntervalMs,
+          run: (shard) => this.#forgetExpired(shard),
+        },
+      ],
+    });
   }
 
   /** The partition of __transaction_state whose leader coordinates the id. */
@@ -72,37 +90,8 @@ export class TransactionCoordinator {
    * Call this when the broker becomes the leader of the partition with this epoch. Until the log is read, clients
    * receive COORDINATOR_LOAD_IN_PROGRESS. Throws CoordinatorLoadError if the log cannot be read.
    */
-  async load(
-    partition: number,
-    leaderEpoch: number,
-    batches: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
-    const current = this.#shards.get(partition);
-    if (this.#isClosed || (current !== undefined && current.leaderEpoch >= leaderEpoch)) return;
-    current?.close();
-    const shard = new TransactionShard(partition, leaderEpoch, this.#host);
-    this.#shards.set(partition, shard);
-    this.#scheduleChecks();
-    try {
-      const isRead = await replayLog(batches, {
-        compression: this.#host.compression,
-        logger: shard.logger,
-        decode: decodeTransaction,
-        replay: (record) => shard.replay(record),
-        isWanted: () => this.#shards.get(partition) === shard,
-      });
-      if (!isRead) return;
-      shard.activate();
-      // In a log from a backup, an open transaction lacks its later records. Its producer may still run, and must not
-      // commit this part together with its next transaction.
-      this.#abortTimedOut(shard);
-    } catch (cause) {
-      if (this.#shards.get(partition) === shard) this.unload(partition);
-      throw new CoordinatorLoadError(
-        `__transaction_state-${partition} could not be read. Its transactional ids have no coordinator until the partition is loaded again`,
-        { cause },
-      );
-    }
+  load(partition: number, leaderEpoch: number, batches: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#shards.load(partition, leaderEpoch, batches);
   }
 
   /**
@@ -110,16 +99,12 @@ export class TransactionCoordinator {
    * coordinator, which completes decided transactions.
    */
   unload(partition: number): void {
-    this.#shards.get(partition)?.close();
-    this.#shards.delete(partition);
+    this.#shards.unload(partition);
   }
 
   /** Stops the coordinator permanently. */
   close(): void {
-    this.#isClosed = true;
-    for (const timer of Object.values(this.#timers))
-      if (timer !== undefined) this.#host.clock.clearTimeout(timer);
-    for (const partition of [...this.#shards.keys()]) this.unload(partition);
+    this.#shards.close();
   }
 
   /**
@@ -136,7 +121,7 @@ export class TransactionCoordinator {
     if (timeoutMs <= 0 || timeoutMs > this.#host.config.timeoutMsMax)
       return refusal(ErrorCode.INVALID_TRANSACTION_TIMEOUT);
     return this.#update(transactionalId, (known, context) =>
-      known === undefined && this.#count() >= this.#host.config.idsMax
+      known === undefined && this.#shards.count((it) => it.known.size) >= this.#host.config.idsMax
         ? { type: 'refuse', errorCode: ErrorCode.POLICY_VIOLATION }
         : decideInit(known, { timeoutMs, expected }, context),
     );
@@ -192,7 +177,7 @@ export class TransactionCoordinator {
    * because clients could not see that the list is incomplete.
    */
   list(): readonly (readonly [string, TransactionMetadata])[] | undefined {
-    const shards = [...this.#shards.values()];
+    const shards = [...this.#shards];
     return shards.some((it) => it.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
       ? undefined
       : shards.flatMap((it) => [...it.known]);
@@ -243,52 +228,11 @@ export class TransactionCoordinator {
     }
   }
 
-  #shardOf(transactionalId: string): {
-    readonly errorCode: ErrorCode;
-    readonly shard: TransactionShard | undefined;
-  } {
-    if (this.#isClosed) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, shard: undefined };
+  #shardOf(transactionalId: string): FoundShard<TransactionShard> {
+    if (this.#shards.isClosed)
+      return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, shard: undefined };
     if (transactionalId === '') return { errorCode: ErrorCode.INVALID_REQUEST, shard: undefined };
-    const shard = this.#shards.get(this.partitionFor(transactionalId));
-    const errorCode = shard?.errorCode ?? ErrorCode.NOT_COORDINATOR;
-    return { errorCode, shard: errorCode === ErrorCode.NONE ? shard : undefined };
-  }
-
-  #count(): number {
-    let count = 0;
-    for (const { known } of this.#shards.values()) count += known.size;
-    return count;
-  }
-
-  #scheduleChecks(): void {
-    const { config } = this.#host;
-    this.#repeat(
-      'timeout',
-      () => config.timeoutCheckIntervalMs,
-      (shard) => this.#abortTimedOut(shard),
-    );
-    this.#repeat(
-      'expiry',
-      () => config.idExpirationCheckIntervalMs,
-      (shard) => this.#forgetExpired(shard),
-    );
-  }
-
-  #repeat(
-    name: 'timeout' | 'expiry',
-    intervalMs: () => number,
-    look: (shard: TransactionShard) => void,
-  ): void {
-    if (this.#timers[name] !== undefined) return;
-    this.#timers[name] = this.#host.clock.setTimeout(
-      () => {
-        this.#timers[name] = undefined;
-        for (const shard of this.#shards.values())
-          if (shard.errorCode === ErrorCode.NONE) look(shard);
-        if (this.#shards.size > 0) this.#repeat(name, intervalMs, look);
-      },
-      Math.min(intervalMs(), TIMER_DELAY_MS_MAX),
-    );
+    return this.#shards.find(this.partitionFor(transactionalId));
   }
 
   #abortTimedOut(shard: TransactionShard): void {

@@ -4,8 +4,9 @@ import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeRecord, encodeRecord } from './records.ts';
-import type { CommittedOffset, CoordinatorRecord, GroupMetadata } from './records.ts';
+import { decodeRecord, encodeRecord } from '../../all-kinds/records.ts';
+import type { CommittedOffset, GroupMetadata } from './records.ts';
+import type { CoordinatorRecord } from '../../all-kinds/records.ts';
 
 const TIMESTAMP_MS = 1_700_000_000_000;
 const offsetKey = hex('00010001670005776f72647300000003');

@@ -4,17 +4,6 @@
  */
 import { decode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
-import type { ConsumerGroupRecord } from '../../consumer-groups/group-records.ts';
-import {
-  decodeConsumerGroupRecord,
-  encodeConsumerGroupRecord,
-} from '../../consumer-groups/record-codec.ts';
-import { isShareGroupRecord } from '../../share-groups/groups/group-records.ts';
-import type { ShareGroupRecord } from '../../share-groups/groups/group-records.ts';
-import {
-  decodeShareGroupRecord,
-  encodeShareGroupRecord,
-} from '../../share-groups/groups/record-codec.ts';
 import type { ProducerIdentity } from '../../transactions/metadata.ts';
 import type { RecordBytes, UnknownRecord } from '../../shards/record-bytes.ts';
 import {
@@ -31,13 +20,19 @@ import {
 } from './schemas.ts';
 import { isVersionOf, versioned } from '../../shards/versioned.ts';
 
-export type { RecordBytes, UnknownRecord } from '../../shards/record-bytes.ts';
+/** The records that the group coordinator understands without any added kind of group. */
+export type ImageRecord = OffsetCommitRecord | GroupMetadataRecord;
 
-export type CoordinatorRecord =
-  | OffsetCommitRecord
-  | GroupMetadataRecord
-  | ConsumerGroupRecord
-  | ShareGroupRecord;
+/** A record of a consumer group (KIP-848) or a share group. Only the code of its kind knows its other fields. */
+export interface KindRecord {
+  readonly type: `${'consumer' | 'share'}Group${string}`;
+  readonly groupId: string;
+}
+
+export type GroupRecord = ImageRecord | KindRecord;
+
+export const isImageRecord = (record: { readonly type: string }): record is ImageRecord =>
+  record.type === 'offsetCommit' || record.type === 'groupMetadata';
 
 export interface OffsetCommitRecord {
   readonly type: 'offsetCommit';
@@ -102,7 +97,7 @@ export interface MemberMetadata {
  * original object to its state, while a coordinator that later loads the log applies the decoded one, and both must
  * reach the same state.
  */
-export function encodeRecord(record: CoordinatorRecord): RecordBytes {
+export function encodeImageRecord(record: ImageRecord): RecordBytes {
   switch (record.type) {
     case 'offsetCommit': {
       const { groupId: group, topic, partition } = record;
@@ -116,20 +111,18 @@ export function encodeRecord(record: CoordinatorRecord): RecordBytes {
         key: versioned(groupMetadataKey, GROUP_METADATA_KEY, { group: record.groupId }),
         value: record.value && encodeGroupMetadata(record.value),
       };
-    default:
-      return isShareGroupRecord(record)
-        ? encodeShareGroupRecord(record)
-        : encodeConsumerGroupRecord(record);
   }
 }
 
-/** Throws MalformedFrame if the bytes do not match their version. */
-export function decodeRecord(
-  key: Uint8Array,
+/**
+ * Returns undefined if the key has another kind. `reader` is positioned after the kind. Throws MalformedFrame if the
+ * bytes do not match their version.
+ */
+export function decodeImageRecord(
+  kind: number,
+  reader: Reader,
   value: Uint8Array | null,
-): CoordinatorRecord | UnknownRecord {
-  const reader = new Reader(key);
-  const kind = reader.int16();
+): ImageRecord | UnknownRecord | undefined {
   switch (kind) {
     case LEGACY_OFFSET_COMMIT_KEY:
     case OFFSET_COMMIT_KEY: {
@@ -145,13 +138,7 @@ export function decodeRecord(
       return { type: 'groupMetadata', groupId: group, value: decoded };
     }
     default:
-      return (
-        decodeConsumerGroupRecord(kind, reader, value) ??
-        decodeShareGroupRecord(kind, reader, value) ?? {
-          type: 'unknown',
-          reason: `record key of kind ${kind}`,
-        }
-      );
+      return undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 /** Tests the binary format of the records that describe share groups in __consumer_offsets. */
 import type { Uuid } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { decodeRecord, encodeRecord } from '../../groups/records/records.ts';
+import { decodeRecord, encodeRecord } from '../../all-kinds/records.ts';
 import type { ShareGroupRecord } from './group-records.ts';
 
 const TOPIC = '11111111111111111111111111111111' as Uuid;

@@ -5,6 +5,7 @@
 import { decode, Reader } from '@odradek/protocol';
 import type { Body, Message } from '@odradek/protocol';
 import { ascending, partitionsOf, topicPartitions } from '../../groups/partitions.ts';
+import type { KindCodec } from '../../groups/records/codec.ts';
 import type { RecordBytes, UnknownRecord } from '../../shards/record-bytes.ts';
 import { versioned } from '../../shards/versioned.ts';
 import type { NamedPartitions, ShareGroupRecord } from './group-records.ts';
@@ -27,6 +28,11 @@ import {
 } from './schemas.ts';
 
 const STABLE = 0;
+
+export const shareGroupCodec: KindCodec<ShareGroupRecord> = {
+  encode: encodeShareGroupRecord,
+  decode: decodeShareGroupRecord,
+};
 
 /** Throws UnencodableValue if a value does not fit its type. */
 export function encodeShareGroupRecord(record: ShareGroupRecord): RecordBytes {

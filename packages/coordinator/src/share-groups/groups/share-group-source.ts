@@ -1,17 +1,20 @@
 /** Finds share groups in the partitions of __consumer_offsets that this broker leads. */
 import { ErrorCode } from '@odradek/protocol';
-import type { CoordinatorHost } from '../../groups/host.ts';
+import type { GroupKind } from '../../groups/group-kind.ts';
+import type { GroupHost } from '../../groups/host.ts';
 import type { Shards } from '../../groups/shards.ts';
 import type { ShareGroupSource } from './share-group-requests.ts';
+import type { ShareGroups } from './share-groups.ts';
 
 export const shareGroupSource = (
-  host: Pick<CoordinatorHost, 'config'>,
+  host: Pick<GroupHost, 'config'>,
   shards: Shards,
+  kind: GroupKind<ShareGroups>,
 ): ShareGroupSource => ({
   groupsFor(groupId) {
     const { errorCode, shard } = shards.of(groupId);
     if (shard === undefined) return { errorCode, groups: undefined };
-    const { share } = shard.families;
+    const share = shard.families.of(kind);
     return share === undefined
       ? { errorCode: ErrorCode.UNSUPPORTED_VERSION, groups: undefined }
       : { errorCode: ErrorCode.NONE, groups: share };

@@ -10,7 +10,7 @@ import { Deadlines } from '../../groups/deadlines.ts';
 import type { RequestContext } from '../../groups/messages.ts';
 import { PendingChanges } from '../../groups/pending-changes.ts';
 import type { Change } from '../../groups/pending-changes.ts';
-import { groupErrorOf } from '../../classic-groups/replies.ts';
+import { groupErrorOf } from '../../shards/append-errors.ts';
 import type { ShareAssignment, ShareGroupRecord } from './group-records.ts';
 import { InitializationWaits, initializeMissing } from './initialization.ts';
 import type { InitializedGroup } from './initialization.ts';

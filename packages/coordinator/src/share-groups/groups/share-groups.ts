@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import type { GroupFamily } from '../../groups/group-family.ts';
-import type { CoordinatorRecord } from '../../groups/records/records.ts';
+import type { GroupRecord } from '../../groups/records/records.ts';
 import { isShareGroupRecord } from './group-records.ts';
 import { deleteStates } from './offsets.ts';
 import type { ShareGroupServices } from './services.ts';
@@ -22,7 +22,7 @@ export class ShareGroups implements GroupFamily {
     this.services = { ...services, onIdle: ({ state }) => this.release(state.groupId) };
   }
 
-  replay(record: CoordinatorRecord): boolean {
+  replay(record: GroupRecord): boolean {
     if (!isShareGroupRecord(record)) return false;
     const { groupId } = record;
     // A tombstone may be the only record of a group that the compaction has left.
@@ -56,6 +56,10 @@ export class ShareGroups implements GroupFamily {
   /** Share groups have no offsets in __consumer_offsets. */
   isSubscribedTo(): boolean {
     return false;
+  }
+
+  refuseCommit(): ErrorCode {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
   *list(): Generator<{ readonly groupId: string; readonly phase: string }, void, undefined> {

@@ -33,7 +33,7 @@ export interface ShareStateHost {
   readonly config: ShareStateConfig;
   /** For logs that Kafka wrote with compression. */
   readonly compression: Compression;
-  /** Like CoordinatorHost.append, for `__share_group_state-<partition>`. */
+  /** Like GroupHost.append, for `__share_group_state-<partition>`. */
   append(partition: number, records: readonly RecordBytes[]): Promise<AppendedRecords>;
   /** Deletes the records below the offset from `__share_group_state-<partition>`. Never rejects. */
   deleteRecords(partition: number, below: number): Promise<ErrorCode>;

@@ -12,10 +12,7 @@ import type {
   Uuid,
   WriteShareGroupStateRequest,
 } from '@odradek/protocol';
-import type { TimerHandle } from '@odradek/ports';
-import { TIMER_DELAY_MS_MAX } from '../../groups/config.ts';
-import { CoordinatorLoadError } from '../../shards/coordinator-load-error.ts';
-import { replayLog } from '../../shards/load.ts';
+import { ShardTable } from '../../shards/shard-table.ts';
 import type { SharePartitionKey } from '../partitions/persister.ts';
 import {
   decideDeletion,
@@ -35,7 +32,7 @@ import type {
 } from './messages.ts';
 import { decodeShareState } from './records.ts';
 import { statePartitionFor } from './state-partition.ts';
-import { UNKNOWN, archivingCountOf, ifAny } from './share-state.ts';
+import { UNKNOWN, archivingCountOf, ifAny, type ShareStateRecord } from './share-state.ts';
 import { StateShard } from './state-shard.ts';
 import type { Outcome } from './state-shard.ts';
 import type { StateEntry } from './state-table.ts';
@@ -52,12 +49,30 @@ interface Result {
 
 export class ShareStateCoordinator {
   readonly #host: ShareStateHost;
-  readonly #shards = new Map<number, StateShard>();
-  readonly #timers: { prune?: TimerHandle | undefined; renew?: TimerHandle | undefined } = {};
-  #isClosed = false;
+  readonly #shards: ShardTable<StateShard, ShareStateRecord>;
 
   constructor(host: ShareStateHost) {
     this.#host = host;
+    this.#shards = new ShardTable({
+      host,
+      topic: '__share_group_state',
+      consequence: 'Its share groups cannot deliver records',
+      open: (partition, leaderEpoch) => new StateShard(partition, leaderEpoch, host),
+      readerOf: (shard) => ({
+        decode: decodeShareState,
+        replay: (record, { baseOffset }) => shard.states.replay(record, baseOffset),
+      }),
+      checks: [
+        {
+          intervalMs: () => host.config.pruneIntervalMs,
+          run: (shard) => void shard.forgetDeletedTopics().then(() => shard.prune()),
+        },
+        {
+          intervalMs: () => host.config.coldSnapshotIntervalMs,
+          run: (shard) => void shard.renewColdSnapshots(),
+        },
+      ],
+    });
   }
 
   /** The partition of __share_group_state whose leader stores the state. */
@@ -69,47 +84,18 @@ export class ShareStateCoordinator {
    * Call this when the broker becomes the leader of the partition with this epoch. Until the log is read, requests
    * receive COORDINATOR_LOAD_IN_PROGRESS. Throws CoordinatorLoadError if the log cannot be read.
    */
-  async load(
-    partition: number,
-    leaderEpoch: number,
-    batches: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
-    const current = this.#shards.get(partition);
-    if (this.#isClosed || (current !== undefined && current.leaderEpoch >= leaderEpoch)) return;
-    current?.close();
-    const shard = new StateShard(partition, leaderEpoch, this.#host);
-    this.#shards.set(partition, shard);
-    this.#scheduleChecks();
-    try {
-      const isRead = await replayLog(batches, {
-        compression: this.#host.compression,
-        logger: shard.logger,
-        decode: decodeShareState,
-        replay: (record, { baseOffset }) => shard.states.replay(record, baseOffset),
-        isWanted: () => this.#shards.get(partition) === shard,
-      });
-      if (isRead) shard.activate();
-    } catch (cause) {
-      if (this.#shards.get(partition) === shard) this.unload(partition);
-      throw new CoordinatorLoadError(
-        `__share_group_state-${partition} could not be read. Its share groups cannot deliver records until the partition is loaded again`,
-        { cause },
-      );
-    }
+  load(partition: number, leaderEpoch: number, batches: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#shards.load(partition, leaderEpoch, batches);
   }
 
   /** Call this when the broker no longer leads the partition. Waiting requests receive NOT_COORDINATOR. */
   unload(partition: number): void {
-    this.#shards.get(partition)?.close();
-    this.#shards.delete(partition);
+    this.#shards.unload(partition);
   }
 
   /** Stops the coordinator permanently. */
   close(): void {
-    this.#isClosed = true;
-    for (const timer of Object.values(this.#timers))
-      if (timer !== undefined) this.#host.clock.clearTimeout(timer);
-    for (const partition of [...this.#shards.keys()]) this.unload(partition);
+    this.#shards.close();
   }
 
   /** Creates states, or resets them to a start offset. */
@@ -168,8 +154,7 @@ export class ShareStateCoordinator {
 
   /** All states for which this broker is the coordinator, for its metrics. */
   *states(): Iterable<StateEntry> {
-    for (const shard of this.#shards.values())
-      if (shard.errorCode === ErrorCode.NONE) yield* shard.states;
+    for (const shard of this.#shards) if (shard.errorCode === ErrorCode.NONE) yield* shard.states;
   }
 
   async #change(
@@ -182,37 +167,8 @@ export class ShareStateCoordinator {
 
   /** The part of the log that has the state, or the error if it is not available here. */
   #shardOf(key: SharePartitionKey): StateShard | Outcome {
-    const shard = this.#shards.get(this.partitionFor(key));
-    const errorCode = shard?.errorCode ?? ErrorCode.NOT_COORDINATOR;
-    return shard === undefined || errorCode !== ErrorCode.NONE
-      ? { errorCode, errorMessage: null, state: undefined }
-      : shard;
-  }
-
-  #scheduleChecks(): void {
-    const { config } = this.#host;
-    this.#repeat('prune', config.pruneIntervalMs, async (shard) => {
-      await shard.forgetDeletedTopics();
-      await shard.prune();
-    });
-    this.#repeat('renew', config.coldSnapshotIntervalMs, (shard) => shard.renewColdSnapshots());
-  }
-
-  #repeat(
-    name: 'prune' | 'renew',
-    intervalMs: number,
-    look: (shard: StateShard) => Promise<void>,
-  ): void {
-    if (this.#timers[name] !== undefined) return;
-    this.#timers[name] = this.#host.clock.setTimeout(
-      () => {
-        this.#timers[name] = undefined;
-        for (const shard of this.#shards.values())
-          if (shard.errorCode === ErrorCode.NONE) void look(shard);
-        if (this.#shards.size > 0) this.#scheduleChecks();
-      },
-      Math.min(intervalMs, TIMER_DELAY_MS_MAX),
-    );
+    const { errorCode, shard } = this.#shards.find(this.partitionFor(key));
+    return shard ?? { errorCode, errorMessage: null, state: undefined };
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { AppendQueue } from '../../shards/append-queue.ts';
-import { groupErrorOf } from '../../classic-groups/replies.ts';
+import { groupErrorOf } from '../../shards/append-errors.ts';
 import type { RecordBytes } from '../../shards/record-bytes.ts';
 import type { SharePartitionKey } from '../partitions/persister.ts';
 import type { Decision, DecisionContext } from './decisions.ts';

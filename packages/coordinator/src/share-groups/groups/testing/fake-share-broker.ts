@@ -8,7 +8,7 @@ import { ErrorCode, Reader } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
 import type { Settled } from '../../../shards/append-queue.ts';
 import type { TopicInfo } from '../../../groups/topic-source.ts';
-import type { RecordBytes } from '../../../groups/records/records.ts';
+import type { RecordBytes } from '../../../shards/record-bytes.ts';
 import { ShareStateClient } from '../../state/state-client.ts';
 import { FakeShareStateHost } from '../../state/testing/fake-share-state-host.ts';
 import type { VirtualClock } from '../../../testing/virtual-clock.ts';

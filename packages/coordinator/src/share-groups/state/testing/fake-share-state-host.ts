@@ -6,7 +6,7 @@ import { silentLogger } from '@odradek/ports';
 import type { Compression } from '@odradek/ports';
 import { buildBatch, crc32cJs, ErrorCode, offset } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
-import type { RecordBytes } from '../../../groups/records/records.ts';
+import type { RecordBytes } from '../../../shards/record-bytes.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import type { AppendedRecords, ShareStateConfig, ShareStateHost } from '../host.ts';
 import { ShareStateCoordinator } from '../share-state-coordinator.ts';
