@@ -22,3 +22,4 @@ export * from './shared-states.ts';
 export * from './token-verifier.ts';
 export * from './transport.ts';
 export * from './volume.ts';
+export * from './work-slices.ts';

@@ -1,0 +1,82 @@
+/**
+ * Shares the one thread of a server among its clients. Work is divided into tasks of small steps. While the server has
+ * time, a task runs at once. Otherwise the tasks take turns, and the event loop runs between the turns.
+ */
+import type { Clock } from './clock.ts';
+
+/** Does one step, and returns true if further steps remain. It must not throw. */
+export type Task = () => boolean;
+
+/** After this much work of all tasks together, the event loop gets a turn. */
+const SLICE_MS = 20;
+/** After this much work of one task, the other tasks get a turn. */
+const TURN_MS = 5;
+
+export class WorkSlices {
+  readonly #clock: Clock;
+  /** In the order of their next turns. A timer is set while a task waits. */
+  readonly #waiting = new Set<Task>();
+  #workedMs = 0;
+  #isScheduled = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Runs the task until it returns false, now or later. A task that waits already keeps its place. */
+  run(task: Task): void {
+    if (this.#waiting.size === 0 && this.#workedMs < SLICE_MS) this.#giveTurn(task);
+    else this.#waiting.add(task);
+    this.#schedule();
+  }
+
+  /** Runs a single step, now or later. */
+  step<T>(work: () => T): Promise<T> {
+    return new Promise((resolve, reject) =>
+      this.run(() => {
+        try {
+          resolve(work());
+        } catch (error) {
+          reject(error);
+        }
+        return false;
+      }),
+    );
+  }
+
+  #giveTurn(task: Task): void {
+    const startMs = this.#clock.monotonicMs();
+    const workedMs = this.#workedMs;
+    // The more tasks wait, the shorter their turns. So a small task has its turn within about one slice.
+    const turnMs = Math.min(TURN_MS, SLICE_MS / this.#waiting.size);
+    for (let hasMore = true; hasMore;) {
+      hasMore = task();
+      const tookMs = this.#clock.monotonicMs() - startMs;
+      this.#workedMs = workedMs + tookMs;
+      if (hasMore && tookMs >= turnMs) return void this.#waiting.add(task);
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return;
+    this.#isScheduled = true;
+    // Other clients need several turns of the event loop for one response, so a longer pause follows a long step.
+    const pauseMs = this.#workedMs < 2 * SLICE_MS ? 0 : Math.min(this.#workedMs / 2, 5 * SLICE_MS);
+    this.#clock.setTimeout(() => this.#runSlice(), pauseMs);
+  }
+
+  #runSlice(): void {
+    this.#workedMs = 0;
+    try {
+      // The loop also visits the tasks that are added again.
+      for (const task of this.#waiting) {
+        if (this.#workedMs >= SLICE_MS) break;
+        this.#waiting.delete(task);
+        this.#giveTurn(task);
+      }
+    } finally {
+      this.#isScheduled = false;
+      this.#schedule();
+    }
+  }
+}
