@@ -18,3 +18,9 @@ it.each(['a', 'ab', 'abc', 'ab=', 'a===', 'ab==cd==', 'ab-_', 'ab c', 'abcd\n'])
     expect(base64ToBytes(text)).toBeUndefined();
   },
 );
+
+it('converts several megabytes', () => {
+  const text = bytesToBase64(new Uint8Array(6_000_000).fill(0xff));
+  expect(text === '/'.repeat(8_000_000)).toBe(true);
+  expect(base64ToBytes(text)?.length).toBe(6_000_000);
+});

@@ -2,26 +2,27 @@
  * Encodes and decodes base64 with padding (RFC 4648). This package must not depend on functions of Node or browsers, so
  * it cannot use `btoa` and `atob`.
  */
+import { utf8Decode } from '../bytes/utf8.ts';
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const VALUES = new Map([...ALPHABET].map((sign, value) => [sign, value]));
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+/** A repeated group would overflow the stack of the regular expression on a long text. */
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+const PADDING = 0x3d;
 
+/** Collects the signs as bytes, because a string that grows by single characters needs 32 bytes for each. */
 export function bytesToBase64(bytes: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 3) {
-    const [a = 0, b = 0, c = 0] = bytes.subarray(at, at + 3);
-    const bits = (a << 16) | (b << 8) | c;
-    const left = bytes.length - at;
-    text += ALPHABET[bits >> 18]! + ALPHABET[(bits >> 12) & 63]!;
-    text += left > 1 ? ALPHABET[(bits >> 6) & 63]! : '=';
-    text += left > 2 ? ALPHABET[bits & 63]! : '=';
+  const signs = new Uint8Array(4 * Math.ceil(bytes.length / 3)).fill(PADDING);
+  for (let at = 0, to = 0; at < bytes.length; at += 3, to += 4) {
+    const bits = (bytes[at]! << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
+    for (let sign = Math.min(3, bytes.length - at); sign >= 0; sign--)
+      signs[to + sign] = ALPHABET.charCodeAt((bits >> (18 - 6 * sign)) & 63);
   }
-  return text;
+  return utf8Decode(signs);
 }
 
 /** Undefined for an invalid text. */
 export function base64ToBytes(text: string): Uint8Array | undefined {
-  if (!BASE64.test(text)) return undefined;
+  if (text.length % 4 !== 0 || !BASE64.test(text)) return undefined;
   const signs = text.replace(/=+$/, '');
   const bytes = new Uint8Array(Math.floor((signs.length * 3) / 4));
   let bits = 0;
