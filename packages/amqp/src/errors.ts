@@ -22,12 +22,15 @@ export type AmqpErrorKind =
   | 'forced'
   | 'internal';
 
+/** A message may quote a client's text, and is written to the log. */
+const MESSAGE_LENGTH_MAX = 1_000;
+
 export class AmqpError extends Error {
   override readonly name = 'AmqpError';
   readonly kind: AmqpErrorKind;
 
   constructor(kind: AmqpErrorKind, message: string, options?: ErrorOptions) {
-    super(message, options);
+    super(message.slice(0, MESSAGE_LENGTH_MAX), options);
     this.kind = kind;
   }
 }

@@ -5,8 +5,14 @@ const MIB = 1024 * 1024;
 export const MESSAGE_BYTES_MAX = 16 * MIB;
 /** The largest frame that a client may send. Larger messages need several frames. */
 export const FRAME_BYTES_MAX = 128 * 1024;
-/** The first frames of messages whose last frame has not arrived, over all channels or links of a connection. */
-export const INCOMPLETE_BYTES_MAX = 4 * MESSAGE_BYTES_MAX;
+/** Messages that are partly received or partly sent, and open transactions. */
+export const INCOMPLETE_BYTES = { connection: 4 * MESSAGE_BYTES_MAX, server: 256 * MIB } as const;
+/** The memory of channels, sessions, consumers and links, with their names and selectors. */
+export const STATE_BYTES = { connection: 32 * MIB, server: 64 * MIB } as const;
+/** The two limits for a server refuse only connections above this size. So large clients cannot lock out the others. */
+export const MODEST_BYTES_MAX = 256 * 1024;
+/** What the parts of a connection count toward STATE_BYTES. A reader of a topic has a Kafka consumer of its own. */
+export const COST_BYTES = { channel: 4096, link: 1024, reader: 32 * 1024 } as const;
 /** The server stops reading from a connection while this many received bytes are not yet stored (backpressure). */
 export const UNSTORED_BYTES_MAX = 4 * MIB;
 /** A connection gets no further messages while this many bytes are unsent. */
@@ -23,9 +29,26 @@ export const CLOSE_TIMEOUT_MS = 3_000;
 export const HEARTBEAT_MS = 60_000;
 /** Lists, maps and selectors may be nested to this depth. */
 export const DEPTH_MAX = 64;
-/** The items of all lists and maps in one message. A decoded item needs much more memory than its encoding. */
-export const ITEMS_MAX = 250_000;
+/** The items of all lists, maps and arrays in a message that a client sends. */
+export const ITEMS_MAX = 65_536;
+/** The same for a stored message. Version 0.1.0 has accepted this many. */
+export const STORED_ITEMS_MAX = 250_000;
+/** An item of an array may have no bytes at all. A frame or a message may have this many items more than bytes. */
+export const ITEMS_WITHOUT_BYTES_MAX = 1_024;
+/** The properties, annotations and footers of a message that a client sends. Each becomes a header of the record. */
+export const PROPERTIES_MAX = 4_096;
+/** The memory of a decoded item. */
+export const ITEM_BYTES = 64;
+/** The parts of a message that the server converts: all but a body of bytes or text. */
+export const CONVERTED_BYTES_MAX = MIB;
+/** The characters of an address of AMQP 1.0. */
+export const ADDRESS_LENGTH_MAX = 4_096;
+/** The steps for applying one selector to one message, or for routing one message. A step compares two characters. */
+export const STEPS_MAX = 2_000_000;
 /** The bytes of the messages that the consumers of one queue or subscription hold without an acknowledgement. */
 export const HELD_BYTES_MAX = 64 * MIB;
 /** The number of queues, exchanges, bindings and subscriptions together. */
 export const DEFINITIONS_MAX = 100_000;
+/** The stored size of one definition, and of all together. */
+export const DEFINITION_BYTES_MAX = 256 * 1024;
+export const DEFINITIONS_BYTES_MAX = 32 * MIB;

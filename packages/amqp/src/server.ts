@@ -3,7 +3,7 @@
  * 0-9-1.
  */
 import type { Connection } from '@odradek/ports';
-import { Input } from './connection/input.ts';
+import { Intake } from './connection/intake.ts';
 import type { Logins } from './connection/logins.ts';
 import { Peer, type Protocol } from './connection/peer.ts';
 import { Socket } from './connection/socket.ts';
@@ -40,34 +40,36 @@ export class AmqpServer {
     const socket = new Socket(connection, services.clock);
     const logger = services.logger.child({ remoteAddress: connection.remoteAddress });
     const peer = new Peer(services, socket, logins, logger, ++this.#connectionCount);
-    const input = new Input();
-    let isBroken = false;
-    const read = (): void => {
-      const header = peer.protocol === undefined ? input.peek(HEADER_BYTES) : undefined;
-      if (header !== undefined) peer.protocol = protocolFor(header.subarray(0, HEADER_BYTES), peer);
-      peer.protocol?.read(input);
-    };
+    const intake = new Intake({
+      connection,
+      work: services.work,
+      isFull: () => socket.isFull,
+      readFrame(input) {
+        peer.checkLogin();
+        const header = peer.protocol === undefined ? input.peek(HEADER_BYTES) : undefined;
+        if (header !== undefined)
+          peer.protocol = protocolFor(header.subarray(0, HEADER_BYTES), peer);
+        return peer.protocol?.read(input) ?? false;
+      },
+      onError(error) {
+        peer.fail(asAmqpError(error));
+        // The client's answer cannot be read.
+        socket.end();
+      },
+    });
+    socket.onReadable = () => intake.proceed();
     const ended = new Promise<void>((resolve) =>
       connection.start({
         onBytes(chunk, owned) {
-          if (isBroken) return;
           socket.received();
-          peer.checkLogin();
-          input.push(owned ? chunk : chunk.slice());
-          try {
-            read();
-          } catch (error) {
-            // The start of the next frame is unknown, so the client's answer cannot be read.
-            isBroken = true;
-            peer.fail(asAmqpError(error));
-            socket.end();
-          }
+          intake.push(chunk, owned);
         },
         onDrain: () => socket.drained(),
         onClose: () => resolve(),
       }),
     );
     const released = ended
+      .then(() => intake.finish())
       .then(() => peer.release())
       .catch((error: unknown) => logger.error('a connection could not be cleaned up', { error }))
       .finally(() => this.#peers.delete(peer));

@@ -2,7 +2,9 @@
  * Creates the services that are shared by all connections of an AMQP server, such as the message router and the
  * catalogs of queues and exchanges.
  */
-import type { Clock, Logger, Random } from '@odradek/ports';
+import { WorkSlices, type Clock, type Logger, type Random } from '@odradek/ports';
+import type { Pool } from './connection/allowance.ts';
+import { INCOMPLETE_BYTES, STATE_BYTES } from './limits.ts';
 import { Dispatchers } from './queues/dispatchers.ts';
 import { Expiry } from './queues/expiry.ts';
 import { Subscriptions } from './queues/subscriptions.ts';
@@ -26,6 +28,8 @@ export interface AmqpServerOptions {
 
 export interface Services extends AmqpServerOptions {
   readonly serverId: string;
+  readonly work: WorkSlices;
+  readonly pools: { readonly incomplete: Pool; readonly state: Pool };
   /** The Kafka client with the server's own rights. */
   readonly client: KafkaClient;
   readonly clients: Clients;
@@ -51,7 +55,18 @@ export function createServices(options: AmqpServerOptions): Services {
   const router = new Router(definitions);
   const exchanges = new ExchangeCatalog(definitions, router);
   const queues = new QueueCatalog(definitions, exchanges);
-  const store = { ...options, serverId, client, clients, definitions, router, exchanges, queues };
+  const work = new WorkSlices(clock);
+  const store = {
+    ...options,
+    serverId,
+    work,
+    client,
+    clients,
+    definitions,
+    router,
+    exchanges,
+    queues,
+  };
   const publisher: Publisher = new Publisher({
     ...store,
     onStored: (queue, message) => expiry.stored(queue, message),
@@ -60,6 +75,14 @@ export function createServices(options: AmqpServerOptions): Services {
   const expiry = new Expiry({ ...store, dispatchers });
   return {
     ...store,
+    pools: {
+      incomplete: {
+        use: 'incomplete messages and transactions',
+        bytesMax: INCOMPLETE_BYTES,
+        bytes: 0,
+      },
+      state: { use: 'channels, sessions, consumers and links', bytesMax: STATE_BYTES, bytes: 0 },
+    },
     publisher,
     dispatchers,
     subscriptions: new Subscriptions(definitions, dispatchers),

@@ -4,19 +4,20 @@
  */
 import type { Logger, TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
-import { CLOSE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';
+import { CLOSE_TIMEOUT_MS, COST_BYTES, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';
 import type { Services } from '../services.ts';
 import type { Lease, User } from '../store/clients.ts';
 import type { Owner } from '../store/definitions.ts';
 import type { Caller } from '../store/queue-catalog.ts';
+import { Allowance } from './allowance.ts';
 import type { Input } from './input.ts';
 import type { LoginExchange, LoginStep, Logins } from './logins.ts';
 import type { Socket } from './socket.ts';
 
 /** The side of a connection that speaks one version of AMQP. */
 export interface Protocol {
-  /** Handles all complete frames. Throws AmqpError if they break the protocol. */
-  read(input: Input): void;
+  /** Handles the next frame. Returns false if it is not complete. Throws AmqpError if it breaks the protocol. */
+  read(input: Input): boolean;
   /** Tells the client why the connection ends, as far as the protocol allows that now. */
   fail(error: AmqpError): void;
   /** The connection has ended. Resolves when its commands are done, and its messages are back in their queues. */
@@ -36,6 +37,10 @@ export class Peer implements Caller {
   readonly logins: Logins;
   readonly logger: Logger;
   readonly owner: Owner;
+  /** For messages that are partly received or partly sent, and for open transactions. */
+  readonly incomplete: Allowance;
+  /** For channels, sessions, consumers and links. */
+  readonly state: Allowance;
   protocol: Protocol | undefined;
   #lease: Lease | undefined;
   #timer: TimerHandle | undefined;
@@ -52,6 +57,8 @@ export class Peer implements Caller {
     this.socket = socket;
     this.logins = logins;
     this.logger = logger;
+    this.incomplete = new Allowance(services.pools.incomplete);
+    this.state = new Allowance(services.pools.state);
     this.owner = { server: services.serverId, connection: number };
     this.#failAfter(
       HANDSHAKE_TIMEOUT_MS,
@@ -91,14 +98,19 @@ export class Peer implements Caller {
     this.#failAfter(leftMs && Math.max(0, leftMs), 'forced', LOGIN_ENDED);
   }
 
-  /** Counts a new consumer or link with 1, and one that has ended with -1. */
-  countLink(change: 1 | -1): void {
-    if (this.#linkCount + change > LINKS_MAX)
+  /** Counts a new consumer or link, which keeps `bytes` in memory. The result ends that. Throws AmqpError at a limit. */
+  addLink(bytes: number): () => void {
+    if (this.#linkCount === LINKS_MAX)
       throw new AmqpError(
         'limit-exceeded',
         `a connection may have ${LINKS_MAX} consumers or links`,
       );
-    this.#linkCount += change;
+    this.state.take(COST_BYTES.link + bytes);
+    this.#linkCount += 1;
+    return () => {
+      this.state.give(COST_BYTES.link + bytes);
+      this.#linkCount -= 1;
+    };
   }
 
   /** Counts a message until it is stored. `then` gets the result, or the error. */
@@ -140,7 +152,12 @@ export class Peer implements Caller {
     this.#isReleased = true;
     this.#setTimer(undefined, () => {});
     this.socket.end();
-    await this.protocol?.release();
+    try {
+      await this.protocol?.release();
+    } finally {
+      this.incomplete.close();
+      this.state.close();
+    }
     await this.allStored();
     await this.services.upkeep.connectionEnded(this.owner.connection);
     this.#lease?.release();

@@ -3,9 +3,7 @@
  * both directions, and monitors heartbeats.
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
-import { AmqpError } from '../errors.ts';
-import { INCOMPLETE_BYTES_MAX, MESSAGE_BYTES_MAX } from '../limits.ts';
-import { UNSENT_BYTES_MAX, UNSTORED_BYTES_MAX } from '../limits.ts';
+import { MESSAGE_BYTES_MAX, UNSENT_BYTES_MAX, UNSTORED_BYTES_MAX } from '../limits.ts';
 import { ByteWriter } from '../values/bytes.ts';
 
 /** A client that sends requests and reads no answers is not read any further at this size. */
@@ -14,14 +12,15 @@ const UNREAD_BYTES_MAX = 2 * MESSAGE_BYTES_MAX;
 export class Socket {
   /** Called when messages may be sent again, after `isCongested` was true. */
   onWritable: () => void = () => {};
+  /** Called when frames may be read again, after `isFull` was true or a login was checked. */
+  onReadable: () => void = () => {};
   readonly #connection: Connection;
   readonly #clock: Clock;
   readonly #output = new ByteWriter();
   #isFlushScheduled = false;
   #awaitsDrain = false;
   #unstoredBytes = 0;
-  #incompleteBytes = 0;
-  #isPaused = false;
+  #wasFull = false;
   #isEnded = false;
   #lastSentMs: number;
   #lastReceivedMs: number;
@@ -36,6 +35,15 @@ export class Socket {
   /** While this is true, consumers get no further messages. */
   get isCongested(): boolean {
     return this.#isEnded || this.#awaitsDrain || this.#output.length >= UNSENT_BYTES_MAX;
+  }
+
+  /** While this is true, no further frames are read. */
+  get isFull(): boolean {
+    return (
+      this.#unstoredBytes > UNSTORED_BYTES_MAX ||
+      this.#output.length > UNREAD_BYTES_MAX ||
+      (this.#awaitsDrain && this.#connection.bufferedBytes > UNREAD_BYTES_MAX)
+    );
   }
 
   /** Returns the writer for frames. All frames of the code that runs now are sent together. */
@@ -53,24 +61,14 @@ export class Socket {
 
   drained(): void {
     this.#awaitsDrain = false;
-    this.#pauseOrResume();
+    this.#watchRoom();
     this.onWritable();
   }
 
   /** Counts received bytes that wait in memory. Call it again with the negative number when they are stored. */
   countUnstored(bytes: number): void {
     this.#unstoredBytes += bytes;
-    this.#pauseOrResume();
-  }
-
-  /** The same for messages whose last frame is missing. A pause would not help here, so the limit is an error. */
-  countIncomplete(bytes: number): void {
-    this.#incompleteBytes += bytes;
-    if (bytes > 0 && this.#incompleteBytes > INCOMPLETE_BYTES_MAX)
-      throw new AmqpError(
-        'limit-exceeded',
-        `incomplete messages have more than ${INCOMPLETE_BYTES_MAX} bytes: send fewer at a time`,
-      );
+    this.#watchRoom();
   }
 
   /** A time of 0 turns its direction off. */
@@ -104,23 +102,20 @@ export class Socket {
 
   #flush(): void {
     this.#isFlushScheduled = false;
-    const wasFull = this.#output.length >= UNSENT_BYTES_MAX;
+    this.#wasFull ||= this.isFull;
+    const wasCongested = this.#output.length >= UNSENT_BYTES_MAX;
     const bytes = this.#output.take();
     if (this.#isEnded || bytes.length === 0) return;
     this.#lastSentMs = this.#clock.monotonicMs();
     if (!this.#connection.send([bytes])) this.#awaitsDrain = true;
-    this.#pauseOrResume();
-    if (wasFull && !this.#awaitsDrain) this.onWritable();
+    this.#watchRoom();
+    if (wasCongested && !this.#awaitsDrain) this.onWritable();
   }
 
-  #pauseOrResume(): void {
-    const mustPause =
-      this.#unstoredBytes > UNSTORED_BYTES_MAX ||
-      (this.#awaitsDrain && this.#connection.bufferedBytes > UNREAD_BYTES_MAX);
-    if (mustPause === this.#isPaused || this.#isEnded) return;
-    this.#isPaused = mustPause;
-    if (mustPause) this.#connection.pause();
-    // Not within this call, because resuming delivers further frames.
-    else void Promise.resolve().then(() => this.#isPaused || this.#connection.resume());
+  #watchRoom(): void {
+    const { isFull } = this;
+    // Not within this call, because its caller does not expect further frames.
+    if (this.#wasFull && !isFull) void Promise.resolve().then(() => this.onReadable());
+    this.#wasFull = isFull;
   }
 }

@@ -6,6 +6,7 @@
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';
 import { textOf } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { fromJson, type Json, type Shape } from '../values/json-form.ts';
 import type { Value } from '../values/value.ts';
 import type { Body, Field, Message } from './message.ts';
@@ -34,7 +35,10 @@ const NO_TYPES: ReadonlyMap<string, Shape> = new Map();
 /** These two fields may have one of several types. A client cannot decode another field with an unusual type. */
 const IDS: ReadonlySet<Field> = new Set(['message-id', 'correlation-id']);
 
-export function fromRecord({ key, value, headers }: StoredRecord): Message {
+export function fromRecord(
+  { key, value, headers }: StoredRecord,
+  items = ItemBudget.forStored(),
+): Message {
   const types = typesIn(headers.find((it) => it.key === TYPES)?.value);
   const fields = new Map<Field, Value>();
   const properties = new Map<string, Value>();
@@ -49,7 +53,11 @@ export function fromRecord({ key, value, headers }: StoredRecord): Message {
     }
     const field = fieldOf(name);
     const shape = field === undefined || IDS.has(field) ? types.get(name) : undefined;
-    const typed = typedValue(bytes, shape ?? (field === undefined ? 'string' : FIELD_TYPES[field]));
+    const typed = typedValue(
+      bytes,
+      shape ?? (field === undefined ? 'string' : FIELD_TYPES[field]),
+      items,
+    );
     const item = typed === undefined ? (textOf(bytes!) ?? bytes) : typed;
     if (field !== undefined && typed !== undefined) fields.set(field, typed);
     else if (name.startsWith(ANNOTATION)) annotations.set(name.slice(ANNOTATION.length), item);
@@ -87,13 +95,13 @@ function typesIn(bytes: Uint8Array | null | undefined): ReadonlyMap<string, Shap
 }
 
 /** Returns undefined if the bytes are not a value of this shape. */
-function typedValue(bytes: Uint8Array | null, shape: Shape): Value | undefined {
+function typedValue(bytes: Uint8Array | null, shape: Shape, items: ItemBudget): Value | undefined {
   if (bytes === null || shape === 'binary') return bytes;
   const text = textOf(bytes);
   if (text === undefined || shape === 'string') return text;
   const isJson = typeof shape !== 'string' || shape === 'boolean';
   try {
-    return fromJson(isJson ? (JSON.parse(text) as Json) : text, shape);
+    return fromJson(isJson ? (JSON.parse(text) as Json) : text, shape, items);
   } catch {
     return undefined;
   }

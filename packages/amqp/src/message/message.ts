@@ -2,6 +2,8 @@
  * Defines how the AMQP server represents a message internally, whether it comes from AMQP 1.0, from AMQP 0-9-1 or from
  * a Kafka record. The fields are named as in AMQP 1.0.
  */
+import { AmqpError } from '../errors.ts';
+import { PROPERTIES_MAX } from '../limits.ts';
 import type { Shape } from '../values/json-form.ts';
 import { numberIn, type Table, type Value } from '../values/value.ts';
 
@@ -80,4 +82,11 @@ export function expiryOf({ fields }: Message, storedAtMs: number, queueTtlMs = I
   const ttlMs = Math.min(numberIn(fields.get('ttl')) ?? Infinity, queueTtlMs);
   // JMS writes 0 for a message that does not expire.
   return Math.min(storedAtMs + ttlMs, numberIn(fields.get('absolute-expiry-time')) || Infinity);
+}
+
+/** Returns a message that a client has sent. Throws AmqpError if it has too many properties. */
+export function withFewProperties(message: Message): Message {
+  const { properties, annotations, footer } = message;
+  if (properties.size + annotations.size + footer.size <= PROPERTIES_MAX) return message;
+  throw new AmqpError('too-large', `a message may have ${PROPERTIES_MAX} properties or headers`);
 }

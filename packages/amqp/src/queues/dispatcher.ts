@@ -2,9 +2,9 @@
  * The AMQP server stores messages in Kafka topics. A dispatcher reads the messages of one AMQP queue or subscription,
  * and distributes them round-robin among the consumers that are connected to this server.
  */
-import type { Clock, TimerHandle } from '@odradek/ports';
+import type { Clock, TimerHandle, WorkSlices } from '@odradek/ports';
 import { asAmqpError, type AmqpError } from '../errors.ts';
-import { ConsumerRotation } from './consumer-rotation.ts';
+import { ConsumerRotation, type Choice } from './consumer-rotation.ts';
 import type { Delivery, Outcome, Receiver } from './delivery.ts';
 import type { Feed, FeedOutcome, Taken } from './feed.ts';
 import { HeldMessages } from './held-messages.ts';
@@ -17,6 +17,7 @@ export interface DispatcherOptions {
   readonly policy: QueuePolicy;
   readonly rights: ReadRights;
   readonly clock: Clock;
+  readonly work: WorkSlices;
   /** For how long the dispatcher stays without consumers. */
   readonly lingerMs: number;
   /** Called once, when the dispatcher begins to close. The promise resolves when the feed is closed. */
@@ -32,6 +33,9 @@ export class Dispatcher {
   /** Messages that are taken without a consumer, because they have expired. */
   #expiredCount = 0;
   #isScheduled = false;
+  /** A round offers each waiting message once. Other work may run in the middle of a round. */
+  #isInRound = false;
+  #needsRound = false;
   #idleTimer: TimerHandle | undefined;
   #closed: Promise<void> | undefined;
 
@@ -57,6 +61,7 @@ export class Dispatcher {
   attach(receiver: Receiver): void {
     this.#receivers.add(receiver);
     this.#waiting.reconsider();
+    this.#isInRound = false;
     this.wake();
   }
 
@@ -132,37 +137,105 @@ export class Dispatcher {
     }
   }
 
-  #endRefusedReceivers(): void {
-    for (const receiver of this.#receivers.all) {
-      const refusal = this.#options.rights.refusalOf(receiver);
-      if (refusal === undefined) continue;
-      // Closing gives the fetched messages back at once, so that the consumers of other users get them.
-      if (this.#receivers.size === 1) return void this.close(refusal);
+  /** Returns true if the receiver has lost its right to read, and is ended. */
+  #endIfRefused(receiver: Receiver): boolean {
+    const refusal = this.#options.rights.refusalOf(receiver);
+    if (refusal === undefined) return false;
+    // Closing gives the fetched messages back at once, so that the consumers of other users get them.
+    if (this.#receivers.size === 1) void this.close(refusal);
+    else {
       this.detach(receiver);
       receiver.ended(refusal);
     }
+    return true;
   }
 
   #dispatch(): void {
-    this.#endRefusedReceivers();
-    if (this.isClosed) return;
-    const nowMs = this.#options.clock.wallTimeMs();
-    this.#waiting.offerEach(
-      (next) => next.expiresAtMs <= nowMs || this.#receivers.hasCredit,
-      (delivery) => this.#offer(delivery, nowMs),
-    );
-    while (this.#held.room > 0 && (this.#expiredCount > 0 || this.#receivers.hasCredit)) {
-      const delivery = this.#take();
-      if (delivery === undefined) break;
-      this.#expiredCount = Math.max(0, this.#expiredCount - 1);
-      const copied = this.#options.policy.copyIfEndangered(delivery);
-      if (copied !== undefined) this.#finishAfter(copied, delivery);
-      else if (!this.#offer(delivery, nowMs)) this.#waiting.add(delivery);
+    for (const receiver of this.#receivers.all) this.#endIfRefused(receiver);
+    this.#needsRound = true;
+    this.#options.work.run(this.#task);
+  }
+
+  readonly #task = (): boolean => {
+    try {
+      return this.#step();
+    } catch (error) {
+      void this.close(asAmqpError(error));
+      return false;
     }
-    if (this.isClosed) return;
+  };
+
+  /** Takes one message, or applies one selector. Returns false when nothing is left to do. */
+  #step(): boolean {
+    if (this.isClosed) return false;
+    if (!this.#isInRound) {
+      this.#isInRound = true;
+      this.#needsRound = false;
+      this.#waiting.rewind();
+      this.#receivers.beginRound();
+    }
+    const nowMs = this.#options.clock.wallTimeMs();
+    if (this.#offerCurrent(nowMs)) return true;
+    if (this.#takeNext(nowMs)) {
+      // A feed that never runs dry must not delay the next round forever.
+      this.#isInRound = !this.#needsRound;
+      return true;
+    }
+    if (this.isClosed) return false;
     const { credit } = this.#receivers;
     const ahead = this.#receivers.size === 0 ? 0 : this.#options.policy.ahead();
     this.feed.want(Math.max(0, Math.min(this.#held.room, credit + ahead + this.#expiredCount)));
+    this.#isInRound = false;
+    return this.#needsRound;
+  }
+
+  /** Returns false if no waiting message can be offered. */
+  #offerCurrent(nowMs: number): boolean {
+    const delivery = this.#waiting.current;
+    if (delivery === undefined) return false;
+    if (delivery.expiresAtMs <= nowMs) {
+      this.#waiting.removeCurrent();
+      this.#discard(delivery, 'expired');
+      return true;
+    }
+    if (!this.#receivers.isSearching && !this.#receivers.hasCredit) return false;
+    this.#follow(this.#receivers.choose(delivery.message), delivery);
+    return true;
+  }
+
+  #follow(choice: Choice, delivery: Delivery): void {
+    switch (choice.kind) {
+      case 'undecided':
+        return;
+      case 'later':
+        return this.#waiting.keepCurrent();
+      case 'failed':
+        this.detach(choice.receiver);
+        return choice.receiver.ended(choice.error);
+      case 'receiver':
+        // The right or the login may have ended since the round began. The end of a login takes the credit away.
+        if (this.#endIfRefused(choice.receiver) || choice.receiver.credit <= 0) return;
+        this.#waiting.removeCurrent();
+        return choice.receiver.deliver(delivery);
+      case 'unwanted':
+        this.#waiting.removeCurrent();
+        // A queue keeps the message for a later consumer. A subscription skips it.
+        if (this.feed.isShared) this.#waiting.setAside(delivery);
+        else this.#finish(delivery, 'accepted');
+    }
+  }
+
+  /** Returns false if no message is wanted, or if the feed has none. */
+  #takeNext(nowMs: number): boolean {
+    const isWanted = this.#held.room > 0 && (this.#expiredCount > 0 || this.#receivers.hasCredit);
+    const delivery = isWanted ? this.#take() : undefined;
+    if (delivery === undefined) return false;
+    this.#expiredCount = Math.max(0, this.#expiredCount - 1);
+    const copied = this.#options.policy.copyIfEndangered(delivery);
+    if (copied !== undefined) this.#finishAfter(copied, delivery);
+    else if (delivery.expiresAtMs <= nowMs) this.#discard(delivery, 'expired');
+    else this.#waiting.add(delivery);
+    return true;
   }
 
   #take(): Delivery | undefined {
@@ -173,21 +246,6 @@ export class Dispatcher {
       void this.close(asAmqpError(error));
     }
     return taken && this.#held.add(taken, this.#options.policy.messageTtlMs);
-  }
-
-  /** Returns false if the message has to wait for a receiver with credit. */
-  #offer(delivery: Delivery, nowMs: number): boolean {
-    if (delivery.expiresAtMs <= nowMs) {
-      this.#discard(delivery, 'expired');
-      return true;
-    }
-    const receiver = this.#receivers.next(delivery.message);
-    if (receiver === 'later') return false;
-    if (receiver !== 'unwanted') receiver.deliver(delivery);
-    // A queue keeps the message for a later consumer. A subscription skips it.
-    else if (this.feed.isShared) this.#waiting.setAside(delivery);
-    else this.#finish(delivery, 'accepted');
-    return true;
   }
 
   #discard(delivery: Delivery, reason: Parameters<QueuePolicy['deadLetter']>[1]): void {

@@ -3,7 +3,7 @@
  * consumers. Each dispatcher reads on behalf of one user, so that the brokers can check that user's ACLs. A queue or
  * subscription therefore has one dispatcher per user, shared by all consumers of that user.
  */
-import type { Clock, Logger } from '@odradek/ports';
+import type { Clock, Logger, WorkSlices } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
 import type { Backend, Clients, Lease } from '../store/clients.ts';
 import type { Queue } from '../store/definitions.ts';
@@ -23,6 +23,7 @@ export interface DispatcherParts {
   readonly clients: Clients;
   readonly publisher: Publisher;
   readonly clock: Clock;
+  readonly work: WorkSlices;
   readonly logger: Logger;
 }
 
@@ -150,7 +151,7 @@ export class Dispatchers {
     lingerMs: number,
     open: (own: Lease) => Promise<Opened>,
   ): Promise<Dispatcher> {
-    const { backend, clients, clock } = this.#parts;
+    const { backend, clients, clock, work } = this.#parts;
     const key = `${topic}/${name}`;
     const userName = lease.user.name;
     await assertMay(lease, 'read', topic);
@@ -175,7 +176,7 @@ export class Dispatchers {
         });
       };
       const rights = new ReadRights(backend.rights, topic, opened.group);
-      const dispatcher = new Dispatcher({ ...opened, rights, clock, lingerMs, onClosing });
+      const dispatcher = new Dispatcher({ ...opened, rights, clock, work, lingerMs, onClosing });
       const entry: Entry = { name, userName, dispatcher };
       this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(entry));
       return dispatcher;

@@ -7,6 +7,7 @@ import { readRanges } from '@odradek/client';
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { fromRecord } from '../message/from-record.ts';
 import { expiryOf, type Message } from '../message/message.ts';
+import { TYPES } from '../message/to-record.ts';
 import type { Clients, Lease } from '../store/clients.ts';
 import type { DefinitionLog } from '../store/definition-log.ts';
 import type { Queue } from '../store/definitions.ts';
@@ -131,7 +132,13 @@ export class Expiry {
       const ranges = [{ partition, from, until: Math.min(end, from + MESSAGES_PER_LOOK_MAX) }];
       head: for await (const records of readRanges(client.cluster, { topic, ranges }))
         for (const record of records) {
-          const atMs = expiryOf(fromRecord(record), record.timestampMs, settings.messageTtlMs);
+          // Without their types, the other headers are not decoded.
+          const headers = record.headers.filter(({ key }) => key !== TYPES);
+          const atMs = expiryOf(
+            fromRecord({ key: null, value: null, headers }),
+            record.timestampMs,
+            settings.messageTtlMs,
+          );
           const leftMs = atMs - this.#parts.clock.wallTimeMs();
           if (leftMs <= 0) count += 1;
           else {

@@ -2,9 +2,11 @@
  * Converts Kafka records to the messages that a dispatcher (dispatcher.ts) delivers to AMQP consumers. Also tracks the
  * number and total size of the unacknowledged messages, so that the dispatcher can limit how many it holds in memory.
  */
-import { HELD_BYTES_MAX } from '../limits.ts';
+import { HELD_BYTES_MAX, ITEM_BYTES } from '../limits.ts';
 import { fromRecord } from '../message/from-record.ts';
 import { expiryOf } from '../message/message.ts';
+import { TYPES } from '../message/to-record.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { numberIn } from '../values/value.ts';
 import type { Delivery } from './delivery.ts';
 import type { Taken } from './feed.ts';
@@ -13,6 +15,8 @@ import type { Taken } from './feed.ts';
 const HELD_MAX = 10_000;
 /** The size that is assumed until a message has arrived. */
 const FIRST_SIZE_BYTES = 64 * 1024;
+/** A message keeps the types of its body as parsed JSON, which can need this many times the bytes of the text. */
+const PARSED_JSON_FACTOR = 16;
 
 export class HeldMessages {
   /** Includes the messages that are finished. */
@@ -29,11 +33,12 @@ export class HeldMessages {
 
   add(taken: Taken, queueTtlMs: number | undefined): Delivery {
     const { record, deliveryCount } = taken;
-    const message = fromRecord(record);
-    const sizeBytes = record.headers.reduce(
-      (sum, it) => sum + it.key.length + (it.value?.length ?? 0),
-      1 + (record.value?.length ?? 0),
-    );
+    const items = ItemBudget.forStored();
+    const message = fromRecord(record, items);
+    let sizeBytes = 1 + (record.key?.length ?? 0) + (record.value?.length ?? 0) + items.memoryBytes;
+    for (const { key, value } of record.headers)
+      sizeBytes +=
+        ITEM_BYTES + key.length + (value?.length ?? 0) * (key === TYPES ? PARSED_JSON_FACTOR : 1);
     this.count += 1;
     this.#bytes += sizeBytes;
     this.#averageBytes += (sizeBytes - this.#averageBytes) / 8;

@@ -18,7 +18,7 @@ export class ReadRights {
     this.#group = group;
   }
 
-  /** Call this once for each round of deliveries. Returns why the receiver must end, if it must. */
+  /** Call this before each delivery. Returns why the receiver must end, if it must. */
   refusalOf(receiver: Receiver): AmqpError | undefined {
     // A connection that ends takes the credit of its receivers away.
     receiver.reader.checkLogin();

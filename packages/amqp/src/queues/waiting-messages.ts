@@ -6,6 +6,8 @@ import type { Delivery } from './delivery.ts';
 
 export class WaitingMessages {
   #ready: Delivery[] = [];
+  /** The index of the ready message that is offered next. The earlier ones wait for a consumer with credit. */
+  #cursor = 0;
   /** The selectors of all present consumers refuse these messages. They are not offered until a consumer is added. */
   #unmatched: Delivery[] = [];
 
@@ -17,9 +19,20 @@ export class WaitingMessages {
     return this.#ready.length + this.#unmatched.length;
   }
 
+  /** The message that is offered next. */
+  get current(): Delivery | undefined {
+    return this.#ready[this.#cursor];
+  }
+
   add(delivery: Delivery): void {
-    const before = this.#ready.findLastIndex((it) => it.number < delivery.number);
-    this.#ready.splice(before + 1, 0, delivery);
+    let [low, high] = [0, this.#ready.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#ready[middle]!.number < delivery.number) low = middle + 1;
+      else high = middle;
+    }
+    this.#ready.splice(low, 0, delivery);
+    this.#cursor = Math.min(this.#cursor, low);
   }
 
   setAside(delivery: Delivery): void {
@@ -31,21 +44,23 @@ export class WaitingMessages {
     if (this.#unmatched.length > 0) this.#ready = this.takeAll();
   }
 
-  /** Offers the ready messages in order, while `goesOn` is true. `offer` returns false for a message that stays. */
-  offerEach(goesOn: (next: Delivery) => boolean, offer: (delivery: Delivery) => boolean): void {
-    const kept: Delivery[] = [];
-    let count = 0;
-    for (const delivery of this.#ready) {
-      if (!goesOn(delivery)) break;
-      count += 1;
-      if (!offer(delivery)) kept.push(delivery);
-    }
-    if (count > kept.length) this.#ready = [...kept, ...this.#ready.slice(count)];
+  rewind(): void {
+    this.#cursor = 0;
+  }
+
+  keepCurrent(): void {
+    this.#cursor += 1;
+  }
+
+  removeCurrent(): void {
+    if (this.#cursor === 0) this.#ready.shift();
+    else this.#ready.splice(this.#cursor, 1);
   }
 
   takeAll(): Delivery[] {
     const all = [...this.#ready, ...this.#unmatched].sort((a, b) => a.number - b.number);
     this.#ready = [];
+    this.#cursor = 0;
     this.#unmatched = [];
     return all;
   }

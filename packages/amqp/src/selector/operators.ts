@@ -2,7 +2,8 @@
  * The operators of JMS message selectors. As in SQL, a result is unknown (null) if an operand is unknown. This rule has
  * the same two special cases as in SQL: `false AND unknown` is false, and `true OR unknown` is true.
  */
-import { matchesPattern, type Wildcard } from '../wildcards.ts';
+import type { Steps } from '../steps.ts';
+import { ANY, ONE, matchesPattern, type Wildcard } from '../wildcards.ts';
 import { invalidSelector, type Operand } from './tokens.ts';
 
 export type Operator = (a: Operand, b: Operand) => Operand;
@@ -89,17 +90,31 @@ export const PRODUCTS: ReadonlyMap<string, Operator> = new Map([
 ]);
 
 /** In a pattern of LIKE, `_` stands for one character and `%` for any number of characters. */
-export function like(pattern: string, escape: string | undefined): (it: Operand) => Operand {
+export function like(
+  pattern: string,
+  escape: string | undefined,
+): (it: Operand, steps: Steps) => Operand {
   if (escape !== undefined && [...escape].length !== 1)
     throw invalidSelector('ESCAPE needs a single character');
   const parts: Wildcard[] = [];
   let isEscaped = false;
   for (const character of pattern) {
-    if (isEscaped) parts.push({ exactly: character });
+    if (isEscaped) parts.push(character);
     else if (character !== escape)
-      parts.push(character === '%' ? 'any' : character === '_' ? 'one' : { exactly: character });
+      parts.push(character === '%' ? ANY : character === '_' ? ONE : character);
     isEscaped = !isEscaped && character === escape;
   }
   if (isEscaped) throw invalidSelector('a pattern ends with its escape character');
-  return (it) => (it === null ? null : typeof it === 'string' && matchesPattern(parts, [...it]));
+  return (it, steps) =>
+    it === null
+      ? null
+      : typeof it === 'string' && matchesPattern(parts, charactersOf(it, steps), steps);
+}
+
+/** A string serves as its own list of characters, unless a character has two code units. */
+function charactersOf(text: string, steps: Steps): ArrayLike<string> {
+  steps.take(text.length / 8);
+  if (!/[\ud800-\udbff]/.test(text)) return text;
+  steps.take(4 * text.length);
+  return [...text];
 }

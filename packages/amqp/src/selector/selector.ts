@@ -5,22 +5,28 @@
  */
 import { DEPTH_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';
+import { Steps } from '../steps.ts';
 import { valueNamed, type Expression } from './identifiers.ts';
 import * as operators from './operators.ts';
 import type { Operator } from './operators.ts';
-import { invalidSelector, tokensOf, type Token } from './tokens.ts';
+import { TOKENS_MAX, invalidSelector, tokensOf, type Token } from './tokens.ts';
 
+/** Throws AmqpError if the message needs too many steps. */
 export type Selector = (message: Message) => boolean;
 
 const OR: ReadonlyMap<string, Operator> = new Map([['OR', operators.or]]);
 const AND: ReadonlyMap<string, Operator> = new Map([['AND', operators.and]]);
+
+/** Estimates the memory of a parsed selector. A token becomes functions, and a character a part of a pattern. */
+export const selectorBytes = ({ length }: string): number =>
+  Math.min(length, 2 * TOKENS_MAX) * 64 + length * 16;
 
 /** Returns undefined for an empty selector. Throws AmqpError for an invalid one. */
 export function parseSelector(text: string): Selector | undefined {
   const tokens = tokensOf(text);
   if (tokens.length === 0) return undefined;
   const condition = new Parser(tokens).all();
-  return (message) => condition(message) === true;
+  return (message) => condition(message, new Steps('applying the selector to a message')) === true;
 }
 
 class Parser {
@@ -51,12 +57,12 @@ class Parser {
     const compare = this.#operator(operators.COMPARISONS);
     if (compare !== undefined) {
       const right = this.#sum();
-      return (message) => compare(left(message), right(message));
+      return (message, steps) => compare(left(message, steps), right(message, steps));
     }
     if (this.#skip('IS')) {
       const isNull = !this.#skip('NOT');
       this.#require('NULL');
-      return (message) => (left(message) === null) === isNull;
+      return (message, steps) => (left(message, steps) === null) === isNull;
     }
     const isNegated = this.#skip('NOT');
     const test = this.#between(left) ?? this.#in(left) ?? this.#like(left);
@@ -70,7 +76,11 @@ class Parser {
     this.#require('AND');
     const high = this.#sum();
     const { and, atLeast, atMost } = operators;
-    return (it) => and(atLeast(left(it), low(it)), atMost(left(it), high(it)));
+    return (message, steps) => {
+      // Evaluating it twice would double the work at each level of nesting.
+      const value = left(message, steps);
+      return and(atLeast(value, low(message, steps)), atMost(value, high(message, steps)));
+    };
   }
 
   #in(left: Expression): Expression | undefined {
@@ -79,8 +89,8 @@ class Parser {
     const strings = new Set([this.#string()]);
     while (this.#skip(',')) strings.add(this.#string());
     this.#require(')');
-    return (message) => {
-      const value = left(message);
+    return (message, steps) => {
+      const value = left(message, steps);
       return value === null ? null : typeof value === 'string' && strings.has(value);
     };
   }
@@ -88,7 +98,7 @@ class Parser {
   #like(left: Expression): Expression | undefined {
     if (!this.#skip('LIKE')) return undefined;
     const test = operators.like(this.#string(), this.#skip('ESCAPE') ? this.#string() : undefined);
-    return (message) => test(left(message));
+    return (message, steps) => test(left(message, steps), steps);
   }
 
   #sum(): Expression {
@@ -99,7 +109,7 @@ class Parser {
     const sign = this.#operator(operators.SUMS);
     if (sign !== undefined) {
       const operand = this.#nested(() => this.#value());
-      return (message) => sign(0n, operand(message));
+      return (message, steps) => sign(0n, operand(message, steps));
     }
     if (this.#skip('(')) {
       const inner = this.#nested(() => this.#condition());
@@ -119,7 +129,11 @@ class Parser {
     for (let next = this.#operator(table); next !== undefined; next = this.#operator(table))
       rest.push([next, operand()]);
     if (rest.length === 0) return first;
-    return (it) => rest.reduce((result, [apply, right]) => apply(result, right(it)), first(it));
+    return (message, steps) =>
+      rest.reduce(
+        (result, [apply, right]) => apply(result, right(message, steps)),
+        first(message, steps),
+      );
   }
 
   #nested(read: () => Expression): Expression {
@@ -163,5 +177,5 @@ class Parser {
 
 const negated =
   (expression: Expression): Expression =>
-  (message) =>
-    operators.not(expression(message));
+  (message, steps) =>
+    operators.not(expression(message, steps));

@@ -10,19 +10,21 @@ export type Token =
   /** An operator, a parenthesis, a comma, or a keyword in capital letters. */
   | { readonly kind: 'word'; readonly text: string };
 
-const TOKENS_MAX = 4096;
+export const TOKENS_MAX = 4096;
+/** Longer than every number of 64 bits. Arithmetic with long bigints needs more than linear time. */
+const DIGITS_MAX = 64;
 const KEYWORDS = new Set(['AND', 'OR', 'NOT', 'BETWEEN', 'LIKE', 'ESCAPE', 'IN', 'IS', 'NULL']);
 const PATTERNS: readonly (readonly [RegExp, (text: string) => Token])[] = [
-  [/'(?:[^']|'')*'/y, (text) => literal(text.slice(1, -1).replaceAll("''", "'"))],
+  [/'[^']*(?:''[^']*)*'/y, (text) => literal(text.slice(1, -1).replaceAll("''", "'"))],
   // Qpid's client allows double quotes around names with other characters, such as the headers of Kafka records.
-  [/"(?:[^"]|"")*"/y, (text) => identifier(text.slice(1, -1).replaceAll('""', '"'))],
-  [/0x[0-9a-f]+l?/iy, (text) => literal(BigInt(text.replace(/l$/i, '')))],
+  [/"[^"]*(?:""[^"]*)*"/y, (text) => identifier(text.slice(1, -1).replaceAll('""', '"'))],
+  [/0x[0-9a-f]+l?/iy, (text) => exact(text)],
   [
     /(?:(?:\d+\.\d*|\.\d+)(?:e[+-]?\d+)?|\d+e[+-]?\d+)[fd]?|\d+[fd]/iy,
     (text) => literal(Number.parseFloat(text)),
   ],
-  [/0[0-7]+l?(?!\d)/iy, (text) => literal(BigInt(`0o${text.replace(/l$/i, '')}`))],
-  [/\d+l?/iy, (text) => literal(BigInt(text.replace(/l$/i, '')))],
+  [/0[0-7]+l?(?!\d)/iy, (text) => exact(`0o${text}`)],
+  [/\d+l?/iy, (text) => exact(text)],
   [/[\p{L}_$][\p{L}\p{N}_$]*/uy, nameToken],
   [/<>|<=|>=|[=<>+\-*/(),]/y, (text) => ({ kind: 'word', text })],
 ];
@@ -58,6 +60,12 @@ function nameToken(name: string): Token {
   const text = name.toUpperCase();
   if (text === 'TRUE' || text === 'FALSE') return literal(text === 'TRUE');
   return KEYWORDS.has(text) ? { kind: 'word', text } : identifier(name);
+}
+
+function exact(text: string): Token {
+  if (text.length > DIGITS_MAX)
+    throw invalidSelector(`a number has more than ${DIGITS_MAX} digits`);
+  return literal(BigInt(text.replace(/l$/i, '')));
 }
 
 function literal(value: Operand): Token {

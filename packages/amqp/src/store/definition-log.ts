@@ -7,7 +7,7 @@ import { Consumer, type ConsumerRecord } from '@odradek/client';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode, utf8Decode, utf8Encode } from '@odradek/protocol';
 import { AmqpError, asAmqpError, ignoring } from '../errors.ts';
-import { DEFINITIONS_MAX } from '../limits.ts';
+import { DEFINITIONS_BYTES_MAX, DEFINITIONS_MAX, DEFINITION_BYTES_MAX } from '../limits.ts';
 import type { KafkaClient } from './clients.ts';
 import type { Definition, DefinitionOf, Kind } from './definitions.ts';
 import { DEFINITIONS_TOPIC } from './names.ts';
@@ -31,6 +31,8 @@ export class DefinitionLog {
   readonly #listeners: OnChange[] = [];
   readonly #waiting = new Set<Waiting>();
   #size = 0;
+  /** Includes the definitions that are being written. */
+  #bytes = 0;
   #isOpen = false;
   /** The offset after the last record that was applied. */
   #nextOffset = 0;
@@ -82,6 +84,26 @@ export class DefinitionLog {
         'limit-exceeded',
         `there are ${DEFINITIONS_MAX} queues, exchanges, bindings and subscriptions: delete some`,
       );
+    const bytes = added.reduce((sum, it) => sum + sizeOf(it), 0);
+    if (isNew && bytes > DEFINITION_BYTES_MAX)
+      throw new AmqpError(
+        'precondition-failed',
+        `a definition with its names and arguments may have ${DEFINITION_BYTES_MAX} bytes`,
+      );
+    if (isNew && this.#bytes + bytes > DEFINITIONS_BYTES_MAX)
+      throw new AmqpError(
+        'limit-exceeded',
+        `the queues, exchanges, bindings and subscriptions may have ${DEFINITIONS_BYTES_MAX} bytes: delete some`,
+      );
+    this.#bytes += bytes;
+    try {
+      await this.#store(added, removed);
+    } finally {
+      this.#bytes -= bytes;
+    }
+  }
+
+  async #store(added: readonly Definition[], removed: readonly Definition[]): Promise<void> {
     const keyOf = ({ kind, name }: Definition): Uint8Array => utf8Encode(`${kind}/${name}`);
     const records = [
       ...removed.map((it) => ({ key: keyOf(it), value: null })),
@@ -155,6 +177,7 @@ export class DefinitionLog {
       else if (after.kind === kind && after.name === name) ofKind.set(name, after);
       else throw new Error('the value does not match the key');
       this.#size += Number(after !== undefined) - Number(before !== undefined);
+      this.#bytes += sizeOf(after) - sizeOf(before);
       for (const listener of this.#listeners) listener(before, after);
     } catch (error) {
       this.#logger.error(`a record of ${DEFINITIONS_TOPIC} is not a definition`, { offset, error });
@@ -185,3 +208,6 @@ export class DefinitionLog {
     });
   }
 }
+
+const sizeOf = (definition: Definition | undefined): number =>
+  definition === undefined ? 0 : JSON.stringify(definition).length;

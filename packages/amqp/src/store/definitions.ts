@@ -4,6 +4,7 @@
  */
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { ByteReader } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { readValue } from '../values/read-value.ts';
 import { mapOf, tableIn, type Table } from '../values/value.ts';
 import { encodeValue } from '../values/write-value.ts';
@@ -102,4 +103,6 @@ export const encodeArguments = (table: Table): string =>
     : bytesToBase64(encodeValue(mapOf([...table].sort(([a], [b]) => (a < b ? -1 : 1)))));
 
 export const decodeArguments = (text: string): Table =>
-  tableIn(text === '' ? null : readValue(new ByteReader(base64ToBytes(text)!)));
+  tableIn(
+    text === '' ? null : readValue(new ByteReader(base64ToBytes(text)!, ItemBudget.forStored())),
+  );

@@ -1,11 +1,14 @@
 /** Finds the queues to which an exchange routes a published message. */
-import { areEqual } from '../values/bytes.ts';
-import { itemsIn, numberIn, textIn, type Table, type Value } from '../values/value.ts';
-import { encodeValue } from '../values/write-value.ts';
-import { matchesPattern, type Wildcard } from '../wildcards.ts';
+import { Steps } from '../steps.ts';
+import { itemsIn, textIn, type Table } from '../values/value.ts';
+import { ANY, ONE, matchesPattern, type Wildcard } from '../wildcards.ts';
 import type { DefinitionLog } from './definition-log.ts';
 import { decodeArguments } from './definitions.ts';
 import type { Binding, Definition, Exchange, ExchangeType, Queue } from './definitions.ts';
+import { MessageHeaders, wantedHeadersOf, type WantedHeaders } from './header-match.ts';
+
+/** The cost of looking at a binding, or at an exchange with one routing key. */
+const STEPS_PER_VISIT = 12;
 
 /** These exchanges always exist, as in RabbitMQ. */
 const BUILT_IN: ReadonlyMap<string, Exchange> = new Map(
@@ -24,7 +27,8 @@ const BUILT_IN: ReadonlyMap<string, Exchange> = new Map(
 interface Route {
   readonly binding: Binding;
   readonly pattern: readonly Wildcard[];
-  readonly headers: Table;
+  /** Undefined for a binding without arguments. */
+  readonly headers: WantedHeaders | undefined;
 }
 
 /** The routes of one exchange, by their binding key and then by the name of their binding. */
@@ -53,36 +57,61 @@ export class Router {
     return [...(this.#byDestination.get(`${kind}/${name}`)?.values() ?? [])];
   }
 
-  /** Each queue occurs once, even if several bindings lead to it. The headers CC and BCC add routing keys. */
+  /**
+   * Each queue occurs once, even if several bindings lead to it. The headers CC and BCC add routing keys. Throws
+   * AmqpError if the keys and the bindings together need too many steps.
+   */
   route(first: Exchange, routingKey: string, headers: Table): readonly Queue[] {
     const copies = [...itemsIn(headers.get('CC')), ...itemsIn(headers.get('BCC'))];
-    const keys = [routingKey, ...copies.flatMap((it) => textIn(it) ?? [])];
+    const keys = new Set([routingKey, ...copies.flatMap((it) => textIn(it) ?? [])]);
+    const steps = new Steps('routing the message with its keys through the bindings');
+    let compared: MessageHeaders | undefined;
     const queues = new Set<Queue | undefined>();
     // The loop also visits the exchanges that it adds. A set visits each of them once, so a cycle ends.
     const exchanges = new Set<Exchange | undefined>([first]);
     for (const exchange of exchanges) {
       if (exchange === undefined) continue;
-      const bindings = keys.flatMap((key) => this.#matching(exchange, key, headers));
-      for (const { destinationKind, destination } of bindings) {
-        if (destinationKind === 'queue') queues.add(this.#definitions.get('queue', destination));
-        else exchanges.add(this.exchange(destination));
-      }
-      if (bindings.length === 0 && exchange.alternate !== undefined)
+      let isMatched = false;
+      for (const routes of this.#routesFor(exchange, keys, steps))
+        for (const { binding, headers: wanted } of routes.values()) {
+          steps.take(STEPS_PER_VISIT);
+          const isCompared = exchange.type === 'headers' && wanted !== undefined;
+          if (isCompared && !(compared ??= new MessageHeaders(headers)).match(wanted, steps))
+            continue;
+          isMatched = true;
+          const { destinationKind, destination } = binding;
+          if (destinationKind === 'queue') queues.add(this.#definitions.get('queue', destination));
+          else exchanges.add(this.exchange(destination));
+        }
+      if (!isMatched && exchange.alternate !== undefined)
         exchanges.add(this.exchange(exchange.alternate));
     }
     return [...queues].filter((it) => it !== undefined);
   }
 
-  #matching({ name, type }: Exchange, key: string, headers: Table): readonly Binding[] {
+  /** Returns the routes whose binding key matches one of the routing keys. */
+  #routesFor(
+    { name, type }: Exchange,
+    keys: ReadonlySet<string>,
+    steps: Steps,
+  ): Iterable<Map<string, Route>> {
     const routes = this.#bySource.get(name);
-    const words = type === 'topic' ? wordsOf(key) : [];
-    const found: Binding[] = [];
-    for (const ofKey of type === 'direct' ? [routes?.get(key)] : (routes?.values() ?? []))
-      for (const route of ofKey?.values() ?? []) {
-        // All routes of one binding key have the same pattern.
-        if (type === 'topic' && !matchesPattern(route.pattern, words)) break;
-        if (type !== 'headers' || matchesHeaders(route.headers, headers)) found.push(route.binding);
+    if (routes === undefined) return [];
+    if (type === 'fanout' || type === 'headers') return routes.values();
+    const found = new Set<Map<string, Route>>();
+    for (const key of keys) {
+      steps.take(STEPS_PER_VISIT + key.length);
+      if (type === 'direct') {
+        if (routes.has(key)) found.add(routes.get(key)!);
+        continue;
       }
+      const words = wordsOf(key);
+      for (const ofKey of routes.values()) {
+        steps.take(STEPS_PER_VISIT);
+        // All routes of one binding key have the same pattern.
+        if (matchesPattern(ofKey.values().next().value!.pattern, words, steps)) found.add(ofKey);
+      }
+    }
     return found;
   }
 
@@ -117,25 +146,7 @@ const wordsOf = (key: string): readonly string[] => (key === '' ? [] : key.split
 
 const routeOf = (binding: Binding): Route => ({
   binding,
-  pattern: wordsOf(binding.key).map((word) =>
-    word === '#' ? 'any' : word === '*' ? 'one' : { exactly: word },
-  ),
-  headers: decodeArguments(binding.arguments),
+  pattern: wordsOf(binding.key).map((word) => (word === '#' ? ANY : word === '*' ? ONE : word)),
+  headers:
+    binding.arguments === '' ? undefined : wantedHeadersOf(decodeArguments(binding.arguments)),
 });
-
-/** The argument `x-match` is all, any, all-with-x or any-with-x. A wanted value of null matches every value. */
-function matchesHeaders(wanted: Table, headers: Table): boolean {
-  const mode = textIn(wanted.get('x-match')) ?? 'all';
-  const results = [...wanted]
-    .filter(([name]) => name !== 'x-match' && (mode.endsWith('-with-x') || !name.startsWith('x-')))
-    .map(
-      ([name, value]) => headers.has(name) && (value === null || same(value, headers.get(name)!)),
-    );
-  return mode.startsWith('any') ? results.includes(true) : !results.includes(false);
-}
-
-/** Clients choose the type of a number by its size, so the type does not count. */
-const same = (a: Value, b: Value): boolean =>
-  numberIn(a) === undefined
-    ? a === b || areEqual(encodeValue(a), encodeValue(b))
-    : numberIn(a) === numberIn(b);

@@ -2,12 +2,13 @@
  * One AMQP 0-9-1 channel. It reassembles published messages from their frames, and runs the client's commands
  * ("methods" in AMQP terms) in order.
  */
+import { Assembly } from '../connection/assembly.ts';
 import { Commands } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError, malformed } from '../errors.ts';
 import { MESSAGE_BYTES_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';
-import { joined } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import type { Table } from '../values/value.ts';
 import type { ChannelContext } from './channel-context.ts';
 import { Consumers } from './consumers.ts';
@@ -22,15 +23,13 @@ import { Transaction } from './transaction.ts';
 /** A message whose frames are arriving. */
 interface Incomplete {
   readonly method: MethodOf<'basic.publish'>;
+  /** The method as it has arrived, for a transaction. */
+  readonly encoded: Uint8Array;
   header: Uint8Array | undefined;
-  readonly chunks: Uint8Array[];
   missingBytes: number;
-  /** The bytes that count toward the connection's limit for incomplete messages. */
-  countedBytes: number;
 }
 
-/** Counted for each frame of an incomplete message, so that tiny frames cannot fill the memory. */
-const FRAME_COST_BYTES = 128;
+const NO_BYTES = new Uint8Array(0);
 
 export class Channel implements ChannelContext {
   readonly peer: Peer;
@@ -42,6 +41,7 @@ export class Channel implements ChannelContext {
   readonly #commands: Commands;
   readonly #publishing: Publishing = new Publishing(this);
   readonly #consumers: Consumers = new Consumers(this);
+  readonly #body: Assembly;
   #transaction: Transaction | undefined;
   #incomplete: Incomplete | undefined;
   /** The method that runs now, for the error message if it fails. */
@@ -53,25 +53,26 @@ export class Channel implements ChannelContext {
     this.#number = number;
     this.#frameBytesMax = frameBytesMax;
     this.#onEnded = onEnded;
-    this.#commands = new Commands(peer.socket, (error) => this.fail(error, this.#current));
+    this.#body = new Assembly(peer.incomplete);
+    this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
+      this.fail(error, this.#current),
+    );
   }
 
   receive({ type, payload }: Frame): void {
     if (type !== FrameType.METHOD) return this.#receiveContent(type, payload);
     if (this.#incomplete !== undefined) throw malformed('a method interrupts a message');
-    const method = readMethod(payload);
+    const items = ItemBudget.forInput(payload);
+    const method = readMethod(payload, items);
     if (method.name === 'basic.publish')
-      this.#incomplete = {
-        method,
-        header: undefined,
-        chunks: [],
-        missingBytes: 0,
-        countedBytes: 0,
-      };
+      this.#incomplete = { method, encoded: payload, header: undefined, missingBytes: 0 };
     // The client may open a new channel with this number right after this frame.
     else if (method.name === 'channel.close-ok' && this.#isClosing) this.#onEnded();
     else if (method.name === 'channel.close') this.#commands.run(() => this.#close(), 0);
-    else this.#run(method.name, payload.length, () => this.#handle(method));
+    else
+      this.#run(method.name, payload.length + items.memoryBytes, () =>
+        this.#handle(method, payload),
+      );
   }
 
   send<N extends MethodName>(name: N, values?: Partial<ArgumentsOf<N>>): void {
@@ -125,6 +126,7 @@ export class Channel implements ChannelContext {
       throw malformed('a content frame does not follow basic.publish and its header');
     if (type === FrameType.BODY) incomplete.missingBytes -= payload.length;
     else {
+      this.peer.incomplete.take(payload.length);
       incomplete.header = payload;
       incomplete.missingBytes = bodySizeOf(payload);
       if (incomplete.missingBytes > MESSAGE_BYTES_MAX) {
@@ -133,39 +135,47 @@ export class Channel implements ChannelContext {
       }
     }
     if (incomplete.missingBytes < 0) throw malformed('a body is longer than its header says');
-    if (!this.#isClosing && type === FrameType.BODY) incomplete.chunks.push(payload);
-    if (incomplete.missingBytes === 0) return this.#completed(incomplete);
-    if (this.#isClosing) return;
-    incomplete.countedBytes += payload.length + FRAME_COST_BYTES;
-    this.peer.socket.countIncomplete(payload.length + FRAME_COST_BYTES);
+    const part = type === FrameType.BODY && !this.#isClosing ? payload : NO_BYTES;
+    if (incomplete.missingBytes === 0) this.#completed(incomplete, this.#body.finish(part));
+    else if (part.length > 0) this.#body.add(part);
   }
 
-  #completed({ method, header, chunks, countedBytes }: Incomplete): void {
+  #completed({ method, encoded, header }: Incomplete, body: Uint8Array): void {
     this.#incomplete = undefined;
-    this.peer.socket.countIncomplete(-countedBytes);
-    const body = joined(chunks);
-    const sizeBytes = header!.length + body.length;
-    this.#run(method.name, sizeBytes, () => {
-      const message = readContent(header!, body);
-      const publish = (): void | Promise<void> =>
-        this.#publishing.publish(method, message, sizeBytes);
-      return this.#transaction === undefined
-        ? publish()
-        : this.#transaction.add(publish, sizeBytes);
+    this.peer.incomplete.give(header!.length);
+    this.#run(method.name, encoded.length + header!.length + body.length, () => {
+      if (this.#transaction === undefined) return this.#publish(method, header!, body);
+      // An invalid header is reported now, and not at the commit.
+      readContent(header!, body);
+      this.#transaction.addPublish(encoded, header!, body);
     });
   }
 
-  #handle(method: Method): void | Promise<void> {
+  #publish(
+    method: MethodOf<'basic.publish'>,
+    header: Uint8Array,
+    body: Uint8Array,
+  ): void | Promise<void> {
+    const items = ItemBudget.forInput(header);
+    const message = readContent(header, body, items);
+    return this.#publishing.publish(
+      method,
+      message,
+      header.length + body.length + items.memoryBytes,
+    );
+  }
+
+  #handle(method: Method, encoded: Uint8Array): void | Promise<void> {
     const consumers = this.#consumers;
     if (isDeclaration(method))
       return this.#publishing.allStored().then(() => declare(this, method));
     switch (method.name) {
       case 'basic.ack':
       case 'basic.nack':
-      case 'basic.reject': {
-        const settle = (): void => consumers.settle(method);
-        return this.#transaction === undefined ? settle() : this.#transaction.add(settle, 0);
-      }
+      case 'basic.reject':
+        return this.#transaction === undefined
+          ? consumers.settle(method)
+          : this.#transaction.addAcknowledgement(encoded);
       case 'basic.qos':
         return consumers.setPrefetch(method);
       case 'basic.consume':
@@ -185,7 +195,7 @@ export class Channel implements ChannelContext {
         return this.#publishing.selectConfirms(method);
       case 'tx.select':
         if (this.#publishing.confirms) throw notBoth();
-        this.#transaction ??= new Transaction(this.peer.socket);
+        this.#transaction ??= new Transaction(this.peer);
         return this.send('tx.select-ok');
       case 'tx.commit':
       case 'tx.rollback':
@@ -200,10 +210,12 @@ export class Channel implements ChannelContext {
       throw new AmqpError('precondition-failed', 'the channel has no transaction: send tx.select');
     if (name === 'tx.rollback') this.#transaction.rollBack();
     else
-      await this.#transaction.commit(
-        () => this.#publishing.allStored(),
-        () => this.#isClosing,
-      );
+      await this.#transaction.commit({
+        publish: (method, header, body) => this.#publish(method, header, body),
+        settle: (method) => this.#consumers.settle(method),
+        allStored: () => this.#publishing.allStored(),
+        hasFailed: () => this.#isClosing,
+      });
     this.send(`${name}-ok`);
   }
 

@@ -5,7 +5,8 @@ import type { Input } from '../connection/input.ts';
 import type { LoginExchange } from '../connection/logins.ts';
 import { SERVER_PROPERTIES, type Peer, type Protocol } from '../connection/peer.ts';
 import { AmqpError, asAmqpError, malformed } from '../errors.ts';
-import { CHANNEL_MAX, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
+import { CHANNEL_MAX, COST_BYTES, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { mapOf, type Value } from '../values/value.ts';
 import { Channel } from './channel.ts';
 import {
@@ -51,21 +52,25 @@ export class Connection091 implements Protocol {
 
   constructor(peer: Peer) {
     this.#peer = peer;
-    this.#commands = new Commands(peer.socket, (error) => peer.fail(asAmqpError(error)));
+    this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
+      peer.fail(asAmqpError(error)),
+    );
     peer.socket.onWritable = () => this.#channels.forEach((it) => it.wake());
   }
 
-  read(input: Input): void {
+  read(input: Input): boolean {
     if (this.#phase === 'header') this.#start(input);
-    for (let frame = readFrame(input); frame !== undefined; frame = readFrame(input)) {
-      if (frame.type === FrameType.HEARTBEAT) continue;
-      if (frame.channel !== 0) this.#channelFrame(frame);
-      else if (frame.type !== FrameType.METHOD) throw malformed('channel 0 carries only methods');
-      else {
-        const method = readMethod(frame.payload);
-        this.#commands.run(() => this.#handle(method), frame.payload.length);
-      }
+    const frame = readFrame(input);
+    if (frame === undefined) return false;
+    if (frame.type === FrameType.HEARTBEAT) return true;
+    if (frame.channel !== 0) this.#channelFrame(frame);
+    else if (frame.type !== FrameType.METHOD) throw malformed('channel 0 carries only methods');
+    else {
+      const items = ItemBudget.forInput(frame.payload);
+      const method = readMethod(frame.payload, items);
+      this.#commands.run(() => this.#handle(method), frame.payload.length + items.memoryBytes);
     }
+    return true;
   }
 
   fail(error: AmqpError): void {
@@ -103,7 +108,10 @@ export class Connection091 implements Protocol {
     if (method?.name === 'channel.close-ok') return;
     if (this.#phase !== 'open' || method?.name !== 'channel.open' || number > CHANNEL_MAX)
       throw new AmqpError('not-allowed', `channel ${number} is not open`);
-    const onEnded = (): void => void this.#channels.delete(number);
+    this.#peer.state.take(COST_BYTES.channel);
+    const onEnded = (): void => {
+      if (this.#channels.delete(number)) this.#peer.state.give(COST_BYTES.channel);
+    };
     this.#channels.set(number, new Channel(this.#peer, number, this.#frameBytesMax, onEnded));
     writeMethod(this.#peer.socket.output, number, 'channel.open-ok');
   }

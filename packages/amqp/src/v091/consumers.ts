@@ -3,6 +3,7 @@
  * channel's prefetch limits.
  */
 import { AmqpError } from '../errors.ts';
+import { COST_BYTES } from '../limits.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import { drain } from '../queues/drain.ts';
 import { declareTemporaryQueue } from '../queues/queue-commands.ts';
@@ -20,6 +21,8 @@ const UNLIMITED_CREDIT = 1_000;
 export class Consumers implements ConsumerHost {
   readonly #channel: ChannelContext;
   readonly #byTag = new Map<string, QueueConsumer>();
+  /** By consumer tag: ends the counting of the consumer's memory. */
+  readonly #uncount = new Map<string, () => void>();
   readonly #unacknowledged: Unacknowledged;
   /** The limit for each new consumer, and the limit for the whole channel. 0 means no limit. */
   #prefetch = 0;
@@ -67,7 +70,7 @@ export class Consumers implements ConsumerHost {
       : dispatchers.ofQueue(peer.lease, queue));
     if (this.#isClosed) return;
     if (!start) dispatchers.assertMayConsume(queue, method.exclusive);
-    peer.countLink(1);
+    this.#uncount.set(consumerTag, peer.addLink(start ? COST_BYTES.reader : 0));
     const consumer = new QueueConsumer(
       this,
       { ...method, consumerTag, queue, dispatcher, reader: peer },
@@ -175,7 +178,8 @@ export class Consumers implements ConsumerHost {
     const consumer = this.#byTag.get(consumerTag);
     if (consumer === undefined) return;
     this.#byTag.delete(consumerTag);
-    peer.countLink(-1);
+    this.#uncount.get(consumerTag)!();
+    this.#uncount.delete(consumerTag);
     const { dispatcher, queue } = consumer;
     dispatcher.detach(consumer);
     if (queue.name !== replyQueue) return peer.services.upkeep.consumerLeft(queue);

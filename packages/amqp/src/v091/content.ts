@@ -4,12 +4,19 @@
  */
 import { utf8Encode } from '@odradek/protocol';
 import { AmqpError, malformed } from '../errors.ts';
-import type { Field, Message } from '../message/message.ts';
+import { withFewProperties, type Field, type Message } from '../message/message.ts';
 import { ByteReader, hexOf, textOf, type ByteWriter } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { NO_VALUES, isTyped, numberIn, symbol, textIn, ubyte, uint } from '../values/value.ts';
 import type { Table, Value } from '../values/value.ts';
 import { writeDigits } from '../values/write-value.ts';
-import { fitsShortString, readShortString, readTable, readTimestamp } from './fields.ts';
+import {
+  SHORT_STRING_BYTES_MAX,
+  fitsShortString,
+  readShortString,
+  readTable,
+  readTimestamp,
+} from './fields.ts';
 import { writeShortString, writeTable } from './fields.ts';
 import { FRAME_OVERHEAD_BYTES, FrameType, writeFrame } from './frames.ts';
 
@@ -31,8 +38,12 @@ export function bodySizeOf(header: Uint8Array): number {
   return reader.uint32() * 2 ** 32 + reader.uint32();
 }
 
-export function readContent(header: Uint8Array, body: Uint8Array): Message {
-  const reader = new ByteReader(header);
+export function readContent(
+  header: Uint8Array,
+  body: Uint8Array,
+  items = ItemBudget.forInput(header),
+): Message {
+  const reader = new ByteReader(header, items);
   reader.skip(12);
   // Each bit tells whether a property is present, from the highest bit on.
   let flags = reader.uint16();
@@ -55,13 +66,13 @@ export function readContent(header: Uint8Array, body: Uint8Array): Message {
   if (isPresent()) annotations.set(APP_ID, text());
   const groupId = properties.get(GROUP_ID);
   if (typeof groupId === 'string' && properties.delete(GROUP_ID)) fields.set('group-id', groupId);
-  return {
+  return withFewProperties({
     fields,
     properties,
     annotations,
     footer: NO_VALUES,
     body: { kind: 'data', bytes: body },
-  };
+  });
 }
 
 function ttlOf(expiration: string): Value {
@@ -136,7 +147,8 @@ function headersOf({ properties, fields }: Message, extra: Table): Table {
 
 /** In AMQP 1.0 an id can also be a number, a UUID or bytes. */
 function idText(id: Value | undefined): string | undefined {
-  if (id instanceof Uint8Array) return textOf(id) ?? hexOf(id);
+  if (id instanceof Uint8Array)
+    return id.length > SHORT_STRING_BYTES_MAX ? undefined : (textOf(id) ?? hexOf(id));
   return isTyped(id) && id.type === 'ulong' ? String(id.value) : textIn(id);
 }
 

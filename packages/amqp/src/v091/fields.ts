@@ -20,7 +20,7 @@ import {
 import type { Table, Typed, Value } from '../values/value.ts';
 import { writeDigits } from '../values/write-value.ts';
 
-const SHORT_STRING_BYTES_MAX = 255;
+export const SHORT_STRING_BYTES_MAX = 255;
 /** AMQP 1.0 has no such decimal. So it is kept as a described list of the scale and the digits. */
 const DECIMAL = 'amqp:0-9-1:decimal';
 
@@ -50,7 +50,7 @@ function readEach(reader: ByteReader, depth: number, readItem: () => unknown): v
   if (depth > DEPTH_MAX) throw malformed(`tables are nested more than ${DEPTH_MAX} levels deep`);
   const end = reader.uint32() + reader.at;
   while (reader.at < end) {
-    reader.countItems(1);
+    reader.items.take(1);
     readItem();
   }
   if (reader.at !== end) throw malformed('the items of a table do not match its size');
@@ -87,6 +87,7 @@ function readField(reader: ByteReader, depth: number): Value {
     case 'T':
       return readTimestamp(reader);
     case 'D': {
+      reader.items.takeExtra(5);
       const value = list([ubyte(reader.uint8()), uint(reader.uint32())]);
       return { type: 'described', descriptor: symbol(DECIMAL), value };
     }

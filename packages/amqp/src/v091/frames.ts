@@ -3,6 +3,7 @@ import { uint32At, type Input } from '../connection/input.ts';
 import { AmqpError, malformed, type AmqpErrorKind } from '../errors.ts';
 import { FRAME_BYTES_MAX } from '../limits.ts';
 import { ByteReader, type ByteWriter } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { NO_VALUES, type Table } from '../values/value.ts';
 import { readShortString, readTable, writeShortString, writeTable } from './fields.ts';
 import { METHODS } from './methods.ts';
@@ -56,8 +57,8 @@ const LAYOUTS = Object.entries(METHODS).map(([name, [classId, methodId, fields]]
 const BY_ID = new Map(LAYOUTS.map((it) => [it.id, it]));
 const BY_NAME = new Map(LAYOUTS.map((it) => [it.name, it]));
 
-export function readMethod(payload: Uint8Array): Method {
-  const reader = new ByteReader(payload);
+export function readMethod(payload: Uint8Array, items = ItemBudget.forInput(payload)): Method {
+  const reader = new ByteReader(payload, items);
   const id = reader.uint32();
   const layout = BY_ID.get(id);
   if (layout === undefined)

@@ -80,7 +80,7 @@ export class Publishing {
     const published = asPublished(message, exchange, routingKey);
     this.#storingCount += 1;
     const stored = peer.services.publisher.store(peer.lease, queues, published);
-    peer.whileStoring(stored, sizeBytes, (result) => {
+    peer.whileStoring(stored, sizeBytes * Math.max(1, queues.length), (result) => {
       if (result === false && mandatory) {
         channel.send('basic.return', { ...NO_ROUTE, exchange, routingKey });
         channel.sendContent(message);

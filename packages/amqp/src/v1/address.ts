@@ -1,5 +1,6 @@
 /** Parses AMQP 1.0 addresses, such as `/queues/NAME`. docs/amqp.md lists the supported forms. */
 import { AmqpError } from '../errors.ts';
+import { ADDRESS_LENGTH_MAX } from '../limits.ts';
 import { itemsIn, textIn, type Value } from '../values/value.ts';
 
 export type Address =
@@ -13,6 +14,11 @@ export const capabilitiesIn = (value: Value | undefined): readonly string[] =>
 
 /** JMS clients send a plain name, and say in another field whether it is a topic. */
 export function parseAddress(address: string, isTopic: boolean): Address {
+  if (address.length > ADDRESS_LENGTH_MAX)
+    throw new AmqpError(
+      'precondition-failed',
+      `an address may have ${ADDRESS_LENGTH_MAX} characters`,
+    );
   if (address === '/management') return { kind: 'management' };
   // ActiveMQ's clients write these prefixes.
   const [, prefix, rest] = /^(queue|topic):\/\/(.+)$/s.exec(address) ?? [];

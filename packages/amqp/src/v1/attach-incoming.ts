@@ -4,7 +4,7 @@
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';
-import { MESSAGE_BYTES_MAX } from '../limits.ts';
+import { COST_BYTES, MESSAGE_BYTES_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';
 import type { Queue } from '../store/definitions.ts';
 import { asPublished, assertOwnUserId, type KnownTopics } from '../store/publisher.ts';
@@ -93,7 +93,14 @@ async function toExchange(peer: Peer, exchange: string, key: string): Promise<De
 
 function toAddressOfMessage(peer: Peer): Destination {
   const known = new Map<string, Destination>();
+  let knownBytes = 0;
+  const forgetAll = (): void => {
+    known.clear();
+    peer.state.give(knownBytes);
+    knownBytes = 0;
+  };
   return {
+    close: async () => forgetAll(),
     accept(message) {
       const text = textIn(message.fields.get('to'));
       if (!text)
@@ -105,7 +112,10 @@ function toAddressOfMessage(peer: Peer): Destination {
       const found = known.get(text);
       if (found !== undefined) return found.accept(message);
       return destinationOf(peer, parseAddress(text, isTopic)).then((destination) => {
-        if (known.size === KNOWN_ADDRESSES_MAX) known.clear();
+        const bytes = COST_BYTES.link + 4 * text.length;
+        if (known.size === KNOWN_ADDRESSES_MAX || !peer.state.hasRoomFor(bytes)) forgetAll();
+        peer.state.count(bytes);
+        knownBytes += bytes;
         known.set(text, destination);
         return destination.accept(message);
       });
@@ -115,5 +125,5 @@ function toAddressOfMessage(peer: Peer): Destination {
 
 function store({ services, lease }: Peer, queues: readonly Queue[], message: Message): Routed {
   assertOwnUserId(lease, message);
-  return { stored: services.publisher.store(lease, queues, message) };
+  return { stored: services.publisher.store(lease, queues, message), copies: queues.length };
 }

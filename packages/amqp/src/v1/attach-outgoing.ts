@@ -4,9 +4,10 @@
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';
+import { COST_BYTES } from '../limits.ts';
 import { backlogOf } from '../queues/share-offsets.ts';
 import { startOf } from '../queues/stream-offset.ts';
-import { parseSelector } from '../selector/selector.ts';
+import { parseSelector, selectorBytes } from '../selector/selector.ts';
 import type { Queue, Subscription } from '../store/definitions.ts';
 import { topicNameOf } from '../store/names.ts';
 import { assertOwner } from '../store/queue-catalog.ts';
@@ -19,7 +20,7 @@ import { idleLink } from './idle-link.ts';
 import type { AttachedLink, SessionContext } from './link.ts';
 import type { Management } from './management.ts';
 import { createDynamicNode, findNode } from './nodes.ts';
-import { OutgoingLink, type Origin } from './outgoing-link.ts';
+import { OutgoingLink, outcomeOf, type Origin } from './outgoing-link.ts';
 
 type Opened = Pick<Origin, 'dispatcher' | 'close'>;
 
@@ -31,6 +32,8 @@ interface Wanted {
   readonly isShared: boolean;
   readonly isBrowsing: boolean;
   readonly filters: Filters;
+  /** Call this before a reader is opened for the link. Throws AmqpError if the connection has no room for it. */
+  readonly countReader: () => void;
 }
 
 /** The value of `durable` for a source that keeps its unsettled messages. */
@@ -48,6 +51,7 @@ export async function attachOutgoing(
   const capabilities = capabilitiesIn(source.capabilities);
   const filters = filtersIn(source.filter);
   const selector = parseSelector(filters.selector);
+  session.keep(handle, selectorBytes(filters.selector));
   const dynamic = source.dynamic === true ? await createDynamicNode(peer, capabilities) : undefined;
   const text = dynamic?.address ?? textIn(source.address);
   if (!text) throw new AmqpError('precondition-failed', 'the source of the link has no address');
@@ -69,13 +73,14 @@ export async function attachOutgoing(
     isShared: capabilities.includes('shared'),
     isBrowsing: textIn(source.distributionMode) === 'copy',
     filters,
+    countReader: () => session.keep(handle, COST_BYTES.reader),
   });
   const close = dynamic && { close: () => peer.services.upkeep.delete(dynamic.queue) };
   const origin = {
     ...opened,
     ...close,
     selector,
-    defaultOutcome: compositeIn(source.defaultOutcome),
+    defaultOutcome: outcomeOf(compositeIn(source.defaultOutcome)),
   };
   return { link: new OutgoingLink(session, handle, frame, origin), answer };
 }
@@ -88,16 +93,20 @@ async function open(peer: Peer, address: Address, wanted: Wanted): Promise<Opene
       'precondition-failed',
       'an exchange stores no messages: bind a queue to it',
     );
-  if (address.kind === 'shareGroup')
+  if (address.kind === 'shareGroup') {
+    wanted.countReader();
     return {
       dispatcher: await dispatchers.ofShareGroup(lease, topicNameOf(address.name), address.group),
     };
+  }
   const queue = await findNode(peer, address.kind, address.name);
   const { topic } = queue;
   const { start, selector } = wanted.filters;
   assertOwner(queue, peer.owner);
+  const isReader = address.kind === 'topic' || start !== undefined || queue.settings.isStream;
+  if (isReader || wanted.isBrowsing) wanted.countReader();
   if (address.kind === 'topic' && wanted.isDurable) return subscribe(peer, queue, wanted);
-  if (address.kind === 'topic' || start !== undefined || queue.settings.isStream) {
+  if (isReader) {
     const from = start === undefined ? 'latest' : startOf(start, clock.wallTimeMs());
     const sharedName = wanted.isShared ? `${wanted.name}/${selector}` : undefined;
     return { dispatcher: await dispatchers.ofTopic(lease, topic, from, sharedName) };

@@ -3,7 +3,8 @@ import { Commands } from '../connection/commands.ts';
 import type { Input } from '../connection/input.ts';
 import { SERVER_PROPERTIES, type Peer, type Protocol } from '../connection/peer.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';
-import { CHANNEL_MAX, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
+import { CHANNEL_MAX, COST_BYTES, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
+import { ByteWriter } from '../values/bytes.ts';
 import { mapOf, numberIn, symbol, textIn, uint, ushort, type Value } from '../values/value.ts';
 import { symbols } from '../values/write-value.ts';
 import { composite, errorOf, readFrame, writeFrame, type Frame, type Of } from './frames.ts';
@@ -33,16 +34,17 @@ export class Connection1 implements Protocol {
   constructor(peer: Peer) {
     this.#peer = peer;
     this.#handshake = new Handshake(peer);
-    this.#commands = new Commands(peer.socket, (error) => peer.fail(asAmqpError(error)));
+    this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
+      peer.fail(asAmqpError(error)),
+    );
     peer.socket.onWritable = () => this.#sessions.forEach((it) => it.wake());
   }
 
-  read(input: Input): void {
-    if (!this.#handshake.read(input, () => this.read(input))) return;
-    for (let frame = readFrame(input); frame !== undefined; frame = readFrame(input)) {
-      const received = frame;
-      this.#commands.run(() => this.#handle(received), frame.sizeBytes);
-    }
+  read(input: Input): boolean {
+    if (!this.#handshake.read(input, () => this.#peer.socket.onReadable())) return false;
+    const frame = readFrame(input);
+    if (frame !== undefined) this.#commands.run(() => this.#handle(frame), frame.memoryBytes);
+    return frame !== undefined;
   }
 
   fail(error: AmqpError): void {
@@ -75,11 +77,15 @@ export class Connection1 implements Protocol {
     if (session !== undefined && body.type === 'end') {
       this.#sessions.delete(channel);
       this.#ending.add(session);
-      return session.end().finally(() => this.#ending.delete(session));
+      return session.end().finally(() => {
+        this.#ending.delete(session);
+        this.#peer.state.give(COST_BYTES.channel);
+      });
     }
     if (session !== undefined) return session.receive(frame, body);
     if (this.#facts === undefined || body.type !== 'begin' || channel > CHANNEL_MAX)
       throw new AmqpError('not-allowed', `channel ${channel} has no session for ${body.type}`);
+    this.#peer.state.take(COST_BYTES.channel);
     this.#sessions.set(channel, new Session(this.#peer, this.#facts, channel, body));
   }
 
@@ -94,7 +100,11 @@ export class Connection1 implements Protocol {
         'not-allowed',
         `idle-time-out must be at least ${IDLE_TIMEOUT_MS_MIN} ms`,
       );
-    this.#facts = { containerId: textIn(containerId) ?? '', frameBytesMax };
+    this.#facts = {
+      containerId: textIn(containerId) ?? '',
+      frameBytesMax,
+      encoder: new ByteWriter(),
+    };
     await peer.services.definitions.open();
     if (this.#isClosing) return;
     this.#sendOpen();

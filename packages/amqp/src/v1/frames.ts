@@ -110,6 +110,8 @@ export interface Frame {
   readonly body: Composite | undefined;
   readonly payload: Uint8Array;
   readonly sizeBytes: number;
+  /** Includes the decoded items. */
+  readonly memoryBytes: number;
 }
 
 const HEAD_BYTES = 8;
@@ -130,8 +132,19 @@ export function readFrame(input: Input): Frame | undefined {
   const isEmpty = reader.left === 0;
   const body = isEmpty ? undefined : compositeIn(readValue(reader));
   if (!isEmpty && body === undefined) throw malformed('a frame has an unknown type');
+  if (body !== undefined) assertCounts(body);
+  const memoryBytes = sizeBytes + reader.items.memoryBytes;
   const channel = (bytes[6]! << 8) | bytes[7]!;
-  return { channel, body, payload: reader.take(reader.left), sizeBytes };
+  return { channel, body, payload: reader.take(reader.left), sizeBytes, memoryBytes };
+}
+
+/** Every number in a field of a frame is a count or an id. Others, such as NaN, would defeat the comparisons with limits. */
+function assertCounts(body: Composite): void {
+  for (const name of BY_TYPE.get(body.type)!.names) {
+    const number = numberIn((body as Record<string, Value | undefined>)[name]) ?? 0;
+    if (!Number.isInteger(number) || number < 0)
+      throw malformed(`the field ${name} of ${body.type} is not an unsigned integer`);
+  }
 }
 
 /** Without `body` the frame is a heartbeat. */

@@ -2,10 +2,11 @@
  * An AMQP 1.0 link on which the client sends messages. This class assembles each message from its frames. The class
  * also grants link credit, which allows the client to send more messages.
  */
+import { Assembly } from '../connection/assembly.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { MESSAGE_BYTES_MAX } from '../limits.ts';
 import type { Message } from '../message/message.ts';
-import { joined } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { numberIn, uint } from '../values/value.ts';
 import { ACCEPTED, RELEASED } from './dispositions.ts';
 import { composite, errorOf, required, type Of } from './frames.ts';
@@ -15,6 +16,8 @@ import { readMessage } from './read-message.ts';
 /** `stored` resolves with false if no queue gets the message. */
 export interface Routed {
   readonly stored: Promise<boolean>;
+  /** The number of queues, if it can be more than one. */
+  readonly copies?: number;
 }
 
 export interface Destination {
@@ -29,20 +32,16 @@ interface Incomplete {
   readonly isResumed: boolean;
   readonly format: number;
   isSettled: boolean;
-  readonly chunks: Uint8Array[];
-  sizeBytes: number;
-  countedBytes: number;
 }
 
 /** How many messages a client may send before the first of them is stored. */
 const CREDIT = 1_000;
-/** Counted for each frame of an incomplete message, so that tiny frames cannot fill the memory. */
-const FRAME_COST_BYTES = 128;
 
 export class IncomingLink implements Link {
   readonly #session: SessionContext;
   readonly #handle: number;
   readonly #destination: Destination;
+  readonly #frames: Assembly;
   #deliveryCount: number;
   #credit = 0;
   #storingCount = 0;
@@ -59,6 +58,7 @@ export class IncomingLink implements Link {
     this.#session = session;
     this.#handle = handle;
     this.#destination = destination;
+    this.#frames = new Assembly(session.peer.incomplete);
     this.#deliveryCount = numberIn(attach.initialDeliveryCount) ?? 0;
   }
 
@@ -75,20 +75,15 @@ export class IncomingLink implements Link {
   }
 
   transfer(frame: Of<'transfer'>, payload: Uint8Array): void | Promise<void> {
-    const { socket } = this.#session.peer;
     const incomplete = (this.#incomplete ??= this.#begin(frame));
     incomplete.isSettled ||= frame.settled === true;
-    incomplete.chunks.push(payload);
-    incomplete.sizeBytes += payload.length;
-    if (incomplete.sizeBytes > MESSAGE_BYTES_MAX) {
+    if (this.#frames.length + payload.length > MESSAGE_BYTES_MAX) {
       const text = `a message may have at most ${MESSAGE_BYTES_MAX} bytes`;
       return this.#session.detach(this.#handle, new AmqpError('too-large', text));
     }
-    if (frame.more === true && frame.aborted !== true) {
-      incomplete.countedBytes += payload.length + FRAME_COST_BYTES;
-      return socket.countIncomplete(payload.length + FRAME_COST_BYTES);
-    }
-    this.#dropIncomplete();
+    if (frame.more === true && frame.aborted !== true) return this.#frames.add(payload);
+    const bytes = this.#frames.finish(payload);
+    this.#incomplete = undefined;
     if (frame.aborted === true) return this.#giveCreditIfLow();
     // The server keeps no state of earlier links. The outcome 'released' makes the client send the message again.
     if (incomplete.isResumed) return this.#finished(incomplete, false);
@@ -99,9 +94,11 @@ export class IncomingLink implements Link {
           'not-implemented',
           `the message format ${incomplete.format} is not supported`,
         );
-      const routed = this.#destination.accept(readMessage(joined(incomplete.chunks)));
-      if (!(routed instanceof Promise)) return this.#store(incomplete, routed);
-      return routed.then((it) => this.#store(incomplete, it), fail);
+      const items = ItemBudget.forInput(bytes);
+      const routed = this.#destination.accept(readMessage(bytes, items));
+      const store = (it: Routed): void =>
+        this.#store(incomplete, it, bytes.length + items.memoryBytes);
+      return routed instanceof Promise ? routed.then(store, fail) : store(routed);
     } catch (error) {
       fail(error);
     }
@@ -112,7 +109,7 @@ export class IncomingLink implements Link {
   /** Waits for the messages of the link, so that the client learns their outcomes before the link ends. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#dropIncomplete();
+    this.#frames.drop();
     if (this.#storingCount > 0) await new Promise<void>((resolve) => (this.#whenStored = resolve));
     await this.#destination.close?.();
   }
@@ -125,20 +122,12 @@ export class IncomingLink implements Link {
       isResumed: resume === true,
       format: numberIn(messageFormat) ?? 0,
       isSettled: false,
-      chunks: [],
-      sizeBytes: 0,
-      countedBytes: 0,
     };
   }
 
-  #dropIncomplete(): void {
-    this.#session.peer.socket.countIncomplete(-(this.#incomplete?.countedBytes ?? 0));
-    this.#incomplete = undefined;
-  }
-
-  #store(message: Incomplete, { stored }: Routed): void {
+  #store(message: Incomplete, { stored, copies = 1 }: Routed, sizeBytes: number): void {
     this.#storingCount += 1;
-    this.#session.peer.whileStoring(stored, message.sizeBytes, (result) => {
+    this.#session.peer.whileStoring(stored, sizeBytes * Math.max(1, copies), (result) => {
       this.#storingCount -= 1;
       this.#finished(message, result instanceof Error ? asAmqpError(result) : result);
       if (this.#storingCount === 0) this.#whenStored?.();

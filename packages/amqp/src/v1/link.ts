@@ -1,15 +1,18 @@
 /** Declares the interfaces through which an AMQP 1.0 session and its links call each other. */
 import type { Peer } from '../connection/peer.ts';
 import type { AmqpError } from '../errors.ts';
+import type { ByteWriter } from '../values/bytes.ts';
 import type { Value } from '../values/value.ts';
 import type { Fields, Of } from './frames.ts';
 import type { Transfers } from './transfers.ts';
 
-/** The values from the client's `open` frame. */
+/** What the sessions of a connection have in common. */
 export interface ConnectionFacts {
   /** The client id of JMS. */
   readonly containerId: string;
   readonly frameBytesMax: number;
+  /** For outgoing messages. A writer keeps its buffer, so one for each session would need too much memory. */
+  readonly encoder: ByteWriter;
 }
 
 export interface SessionContext {
@@ -21,6 +24,8 @@ export interface SessionContext {
   sendFlow(fields?: Fields<'flow'>): void;
   /** Settles a message of the client. */
   settleIncoming(deliveryId: number, outcome: Value): void;
+  /** Counts memory until the link is detached. Throws AmqpError if there is no room. */
+  keep(handle: number, bytes: number): void;
   /** Ends a link because of an error. */
   detach(handle: number, error: AmqpError): void;
 }

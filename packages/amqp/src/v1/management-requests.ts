@@ -4,6 +4,7 @@
  */
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError, type AmqpErrorKind } from '../errors.ts';
+import { DEFINITION_BYTES_MAX } from '../limits.ts';
 import { declareQueue, deleteQueue } from '../queues/queue-commands.ts';
 import { decodeArguments, type Binding, type Queue } from '../store/definitions.ts';
 import type { BindingDeclaration } from '../store/exchange-catalog.ts';
@@ -38,6 +39,9 @@ export async function answerRequest(
   body: Table,
 ): Promise<Answer> {
   try {
+    // The path of a binding contains its arguments.
+    if (path.length > DEFINITION_BYTES_MAX)
+      throw new AmqpError('too-large', 'the path is too long');
     const answer = await (path.startsWith('/bindings')
       ? ofBindings(peer, method, path, body)
       : ofNamed(peer, method, pathSegments(path), body));

@@ -19,6 +19,8 @@ import { valueOf } from './write-message.ts';
 
 /** The answers that may wait for credit. */
 const UNSENT_MAX = 1_000;
+/** Counted for each waiting answer in addition to its bytes. */
+const ANSWER_OVERHEAD_BYTES = 1_024;
 
 export class Management {
   readonly #peer: Peer;
@@ -60,18 +62,23 @@ export class Management {
   replyLink(session: SessionContext, handle: number, linkName: string): Link {
     const { transfers } = session;
     const credit = new LinkCredit(session, handle);
-    const unsent: Message[] = [];
+    const { incomplete } = this.#peer;
+    const unsent: Uint8Array[] = [];
     const wake = (): void => {
       while (unsent.length > 0 && credit.left > 0 && transfers.canSend) {
         credit.use();
-        transfers.send(handle, transfers.encode(unsent.shift()!));
+        const bytes = unsent.shift()!;
+        incomplete.give(bytes.length + ANSWER_OVERHEAD_BYTES);
+        transfers.send(handle, bytes);
       }
       if (credit.isDraining && !transfers.isInMessage) credit.finishDraining();
     };
     this.#replies.set(linkName, (answer) => {
       if (unsent.length === UNSENT_MAX)
         throw new AmqpError('limit-exceeded', 'too many answers wait: give their link credit');
-      unsent.push(answer);
+      const bytes = transfers.encode(answer);
+      incomplete.take(bytes.length + ANSWER_OVERHEAD_BYTES);
+      unsent.push(bytes);
       wake();
     });
     return {
@@ -83,6 +90,7 @@ export class Management {
       },
       stop: async () => {
         this.#replies.delete(linkName);
+        for (const { length } of unsent.splice(0)) incomplete.give(length + ANSWER_OVERHEAD_BYTES);
         transfers.abandon(handle, { type: 'released' });
       },
     };

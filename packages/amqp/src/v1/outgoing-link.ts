@@ -19,7 +19,7 @@ export interface Origin {
   readonly dispatcher: Dispatcher;
   readonly selector: Selector | undefined;
   /** The outcome of messages that the client settles without one. */
-  readonly defaultOutcome: Composite | undefined;
+  readonly defaultOutcome: Outcome;
   /** Called at the end of the link. */
   close?(isClosed: boolean): Promise<void>;
 }
@@ -28,7 +28,7 @@ export interface Origin {
 const SETTLED = 1;
 const PARTITION = 'x-opt-partition';
 /** The server cannot know whether the client has begun to process the messages that are unsettled at the end. */
-const FAILED: Composite = { type: 'modified', deliveryFailed: true };
+export const FAILED: Composite = { type: 'modified', deliveryFailed: true };
 
 export class OutgoingLink implements Link, Receiver {
   readonly transfer = idleLink.transfer;
@@ -121,7 +121,7 @@ export class OutgoingLink implements Link, Receiver {
     this.#credit.use();
     if (!this.#isSettled)
       return transfers.send(this.#handle, bytes, (outcome) =>
-        dispatcher.settle(delivery, outcomeOf(outcome ?? defaultOutcome)),
+        dispatcher.settle(delivery, outcome === undefined ? defaultOutcome : outcomeOf(outcome)),
       );
     transfers.send(this.#handle, bytes);
     dispatcher.settle(delivery, 'accepted');
@@ -140,7 +140,7 @@ export class OutgoingLink implements Link, Receiver {
 }
 
 /** JMS clients mark a message that they give up as 'undeliverable-here'. As in RabbitMQ, this rejects it. */
-function outcomeOf(outcome: Composite | undefined): Outcome {
+export function outcomeOf(outcome: Composite | undefined): Outcome {
   if (outcome?.type === 'accepted' || outcome?.type === 'rejected') return outcome.type;
   if (outcome?.type !== 'modified') return 'released';
   if (outcome.undeliverableHere === true) return 'rejected';

@@ -14,6 +14,7 @@ import { composite, errorOf, required, writeFrame } from './frames.ts';
 import type { Composite, Fields, Frame, Of } from './frames.ts';
 import { RECEIVER, SENDER, type ConnectionFacts, type Link, type SessionContext } from './link.ts';
 import { Management } from './management.ts';
+import { FAILED } from './outgoing-link.ts';
 import { Transfers } from './transfers.ts';
 
 /** The credit of links and the backpressure of the connection limit the client. So the session's window is wide. */
@@ -29,6 +30,8 @@ export class Session implements SessionContext {
   readonly #dispositions = new Dispositions((body) => this.send(body));
   /** By handle. The server uses the client's handles. Null stands for a link that the server has detached. */
   readonly #links = new Map<number, Link | null>();
+  /** By handle: the functions that end the counting of the link's memory. */
+  readonly #counted = new Map<number, (() => void)[]>();
   #nextIncomingId: number;
   #isSilent = false;
 
@@ -36,9 +39,11 @@ export class Session implements SessionContext {
     this.peer = peer;
     this.facts = facts;
     this.#channel = channel;
-    this.#commands = new Commands(peer.socket, (error) => peer.fail(asAmqpError(error)));
+    this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
+      peer.fail(asAmqpError(error)),
+    );
     const window = required(begin.incomingWindow, 'incoming-window');
-    this.transfers = new Transfers(peer.socket, channel, facts.frameBytesMax, window, () =>
+    this.transfers = new Transfers(peer, channel, facts, window, () =>
       this.sendFlow({ echo: true }),
     );
     this.#management = new Management(peer);
@@ -54,8 +59,11 @@ export class Session implements SessionContext {
     );
   }
 
-  receive({ payload, sizeBytes }: Frame, body: Composite): void {
-    this.#commands.run(() => (this.#isSilent ? undefined : this.#handle(body, payload)), sizeBytes);
+  receive(frame: Frame, body: Composite): void {
+    this.#commands.run(
+      () => (this.#isSilent ? undefined : this.#handle(body, frame)),
+      frame.memoryBytes,
+    );
   }
 
   send(body: Value): void {
@@ -76,6 +84,13 @@ export class Session implements SessionContext {
 
   settleIncoming(deliveryId: number, outcome: Value): void {
     this.#dispositions.add(deliveryId, outcome);
+  }
+
+  keep(handle: number, bytes: number): void {
+    const counted = this.#counted.get(handle);
+    if (counted === undefined) return;
+    this.peer.state.take(bytes);
+    counted.push(() => this.peer.state.give(bytes));
   }
 
   detach(handle: number, error: AmqpError): void {
@@ -111,17 +126,20 @@ export class Session implements SessionContext {
   }
 
   async #stopLinks(): Promise<void> {
-    const links = [...this.#links.values()];
-    this.#links.clear();
-    await Promise.all(
-      links.map((link) => {
-        this.peer.countLink(-1);
-        return link?.stop(false);
-      }),
-    );
+    const links = [...this.#links];
+    for (const [handle] of links) this.#forget(handle);
+    // Otherwise each link would search all unsettled messages for its own.
+    this.transfers.abandon(undefined, FAILED);
+    await Promise.all(links.map(([, link]) => link?.stop(false)));
   }
 
-  #handle(body: Composite, payload: Uint8Array): void | Promise<void> {
+  #forget(handle: number): void {
+    for (const uncount of this.#counted.get(handle) ?? []) uncount();
+    this.#counted.delete(handle);
+    this.#links.delete(handle);
+  }
+
+  #handle(body: Composite, { payload, sizeBytes }: Frame): void | Promise<void> {
     switch (body.type) {
       case 'transfer':
         this.#nextIncomingId = (this.#nextIncomingId + 1) >>> 0;
@@ -137,7 +155,7 @@ export class Session implements SessionContext {
         return wasBlocked ? this.wake() : undefined;
       }
       case 'attach':
-        return this.#attach(body);
+        return this.#attach(body, sizeBytes);
       case 'detach':
         return this.#detached(body);
       default:
@@ -151,11 +169,12 @@ export class Session implements SessionContext {
     throw new AmqpError('not-allowed', `no link has the handle ${numberIn(handle)}`);
   }
 
-  async #attach(frame: Of<'attach'>): Promise<void> {
+  async #attach(frame: Of<'attach'>, sizeBytes: number): Promise<void> {
     const handle = required(frame.handle, 'handle');
     if (this.#links.has(handle))
       throw new AmqpError('not-allowed', `the handle ${handle} is in use`);
-    this.peer.countLink(1);
+    // A link keeps names from the frame. A character needs up to two bytes.
+    this.#counted.set(handle, [this.peer.addLink(2 * sizeBytes)]);
     this.#links.set(handle, null);
     const isOutgoing = frame.role === RECEIVER;
     // The answer has no unsettled messages. So a client that resumes a link knows that the server has kept nothing.
@@ -188,8 +207,7 @@ export class Session implements SessionContext {
     const link = this.#linkOf(frame.handle);
     const handle = required(frame.handle, 'handle');
     const isClosed = frame.closed === true;
-    this.#links.delete(handle);
-    this.peer.countLink(-1);
+    this.#forget(handle);
     if (link === null) return;
     const error = await link.stop(isClosed).then(() => undefined, asAmqpError);
     this.#dispositions.flush();

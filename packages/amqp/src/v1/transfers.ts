@@ -2,9 +2,10 @@
  * Sends messages to the client in one AMQP 1.0 session, and tracks each message until the client settles it (for
  * example, accepts or rejects it).
  */
-import type { Socket } from '../connection/socket.ts';
+import type { Peer } from '../connection/peer.ts';
+import { asAmqpError } from '../errors.ts';
 import type { Message } from '../message/message.ts';
-import { ByteWriter } from '../values/bytes.ts';
+import type { ByteWriter } from '../values/bytes.ts';
 import { numberIn, uint } from '../values/value.ts';
 import { composite, compositeIn, required, writeFrame, type Composite, type Of } from './frames.ts';
 import { writeMessage } from './write-message.ts';
@@ -16,6 +17,7 @@ interface Unsent {
   readonly handle: number;
   readonly deliveryId: number;
   readonly isSettled: boolean;
+  readonly sizeBytes: number;
   rest: Uint8Array;
   isStarted: boolean;
 }
@@ -27,10 +29,10 @@ const OUTCOMES: ReadonlySet<string> = new Set(['accepted', 'rejected', 'released
 export class Transfers {
   /** The number of the next frame with a transfer. All numbers of a session wrap around at 2^32. */
   nextOutgoingId = 0;
-  readonly #socket: Socket;
+  readonly #peer: Peer;
   readonly #channel: number;
   readonly #payloadBytesMax: number;
-  readonly #encoder = new ByteWriter();
+  readonly #encoder: ByteWriter;
   readonly #unsettled = new Map<
     number,
     { readonly handle: number; readonly onSettled: OnSettled }
@@ -41,21 +43,22 @@ export class Transfers {
   #unsent: Unsent | undefined;
 
   constructor(
-    socket: Socket,
+    peer: Peer,
     channel: number,
-    frameBytesMax: number,
+    { frameBytesMax, encoder }: { readonly frameBytesMax: number; readonly encoder: ByteWriter },
     window: number,
     askForWindow: () => void,
   ) {
     this.#askForWindow = askForWindow;
-    this.#socket = socket;
+    this.#peer = peer;
+    this.#encoder = encoder;
     this.#channel = channel;
     this.#payloadBytesMax = frameBytesMax - FRAME_OVERHEAD_BYTES;
     this.#window = window;
   }
 
   get canSend(): boolean {
-    return this.#window > 0 && this.#unsent === undefined && !this.#socket.isCongested;
+    return this.#window > 0 && this.#unsent === undefined && !this.#peer.socket.isCongested;
   }
 
   get isInMessage(): boolean {
@@ -73,8 +76,21 @@ export class Transfers {
     this.#nextDeliveryId = (deliveryId + 1) >>> 0;
     const isSettled = onSettled === undefined;
     if (!isSettled) this.#unsettled.set(deliveryId, { handle, onSettled });
-    this.#unsent = { handle, deliveryId, isSettled, rest: bytes, isStarted: false };
+    this.#unsent = {
+      handle,
+      deliveryId,
+      isSettled,
+      sizeBytes: bytes.length,
+      rest: bytes,
+      isStarted: false,
+    };
+    this.#peer.incomplete.count(bytes.length);
     this.#sendFrames();
+    if (this.#unsent === undefined) return;
+    // The client's window has stopped the message. The check comes later, because the dispatcher must not change now.
+    void Promise.resolve()
+      .then(() => this.#peer.incomplete.take(0))
+      .catch((error: unknown) => this.#peer.fail(asAmqpError(error)));
   }
 
   /** Takes the client's window from a flow frame. */
@@ -104,14 +120,19 @@ export class Transfers {
     return settled !== true;
   }
 
-  /** Gives the unsettled messages of a link this outcome, and sends no more frames of the link. */
-  abandon(handle: number, outcome: Composite): void {
-    if (this.#unsent?.handle === handle) this.#unsent = undefined;
+  /** Gives the unsettled messages of a link this outcome, and sends no more frames of it. Undefined means all links. */
+  abandon(handle: number | undefined, outcome: Composite): void {
+    if (handle === undefined || this.#unsent?.handle === handle) this.#dropUnsent();
     for (const [id, entry] of this.#unsettled) {
-      if (entry.handle !== handle) continue;
+      if (handle !== undefined && entry.handle !== handle) continue;
       this.#unsettled.delete(id);
       entry.onSettled(outcome);
     }
+  }
+
+  #dropUnsent(): void {
+    this.#peer.incomplete.give(this.#unsent?.sizeBytes ?? 0);
+    this.#unsent = undefined;
   }
 
   /**
@@ -135,7 +156,7 @@ export class Transfers {
         more,
       });
       writeFrame(
-        this.#socket.output,
+        this.#peer.socket.output,
         this.#channel,
         transfer,
         rest.subarray(0, this.#payloadBytesMax),
@@ -144,7 +165,7 @@ export class Transfers {
       this.#window -= 1;
       unsent.rest = rest.subarray(this.#payloadBytesMax);
       unsent.isStarted = true;
-      if (!more) this.#unsent = undefined;
+      if (!more) this.#dropUnsent();
       // Some clients widen their window only after a complete message, unless a flow frame makes them check it.
       else if (this.#window === 0) this.#askForWindow();
     }

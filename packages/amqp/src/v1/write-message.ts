@@ -8,6 +8,7 @@ import {
   type Message,
 } from '../message/message.ts';
 import { ByteReader, textOf, type ByteWriter } from '../values/bytes.ts';
+import { ItemBudget } from '../values/item-budget.ts';
 import { fromJson, type Json } from '../values/json-form.ts';
 import { readValue } from '../values/read-value.ts';
 import { described, isTyped, list, mapOf, symbol, ulong, type Value } from '../values/value.ts';
@@ -55,7 +56,7 @@ function writeBody(writer: ByteWriter, body: Body): void {
 export function valueOf({ kind, bytes, shape }: Body): Value | undefined {
   if (bytes === null || (kind !== 'value' && kind !== 'sequence')) return undefined;
   try {
-    return fromJson(JSON.parse(utf8Decode(bytes)) as Json, shape);
+    return fromJson(JSON.parse(utf8Decode(bytes)) as Json, shape, ItemBudget.forStored());
   } catch {
     return undefined;
   }
@@ -68,7 +69,7 @@ function isUtf8(bytes: Uint8Array): boolean {
 }
 
 function areBodySections(bytes: Uint8Array): boolean {
-  const reader = new ByteReader(bytes);
+  const reader = new ByteReader(bytes, ItemBudget.forStored());
   try {
     while (reader.left > 0) {
       const section = readValue(reader);

@@ -1,28 +1,23 @@
 /** Reads and writes the big-endian numbers and the byte strings of which AMQP frames consist. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { malformed } from '../errors.ts';
-import { ITEMS_MAX } from '../limits.ts';
+import { ItemBudget } from './item-budget.ts';
 
 /** Each method throws AmqpError 'malformed' if there are too few bytes. */
 export class ByteReader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
+  readonly items: ItemBudget;
   at = 0;
-  #items = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, items = ItemBudget.forInput(bytes)) {
+    this.items = items;
     this.bytes = bytes;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   get left(): number {
     return this.bytes.length - this.at;
-  }
-
-  /** Call this before the items of a list or a map are decoded. Throws if there are too many. */
-  countItems(count: number): void {
-    this.#items += count;
-    if (this.#items > ITEMS_MAX) throw malformed(`there are more than ${ITEMS_MAX} items`);
   }
 
   /** Moves on by `length` bytes, and returns the position before them. */
@@ -148,5 +143,10 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-export const hexOf = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+export function hexOf(bytes: Uint8Array): string {
+  let text = '';
+  for (const byte of bytes) text += DIGITS[byte >> 4]! + DIGITS[byte & 15]!;
+  return text;
+}
+
+const DIGITS = '0123456789abcdef';

@@ -6,7 +6,8 @@
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
 import { malformed } from '../errors.ts';
 import { DEPTH_MAX } from '../limits.ts';
-import { ByteReader } from './bytes.ts';
+import { ByteReader, ByteWriter } from './bytes.ts';
+import type { ItemBudget } from './item-budget.ts';
 import { readValue } from './read-value.ts';
 import { list, mapOf, type BigintType, type NumberType, type Typed, type Value } from './value.ts';
 import { NUMBERS, encodeValue } from './write-value.ts';
@@ -18,12 +19,23 @@ export type Shape = string | Shape[] | { [key: string]: Shape };
 const ENCODED = 'amqp';
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
+/** Longer than every number. Parsing a long text as a bigint needs more than linear time. */
+const DIGITS_MAX = 64;
+
+/** Is empty between the calls of `toJson`. */
+let scratch: ByteWriter | undefined;
+
 export function toJson(value: Value): readonly [Json, Shape] {
   if (value === null) return [null, 'null'];
   if (typeof value === 'boolean') return [value, 'boolean'];
   if (typeof value === 'string') return [value, 'string'];
   if (value instanceof Uint8Array) return [bytesToBase64(value), 'binary'];
-  return typedToJson(value) ?? [bytesToBase64(encodeValue(value)), ENCODED];
+  return (
+    typedToJson(value) ?? [
+      bytesToBase64(encodeValue(value, (scratch ??= new ByteWriter()))),
+      ENCODED,
+    ]
+  );
 }
 
 function typedToJson(typed: Typed): readonly [Json, Shape] | undefined {
@@ -59,19 +71,26 @@ function scalarToJson(value: number | bigint | string): Json {
 }
 
 /** Throws if the JSON does not have the shape. Any Kafka client may have written both. */
-export function fromJson(json: Json | undefined, shape: Shape | undefined, depth = 0): Value {
+export function fromJson(
+  json: Json | undefined,
+  shape: Shape | undefined,
+  items: ItemBudget,
+  depth = 0,
+): Value {
   if (depth > DEPTH_MAX) throw mismatch();
-  if (typeof shape === 'string') return scalarFromJson(json, shape);
+  if (typeof shape === 'string') return scalarFromJson(json, shape, items);
   if (typeof json !== 'object' || json === null || typeof shape !== 'object') throw mismatch();
-  if (Array.isArray(json) && Array.isArray(shape))
-    return list(json.map((item, at) => fromJson(item, shape[at], depth + 1)));
+  if (Array.isArray(json) && Array.isArray(shape)) {
+    items.take(json.length);
+    return list(json.map((item, at) => fromJson(item, shape[at], items, depth + 1)));
+  }
   if (Array.isArray(json) || Array.isArray(shape)) throw mismatch();
-  return mapOf(
-    Object.entries(json).map(([name, item]) => [name, fromJson(item, shape[name], depth + 1)]),
-  );
+  const names = Object.keys(json);
+  items.take(names.length);
+  return mapOf(names.map((name) => [name, fromJson(json[name], shape[name], items, depth + 1)]));
 }
 
-function scalarFromJson(json: Json | undefined, shape: string): Value {
+function scalarFromJson(json: Json | undefined, shape: string, items: ItemBudget): Value {
   if (shape === 'null' && json === null) return null;
   if (shape === 'boolean' && typeof json === 'boolean') return json;
   if (Object.hasOwn(NUMBERS, shape) && (typeof json === 'number' || typeof json === 'string'))
@@ -82,11 +101,11 @@ function scalarFromJson(json: Json | undefined, shape: string): Value {
     return { type: shape, value: json };
   const bytes = shape === 'binary' || shape === ENCODED ? base64ToBytes(json) : undefined;
   if (bytes === undefined) throw mismatch();
-  return shape === ENCODED ? readValue(new ByteReader(bytes)) : bytes;
+  return shape === ENCODED ? readValue(new ByteReader(bytes, items)) : bytes;
 }
 
 function numberFromJson(json: number | string, type: NumberType | BigintType): Value {
-  if (json === '') throw mismatch();
+  if (json === '' || String(json).length > DIGITS_MAX) throw mismatch();
   if (type === 'float' || type === 'double') {
     if (Number.isNaN(Number(json)) && json !== 'NaN') throw mismatch();
     return { type, value: Number(json) };

@@ -11,6 +11,7 @@ export function readValue(reader: ByteReader, depth = 0): Value {
   if (depth > DEPTH_MAX) throw malformed(`values are nested more than ${DEPTH_MAX} levels deep`);
   const code = reader.uint8();
   if (code !== DESCRIBED) return readAs(code, reader, depth);
+  reader.items.takeExtra(1);
   const descriptor = readValue(reader, depth + 1);
   return { type: 'described', descriptor, value: readValue(reader, depth + 1) };
 }
@@ -63,13 +64,12 @@ function readAs(code: number, reader: ByteReader, depth: number): Value {
     case 0x83:
       return { type: 'timestamp', value: view.getBigInt64(reader.skip(8)) };
     case 0x98:
+      reader.items.takeExtra(3);
       return { type: 'uuid', value: withHyphens(hexOf(reader.take(16))) };
     case 0x74:
     case 0x84:
-    case 0x94: {
-      const digits = reader.take(4 << ((code - 0x74) >> 4));
-      return { type: 'encoded', bytes: Uint8Array.of(code, ...digits), items: [] };
-    }
+    case 0x94:
+      return { type: 'encoded', code, bytes: reader.take(4 << ((code - 0x74) >> 4)), items: [] };
     case 0x45:
       return { type: 'list', items: [] };
     default:
@@ -90,20 +90,24 @@ function readSized(code: number, reader: ByteReader, depth: number): Value {
   const size = number();
   const end = reader.at + size;
   const count = number();
-  reader.countItems(count);
-  const items: Value[] = [];
-  const itemCode = kind === 0xe0 ? readItemCode(reader, depth) : undefined;
-  while (items.length < count)
-    items.push(
-      itemCode === undefined ? readValue(reader, depth + 1) : readAs(itemCode, reader, depth + 1),
-    );
+  reader.items.take(count);
+  const items = kind === 0xe0 ? readArrayItems(reader, count, depth) : [];
+  while (items.length < count) items.push(readValue(reader, depth + 1));
   if (reader.at !== end) throw malformed('the items of a value do not match its size');
   if (kind === 0xc0) return { type: 'list', items };
   if (kind === 0xc1) return { type: 'map', entries: pairsOf(items) };
-  const bytes = new Uint8Array(1 + end - start);
-  bytes[0] = code;
-  bytes.set(reader.bytes.subarray(start, end), 1);
-  return { type: 'encoded', bytes, items };
+  // A copy would be made again at each level of nested arrays.
+  return { type: 'encoded', code, bytes: reader.bytes.subarray(start, end), items };
+}
+
+function readArrayItems(reader: ByteReader, count: number, depth: number): Value[] {
+  const code = readItemCode(reader, depth);
+  const items: Value[] = [];
+  items.length = count;
+  // Items of these types have no bytes, so they are all equal.
+  if (code >> 4 === 4) return count === 0 ? items : items.fill(readAs(code, reader, depth + 1));
+  for (let at = 0; at < count; at++) items[at] = readAs(code, reader, depth + 1);
+  return items;
 }
 
 /** All items of an array have one type, which stands before them. Descriptors of this type are skipped. */
@@ -112,6 +116,7 @@ function readItemCode(reader: ByteReader, depth: number): number {
   for (;;) {
     const code = reader.uint8();
     if (code !== DESCRIBED) return code;
+    reader.items.takeExtra(1);
     readValue(reader, depth + 1);
   }
 }
@@ -124,4 +129,6 @@ function pairsOf(items: readonly Value[]): (readonly [Value, Value])[] {
 }
 
 const withHyphens = (hex: string): string =>
-  hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join(
+    '-',
+  );

@@ -40,8 +40,13 @@ export type Value =
   | { readonly type: 'list'; readonly items: readonly Value[] }
   | MapValue
   | Described
-  /** An array or a decimal number, with its encoding. The server passes it on as it is. A decimal has no items. */
-  | { readonly type: 'encoded'; readonly bytes: Uint8Array; readonly items: readonly Value[] };
+  /** An array or a decimal number, with the code of its type and the bytes after it. The server passes it on as it is. A decimal has no items. */
+  | {
+      readonly type: 'encoded';
+      readonly code: number;
+      readonly bytes: Uint8Array;
+      readonly items: readonly Value[];
+    };
 
 export type Typed = Exclude<Value, null | boolean | string | Uint8Array>;
 /** Values by name, such as the properties of a message or the arguments of a queue. */

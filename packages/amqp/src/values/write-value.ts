@@ -17,8 +17,8 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   else writeTyped(writer, value);
 }
 
-export function encodeValue(value: Value): Uint8Array {
-  const writer = new ByteWriter();
+/** A caller with many values passes an empty writer, because a new one is expensive. */
+export function encodeValue(value: Value, writer = new ByteWriter()): Uint8Array {
   writeValue(writer, value);
   return writer.take();
 }
@@ -50,6 +50,7 @@ function writeTyped(writer: ByteWriter, typed: Typed): void {
       writeValue(writer, typed.descriptor);
       return writeValue(writer, typed.value);
     case 'encoded':
+      writer.uint8(typed.code);
       return writer.raw(typed.bytes);
     default:
       return writeNumber(writer, typed.type, typed.value);
@@ -106,11 +107,10 @@ export function writeDigits(
 /** Returns an array of symbols, such as the capabilities of a server. */
 export function symbols(names: readonly string[]): Value {
   const writer = new ByteWriter();
-  writer.uint8(0xf0);
   writer.sized(() => {
     writer.uint32(names.length);
     writer.uint8(SYMBOL + WIDE);
     for (const name of names) writer.sized(() => writer.raw(utf8Encode(name)));
   });
-  return { type: 'encoded', bytes: writer.take(), items: names.map(symbol) };
+  return { type: 'encoded', code: 0xf0, bytes: writer.take(), items: names.map(symbol) };
 }
