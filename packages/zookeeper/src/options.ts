@@ -17,6 +17,8 @@ export interface ZooKeeperSettings {
   /** Limits for all nodes of applications together. */
   readonly nodesMax: number;
   readonly bytesMax: number;
+  /** The memory for the watches of all clients together, and of one connection. */
+  readonly watchBytesMax: { readonly server: number; readonly connection: number };
   readonly containerCheckIntervalMs: number;
   /** The digest id, "name:HASH", of a user who may do everything. */
   readonly superDigest: string | null;

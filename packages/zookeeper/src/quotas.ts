@@ -5,6 +5,7 @@
  */
 import { utf8Decode } from '@odradek/protocol';
 import { parentOf, type ReadonlyTree, type TreeChange, type TreeNode } from '@odradek/quorum';
+import { aclBytes } from './access/acls.ts';
 import type { ZooKeeperSettings } from './options.ts';
 import { QUOTA_PATH, toClient, toTree } from './paths.ts';
 
@@ -34,8 +35,7 @@ export const storedBytes = (
   path: string,
   valueBytes: number,
   acl: TreeNode['attributes']['acl'],
-): number =>
-  acl.reduce((sum, { scheme, id }) => sum + scheme.length + id.length, path.length + valueBytes);
+): number => path.length + valueBytes + aclBytes(acl);
 
 const sizeOf = (path: string, { value, attributes }: TreeNode): number =>
   storedBytes(path, value.length, attributes.acl);
@@ -86,7 +86,7 @@ export class Quotas {
   }
 
   apply(changes: readonly TreeChange[]): void {
-    const redefined: string[] = [];
+    const redefined = new Set<string>();
     for (const change of changes) {
       if (change.kind === 'sessionOpened' || change.kind === 'sessionClosed') continue;
       const path = toClient(change.path);
@@ -94,7 +94,7 @@ export class Quotas {
       if ('previous' in change) this.#count(path, change.previous, -1);
       this.#count(path, change.node, change.kind === 'nodeDeleted' ? -1 : 1);
       const subject = subjectOf(path, LIMITS_NODE);
-      if (subject !== undefined) redefined.push(subject);
+      if (subject !== undefined) redefined.add(subject);
     }
     // The tree contains all changes of the batch already. So a new quota is counted after them.
     for (const path of redefined) this.#define(path);
@@ -121,10 +121,14 @@ export class Quotas {
       { nodes: limit('countHardLimit'), bytes: limit('byteHardLimit') },
       { nodes: limit('count'), bytes: limit('bytes') },
     );
-    for (const [, { value }] of this.#tree.descend(toTree(path))) {
-      quota.used.nodes += 1;
-      quota.used.bytes += value.length;
-    }
+    const before = this.#byPath.get(path);
+    // A quota that only gets other limits has been counted all along.
+    if (before !== undefined) Object.assign(quota.used, before.used);
+    else
+      for (const [, { value }] of this.#tree.descend(toTree(path))) {
+        quota.used.nodes += 1;
+        quota.used.bytes += value.length;
+      }
     this.#byPath.set(path, quota);
   }
 }

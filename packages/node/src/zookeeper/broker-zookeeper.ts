@@ -3,6 +3,7 @@
  * set.
  */
 import { createHash } from 'node:crypto';
+import { getHeapStatistics } from 'node:v8';
 import { canonicalHost, Operation, ResourceType } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
 import type { Entrance } from '@odradek/broker/entrances';
@@ -11,6 +12,7 @@ import { ZooKeeperServer, type MemberAddresses, type ZooKeeperSettings } from '@
 import type { OpenListener } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import type { ListenerCertificates } from '../tls/listener-certificates.ts';
+import { withinHeap } from './heap-limits.ts';
 import { entranceOf, settingsOf } from './settings.ts';
 
 export interface BrokerZooKeeperOptions {
@@ -38,7 +40,12 @@ export class BrokerZooKeeper {
     this.#options = options;
     this.#logger = options.logger.child({ protocol: 'zookeeper' });
     this.#entrance = entranceOf(options.parsed, options.entrances);
-    this.#settings = settingsOf(options.parsed.config);
+    const { settings, warning } = withinHeap(
+      settingsOf(options.parsed.config),
+      getHeapStatistics().heap_size_limit,
+    );
+    this.#settings = settings;
+    if (warning !== undefined) this.#logger.warn(warning);
   }
 
   get address(): Endpoint | undefined {

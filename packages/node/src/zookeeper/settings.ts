@@ -11,8 +11,8 @@ import { BrokerConfigError } from '../running-broker.ts';
 const DIGEST = /^[^:]+:[A-Za-z0-9+/]{27}=$/;
 
 /** @throws BrokerConfigError if the settings are invalid */
-export function settingsOf(config: BrokerConfig): ZooKeeperSettings {
-  const settings: ZooKeeperSettings = {
+export function settingsOf(config: BrokerConfig): Omit<ZooKeeperSettings, 'watchBytesMax'> {
+  const settings = {
     sessionTimeoutMsMin: config['zookeeper.min.session.timeout.ms'],
     sessionTimeoutMsMax: config['zookeeper.max.session.timeout.ms'],
     requestBytesMax: config['zookeeper.max.request.bytes'],

@@ -1,6 +1,7 @@
 /** Validates the ACLs that ZooKeeper clients set on znodes, and decides what an ACL allows. */
 import type { AclEntry } from '@odradek/quorum';
-import { isIpId, matchesIp } from './ip-ranges.ts';
+import { ACL_ENTRIES_MAX, ACL_ENTRY_BYTES } from '../limits.ts';
+import { isIpId, rangeMatcher } from './ip-ranges.ts';
 
 /** An identity of a client, for example the scheme "digest" with the id "alice:HASH". */
 export interface Identity {
@@ -26,17 +27,45 @@ export function allows(
   permissions: number,
 ): boolean {
   if (acl.length === 0 || identities.some((it) => it.scheme === SUPER_SCHEME)) return true;
-  return acl.some(
-    (entry) =>
-      (entry.permissions & permissions) !== 0 &&
-      (entry.scheme === 'world' || identities.some((it) => matches(entry, it))),
-  );
+  return (grantedBy(acl, identities) & permissions) !== 0;
 }
 
-const matches = (entry: AclEntry, { scheme, id }: Identity): boolean =>
-  entry.scheme === scheme && (scheme === 'ip' ? matchesIp(entry.id, id) : entry.id === id);
+/** The latest result for each expensive ACL. One request may check the same ACL thousands of times. */
+const latestResults = new WeakMap<
+  readonly AclEntry[],
+  { readonly identities: WeakRef<readonly Identity[]>; readonly granted: number }
+>();
+const CHEAP_ENTRIES_MAX = 4;
 
-/** Returns the ACL as the tree stores it, or undefined if it is invalid. The tree stores the open ACL as an empty list. */
+function grantedBy(acl: readonly AclEntry[], identities: readonly Identity[]): number {
+  const isCheap = acl.length <= CHEAP_ENTRIES_MAX && acl.every((it) => it.scheme !== 'ip');
+  const latest = isCheap ? undefined : latestResults.get(acl);
+  if (latest !== undefined && areSame(latest.identities.deref() ?? [], identities))
+    return latest.granted;
+  let isInRange: ((id: string) => boolean) | undefined;
+  let granted = 0;
+  for (const { permissions, scheme, id } of acl) {
+    const matches =
+      scheme === 'ip'
+        ? (isInRange ??= rangeMatcher(identities.find((it) => it.scheme === 'ip')?.id ?? ''))(id)
+        : scheme === 'world' || identities.some((it) => it.id === id && it.scheme === scheme);
+    if (matches) granted |= permissions;
+  }
+  if (!isCheap) latestResults.set(acl, { identities: new WeakRef(identities), granted });
+  return granted;
+}
+
+/** The leader gets a new copy of the identities with each call of another server. */
+const areSame = (a: readonly Identity[], b: readonly Identity[]): boolean =>
+  a === b ||
+  (a.length > 0 &&
+    a.length === b.length &&
+    a.every((it, at) => it.id === b[at]!.id && it.scheme === b[at]!.scheme));
+
+export const aclBytes = (acl: readonly AclEntry[]): number =>
+  acl.reduce((sum, { scheme, id }) => sum + ACL_ENTRY_BYTES + scheme.length + id.length, 0);
+
+/** Returns the ACL as the tree stores it, or undefined if it is invalid or too long. The tree stores the open ACL as an empty list. */
 export function toStoredAcl(
   requested: readonly AclEntry[],
   identities: readonly Identity[],
@@ -44,11 +73,15 @@ export function toStoredAcl(
   if (requested.length === 1 && isOpen(requested[0]!)) return [];
   const users = identities.filter((it) => USER_SCHEMES.has(it.scheme));
   const entries = new Map<string, AclEntry>();
+  let count = 0;
   for (const entry of requested) {
     const isAuth = entry.scheme === 'auth';
     if (isAuth ? users.length === 0 : !isValid(entry)) return undefined;
     const { permissions } = entry;
-    for (const { scheme, id } of isAuth ? users : [entry])
+    const named = isAuth ? users : [entry];
+    count += named.length;
+    if (count > ACL_ENTRIES_MAX) return undefined;
+    for (const { scheme, id } of named)
       entries.set(`${permissions} ${scheme} ${id}`, { permissions, scheme, id });
   }
   return entries.size === 0 ? undefined : [...entries.values()];

@@ -10,12 +10,15 @@ interface Address {
 
 export const isIpId = (id: string): boolean => parseRange(id) !== undefined;
 
-export function matchesIp(id: string, host: string): boolean {
-  const range = parseRange(id);
+/** Returns a function that tells whether the host is in the range of an id. */
+export function rangeMatcher(host: string): (id: string) => boolean {
   const address = parseAddress(host);
-  if (range === undefined || address?.bits !== range.bits) return false;
-  const ignored = BigInt(range.bits - range.prefix);
-  return address.value >> ignored === range.value >> ignored;
+  return (id) => {
+    const range = parseRange(id);
+    if (range === undefined || address?.bits !== range.bits) return false;
+    const ignored = BigInt(range.bits - range.prefix);
+    return address.value >> ignored === range.value >> ignored;
+  };
 }
 
 function parseRange(id: string): (Address & { readonly prefix: number }) | undefined {

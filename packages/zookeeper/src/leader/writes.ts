@@ -13,7 +13,9 @@ import type {
   TreeView,
 } from '@odradek/quorum';
 import { TREE_LIMITS } from '@odradek/quorum';
+import { aclBytes } from '../access/acls.ts';
 import type { Caller } from '../access/caller.ts';
+import { REQUEST_ACL_BYTES_MAX } from '../limits.ts';
 import type { ZooKeeperOptions } from '../options.ts';
 import { toClient } from '../paths.ts';
 import type { Quota, Quotas } from '../quotas.ts';
@@ -78,7 +80,7 @@ export class Writes {
     caller: Caller,
   ): Promise<Executed> {
     const { quorum } = this.#options;
-    const ops = writes.map((write) => toTreeOp(write, caller));
+    const ops = this.#opsOf(writes, caller);
     const writeGuard = new WriteGuard(caller, this.#guardParts);
     let denial: Code = Code.ok;
     const guard = (tree: TreeView, index: number): string | undefined => {
@@ -101,6 +103,18 @@ export class Writes {
     } finally {
       writeGuard.release();
     }
+  }
+
+  /** A short ACL with the scheme "auth" can stand for a long one. The operations after the limit are not converted. */
+  #opsOf(writes: readonly Write[], caller: Caller): readonly (TreeOp | Code)[] {
+    let bytesLeft = REQUEST_ACL_BYTES_MAX;
+    return writes.map((write) => {
+      const op = bytesLeft < 0 ? Code.quotaExceeded : toTreeOp(write, caller);
+      if (typeof op === 'number') bytesLeft = -1;
+      else if (op.op === 'setAcl') bytesLeft -= aclBytes(op.acl);
+      else if (op.op === 'create') bytesLeft -= aclBytes(op.attributes?.acl ?? []);
+      return bytesLeft < 0 && typeof op !== 'number' ? Code.quotaExceeded : op;
+    });
   }
 
   #committed(writes: readonly Write[], results: readonly OpResult[], isMulti: boolean): Answer {

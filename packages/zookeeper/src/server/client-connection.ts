@@ -4,15 +4,16 @@
  * (client-session.ts).
  */
 import type { Connection, ConnectionHandler, TimerHandle } from '@odradek/ports';
-import { FrameReader, FrameTooLarge, MalformedFrame, utf8Encode } from '@odradek/protocol';
+import { FrameTooLarge, MalformedFrame, utf8Encode } from '@odradek/protocol';
 import type { Caller } from '../access/caller.ts';
+import { OUTSTANDING_BYTES_MAX, QUEUED_REQUESTS_MAX } from '../limits.ts';
 import { ClientSession, type SessionConnection } from './client-session.ts';
+import { FrameInput } from './frame-input.ts';
 import { connectSession, writeConnectResponse, type Handshake } from './handshake.ts';
 import { Output } from './output.ts';
 import type { ServerParts } from './server-parts.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-const OUTSTANDING_BYTES_MAX = 64 * 1024 * 1024;
 
 export class ClientConnection implements ConnectionHandler, SessionConnection {
   readonly connectionId: number;
@@ -24,13 +25,13 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
   readonly #caller: Caller;
   readonly #parts: ServerParts;
   readonly #onClosed: () => void;
-  readonly #frames: FrameReader;
+  readonly #input: FrameInput;
   readonly #handshakeTimer: TimerHandle;
   #state: 'new' | 'connecting' | 'serving' | 'closed' = 'new';
-  /** Requests that were sent without waiting for the response to the handshake. */
-  readonly #early: Uint8Array[] = [];
   #receivedAtMs = 0;
   #isPaused = false;
+  /** `#readNext` will run, so a response need not start it. */
+  #isReadDue = false;
 
   constructor(connection: Connection, caller: Caller, parts: ServerParts, onClosed: () => void) {
     const { random, clock, quorum, settings, traffic } = parts;
@@ -40,11 +41,11 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
     this.#onClosed = onClosed;
     this.remoteAddress = connection.remoteAddress;
     this.connectionId = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
-    this.output = new Output(connection, quorum, () => {
+    this.output = new Output(connection, quorum, parts.unsent, () => {
       this.counts.sent += 1;
       traffic.sent += 1;
     });
-    this.#frames = new FrameReader({
+    this.#input = new FrameInput({
       frameBytesMax: settings.requestBytesMax,
       onFrame: (frame) => this.#onFrame(frame),
     });
@@ -57,17 +58,11 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
   onBytes(chunk: Uint8Array): void {
     this.#receivedAtMs = this.#parts.clock.monotonicMs();
     this.session?.lease.clientIsAlive();
-    try {
-      this.#frames.push(chunk, false);
-    } catch (error) {
-      return this.#onError(error);
-    }
-    this.output.flush();
-    this.#pauseAtLimit();
+    this.#input.receive(chunk, () => this.#read());
   }
 
   onDrain(): void {
-    this.output.isBlocked = false;
+    this.output.drained();
     // A client that reads is alive, even while the server does not read the client's pings.
     this.session?.lease.clientIsAlive();
     this.session?.queue.advance();
@@ -79,10 +74,10 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
   }
 
   answered(): void {
-    if (!this.#isPaused || this.session?.queue.length !== 0) return;
-    this.#isPaused = false;
-    // Resuming can deliver bytes at once, and the queue is still running.
-    void Promise.resolve().then(() => this.#isPaused || this.#connection.resume());
+    if (!this.#isPaused || this.#isReadDue || this.session?.queue.length !== 0) return;
+    this.#isReadDue = true;
+    // Not within this call, because the queue is still running.
+    void Promise.resolve().then(() => this.#read());
   }
 
   close(reason: string): void {
@@ -98,6 +93,7 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
       this.output.flush();
       this.#connection.close();
     }
+    this.output.closed();
     logger.debug(`connection closed: ${reason}`, { remoteAddress, sessionId: session?.sessionId });
     this.#onClosed();
   }
@@ -106,7 +102,6 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
     this.counts.received += 1;
     this.#parts.traffic.received += 1;
     if (this.#state === 'serving') this.session!.queue.add(frame, this.#receivedAtMs);
-    else if (this.#state === 'connecting') this.#early.push(frame.slice());
     else if (this.#state === 'new') {
       const sentAtMs = this.#receivedAtMs;
       this.#state = 'connecting';
@@ -126,31 +121,54 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
     if (result.status === 'expired') return this.close('the session has expired');
     this.#parts.clock.clearTimeout(this.#handshakeTimer);
     this.#state = 'serving';
-    const session = new ClientSession(result.session, sentAtMs, this.#caller, this, this.#parts);
-    this.session = session;
-    try {
-      for (const frame of this.#early.splice(0))
-        if (this.#state === 'serving') session.queue.add(frame, sentAtMs);
-    } catch (error) {
-      return this.#onError(error);
-    }
-    this.output.flush();
-    this.answered();
+    this.session = new ClientSession(result.session, sentAtMs, this.#caller, this, this.#parts);
+    this.#read();
   }
 
-  /** A client without unanswered requests is never paused. So busy clients cannot keep others from their pings. */
-  #pauseAtLimit(): void {
+  #read(): void {
+    this.#isReadDue = true;
+    this.#parts.work.run(this.#readNext);
+    if (this.#isReadDue) this.#setPaused(true);
+  }
+
+  /** Requests that were sent without waiting for the response to the handshake stay in the input until then. */
+  readonly #readNext = (): boolean => {
+    const queued = this.session?.queue.length ?? 0;
+    const isOpen = this.#state === 'new' || this.#state === 'serving';
+    if (isOpen && this.#input.canRead && !(queued >= QUEUED_REQUESTS_MAX && this.#isFull)) {
+      try {
+        this.#input.readNext();
+      } catch (error) {
+        this.fail(error);
+      }
+      return true;
+    }
+    this.#isReadDue = false;
+    if (this.#state === 'closed') return false;
+    this.output.flush();
+    // A client without unanswered requests is never paused. So busy clients cannot keep others from their pings.
+    this.#setPaused(this.#input.canRead || (queued > 0 && this.#isFull));
+    return false;
+  };
+
+  get #isFull(): boolean {
     const { outstanding, settings } = this.#parts;
-    const isFull =
+    return (
       this.output.isBlocked ||
       outstanding.requests >= settings.outstandingRequestsMax ||
-      outstanding.bytes >= OUTSTANDING_BYTES_MAX;
-    if (this.#early.length === 0 && !(isFull && (this.session?.queue.length ?? 0) > 0)) return;
-    this.#isPaused = true;
-    this.#connection.pause();
+      outstanding.bytes >= OUTSTANDING_BYTES_MAX
+    );
   }
 
-  #onError(error: unknown): void {
+  #setPaused(isPaused: boolean): void {
+    if (isPaused === this.#isPaused || this.#state === 'closed') return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#connection.pause();
+    // Resuming can deliver bytes at once.
+    else void Promise.resolve().then(() => this.#isPaused || this.#connection.resume());
+  }
+
+  fail(error: unknown): void {
     const { logger, answerWord } = this.#parts;
     const { remoteAddress } = this;
     const word =

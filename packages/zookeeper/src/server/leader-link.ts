@@ -2,6 +2,7 @@
  * Forwards operations, such as a client's write or the renewal of a session, from a broker's ZooKeeper server to the
  * leader of the metadata quorum. Each operation is a "call", and one request carries a batch of calls.
  */
+import type { WorkSlices } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import type { Answer, Call, LeaderResponse } from '../leader/calls.ts';
 
@@ -10,13 +11,16 @@ export type OnAnswer = (answer: Answer | undefined) => void;
 
 export interface LeaderLinkOptions {
   readonly quorum: Pick<QuorumMember, 'reach'>;
+  /** Undefined for a link whose calls are cheap, and must never wait. */
+  readonly work: WorkSlices | undefined;
   readonly ask: (calls: readonly Call[]) => Promise<LeaderResponse>;
   /** Further calls wait and share the next request. */
   readonly requestsInFlightMax: number;
   readonly onFailure: (error: unknown) => void;
 }
 
-const REQUEST_BYTES_MAX = 4 * 1024 * 1024;
+/** The leader executes the calls of a request in one step. A larger call has a request of its own. */
+const REQUEST_BYTES_MAX = 512 * 1024;
 const CALLS_PER_REQUEST_MAX = 2000;
 
 export class LeaderLink {
@@ -42,14 +46,21 @@ export class LeaderLink {
   }
 
   #sendWaiting(): void {
-    while (this.#calls.length > 0 && this.#inFlight < this.#options.requestsInFlightMax) {
-      const countMax = Math.min(this.#calls.length, CALLS_PER_REQUEST_MAX);
-      let count = 0;
-      for (let bytes = 0; count < countMax && bytes < REQUEST_BYTES_MAX; count++)
-        bytes += this.#calls[count]!.bytes.length;
-      void this.#send(this.#calls.splice(0, count), this.#listeners.splice(0, count));
-    }
+    const { work } = this.#options;
+    if (work !== undefined) work.run(this.#sendNext);
+    else while (this.#sendNext());
   }
+
+  readonly #sendNext = (): boolean => {
+    if (this.#calls.length === 0 || this.#inFlight >= this.#options.requestsInFlightMax)
+      return false;
+    const countMax = Math.min(this.#calls.length, CALLS_PER_REQUEST_MAX);
+    let count = 0;
+    for (let bytes = 0; count < countMax && bytes < REQUEST_BYTES_MAX; count++)
+      bytes += costOf(this.#calls[count]!);
+    void this.#send(this.#calls.splice(0, count), this.#listeners.splice(0, count));
+    return true;
+  };
 
   async #send(calls: readonly Call[], listeners: readonly OnAnswer[]): Promise<void> {
     const { quorum, ask, onFailure } = this.#options;
@@ -69,3 +80,7 @@ export class LeaderLink {
     this.#sendWaiting();
   }
 }
+
+/** Each call carries the identities of its client. An ACL with the scheme "auth" repeats them. */
+const costOf = ({ bytes, caller }: Call): number =>
+  caller.identities.reduce((sum, { id }) => sum + id.length, bytes.length);

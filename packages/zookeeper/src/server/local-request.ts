@@ -8,13 +8,15 @@ import type { ZooKeeperOptions } from '../options.ts';
 import type { Quotas } from '../quotas.ts';
 import type { Code } from '../wire/codes.ts';
 import type { JuteWriter } from '../wire/jute.ts';
-import type { Watcher, Watches } from './watches.ts';
+import type { DescendantCounts } from './descendant-counts.ts';
+import type { WatchEvent, Watcher, Watches } from './watches.ts';
 
 export interface LocalParts extends Pick<
   ZooKeeperOptions,
   'quorum' | 'mayAccess' | 'digest' | 'settings'
 > {
   readonly quotas: Quotas;
+  readonly descendants: DescendantCounts;
   readonly watches: Watches;
 }
 
@@ -22,6 +24,12 @@ export interface Client extends Watcher {
   caller: Caller;
   /** Closes the connection after the current response. */
   endAfterResponse(reason: string): void;
+  /** The same, with a warning in the log. */
+  refuse(reason: string): void;
+  /** The connection is closed, or closes after the current response. */
+  readonly isEnding: boolean;
+  /** Sends an event at once, before the current response. */
+  sendEvent(event: WatchEvent): void;
 }
 
 /** Reads the body of the request, and writes the body of the response. After an error code, the body is discarded. */
@@ -38,5 +46,6 @@ export function addWatch(
   kind: number,
   { watches }: LocalParts,
 ): void {
-  if (!watches.add(client, path, kind)) client.endAfterResponse('the server has too many watches');
+  const refusal = client.isEnding ? undefined : watches.add(client, path, kind);
+  if (refusal !== undefined) client.refuse(refusal);
 }

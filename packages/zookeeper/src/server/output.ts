@@ -1,6 +1,7 @@
 /** Buffers the responses and watch notifications for one ZooKeeper client, so that several can be sent in one write. */
 import type { Connection } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
+import { ALL_UNSENT_BYTES_MAX, MODEST_UNSENT_BYTES_MAX, UNSENT_BYTES_MAX } from '../limits.ts';
 import { Code, Xid, type EventType } from '../wire/codes.ts';
 import { JuteWriter } from '../wire/jute.ts';
 
@@ -17,20 +18,30 @@ export class Output {
   readonly #connection: Connection;
   readonly #quorum: Pick<QuorumMember, 'appliedOffset'>;
   readonly #onSent: () => void;
+  readonly #all: { bytes: number };
+  /** The share of this connection in `#all`. */
+  #countedBytes = 0;
   #isScheduled = false;
+  #isClosed = false;
 
   constructor(
     connection: Connection,
     quorum: Pick<QuorumMember, 'appliedOffset'>,
+    allUnsent: { bytes: number },
     onSent: () => void,
   ) {
+    this.#all = allUnsent;
     this.#connection = connection;
     this.#quorum = quorum;
     this.#onSent = onSent;
   }
 
-  get unsentBytes(): number {
-    return this.#connection.bufferedBytes + this.writer.length;
+  /** The client has too much to read, or it has more than a little while all clients together have too much. */
+  get isOverLimit(): boolean {
+    const bytes = this.#connection.bufferedBytes + this.writer.length;
+    return (
+      bytes > (this.#all.bytes > ALL_UNSENT_BYTES_MAX ? MODEST_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX)
+    );
   }
 
   /** Returns the position that `endResponse` needs. The zxid in the header is the last change in this server's tree. */
@@ -65,6 +76,23 @@ export class Output {
   flush(): void {
     if (this.writer.length > 0 && !this.#connection.send([this.writer.take()]))
       this.isBlocked = true;
+    if (this.isBlocked) this.#count(this.#connection.bufferedBytes);
+  }
+
+  drained(): void {
+    this.isBlocked = false;
+    this.#count(0);
+  }
+
+  closed(): void {
+    this.#count(0);
+    this.#isClosed = true;
+  }
+
+  #count(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#all.bytes += bytes - this.#countedBytes;
+    this.#countedBytes = bytes;
   }
 
   #flushSoon(): void {

@@ -3,9 +3,10 @@ import { utf8Encode } from '@odradek/protocol';
 import { NodePermission, type SessionId, type TreeNode } from '@odradek/quorum';
 import { allows, OPEN_ACL, withoutHashes } from '../access/acls.ts';
 import { mayRead } from '../access/caller.ts';
+import { MULTI_READ_BYTES_MAX, MULTI_READ_ITEMS_MAX } from '../limits.ts';
 import { toClient, toTree } from '../paths.ts';
 import { Code, OpCode } from '../wire/codes.ts';
-import { readString } from '../wire/jute.ts';
+import { peekString, readString } from '../wire/jute.ts';
 import {
   readMulti,
   writeAcl,
@@ -16,8 +17,8 @@ import {
 import { addWatch, type Client, type LocalParts, type LocalRequest } from './local-request.ts';
 import { WatchKind } from './watches.ts';
 
-/** When the response to a multiRead has reached this size, its remaining reads fail. */
-const MULTI_READ_BYTES_MAX = 16 * 1024 * 1024;
+/** Checking an entry for the first time takes as long as listing this many children. */
+const ITEMS_PER_ACL_ENTRY = 8;
 
 function readable(path: string, { caller }: Client, parts: LocalParts): TreeNode | Code {
   const node = parts.quorum.tree.get(toTree(path));
@@ -83,9 +84,7 @@ export const getAllChildrenNumber: LocalRequest = (reader, writer, client, parts
   const path = readString(reader);
   const node = readable(path, client, parts);
   if (typeof node === 'number') return node;
-  let count = 0;
-  for (const [, { childCount }] of parts.quorum.tree.descend(toTree(path))) count += childCount;
-  writer.int(count);
+  writer.int(parts.descendants.below(path));
   return Code.ok;
 };
 
@@ -105,18 +104,22 @@ const skipRead: LocalRequest = (reader) => {
 /** All reads see the same state of the tree. Each read has its own result. */
 export const multiRead: LocalRequest = (reader, writer, client, parts) => {
   const start = writer.length;
+  const checked = new Set<unknown>();
+  let items = 0;
   readMulti(reader, (_, opCode) => {
     if (opCode !== OpCode.getData && opCode !== OpCode.getChildren)
       reader.fail(`the operation ${opCode} cannot be part of a multiRead`);
     const before = writer.length;
     writeMultiHeader(writer, opCode, Code.ok);
     const read = opCode === OpCode.getData ? getData : getChildren;
-    const code = (before - start > MULTI_READ_BYTES_MAX ? skipRead : read)(
-      reader,
-      writer,
-      client,
-      parts,
-    );
+    const isOver = before - start > MULTI_READ_BYTES_MAX || items > MULTI_READ_ITEMS_MAX;
+    const node = parts.quorum.tree.get(toTree(peekString(reader)));
+    const code = (isOver ? skipRead : read)(reader, writer, client, parts);
+    if (node !== undefined && read === getChildren) items += node.childCount;
+    // The result of a check is kept, so only the first one counts.
+    if (node !== undefined && !checked.has(node))
+      items += node.attributes.acl.length * ITEMS_PER_ACL_ENTRY;
+    checked.add(node);
     if (code === Code.ok) return;
     writer.truncate(before);
     writeMultiHeader(writer, OpCode.error, code);

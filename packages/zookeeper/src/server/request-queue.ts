@@ -3,6 +3,7 @@
  * forwarded to the leader of the metadata quorum without waiting for the responses to earlier writes. A read waits for
  * earlier writes. A write waits for earlier reads, which must not see its result.
  */
+import type { WorkSlices } from '@odradek/ports';
 import type { Reader } from '@odradek/protocol';
 import type { Answer } from '../leader/calls.ts';
 import type { ShortLivedCopies } from '../wire/short-lived.ts';
@@ -18,6 +19,7 @@ export interface RequestHandlers {
   respond(xid: number, opCode: number, answer: Answer): void;
   /** Called for each response, with the time at which its request arrived. */
   answered(receivedAtMs: number): void;
+  failed(error: unknown): void;
 }
 
 /** The requests of all clients of a server that wait for their response. */
@@ -42,13 +44,20 @@ export class RequestQueue {
   readonly #handlers: RequestHandlers;
   readonly #outstanding: Outstanding;
   readonly #copies: ShortLivedCopies;
+  readonly #work: WorkSlices;
   #queued: Queued[] = [];
   /** The index of the first request without a response. */
   #first = 0;
   /** The requests from `#first` up to this index are at the leader. */
   #forwardedEnd = 0;
 
-  constructor(handlers: RequestHandlers, outstanding: Outstanding, copies: ShortLivedCopies) {
+  constructor(
+    handlers: RequestHandlers,
+    outstanding: Outstanding,
+    copies: ShortLivedCopies,
+    work: WorkSlices,
+  ) {
+    this.#work = work;
     this.#copies = copies;
     this.#handlers = handlers;
     this.#outstanding = outstanding;
@@ -81,20 +90,38 @@ export class RequestQueue {
     this.#forwardWrites();
   }
 
-  /** Sends all responses that are due. */
+  /** Sends all responses that are due, now or in the client's next turns. */
   advance(): void {
-    const handlers = this.#handlers;
-    while (this.length > 0) {
-      const request = this.#queued[this.#first]!;
-      const { xid, opCode, frame, answer } = request;
-      if ((request.isForLeader && answer === undefined) || !handlers.mayRespond()) break;
-      this.#removeFirst();
-      if (answer !== undefined) handlers.respond(xid, opCode, answer);
-      else handlers.answerLocally(xid, opCode, juteReader(frame.subarray(HEADER_BYTES)));
-      handlers.answered(request.receivedAtMs);
-      this.#forwardWrites();
+    this.#work.run(this.#step);
+  }
+
+  readonly #step = (): boolean => {
+    try {
+      const hasAnswered = this.#answerFirst();
+      if (this.#first * 2 >= this.#queued.length) this.#dropAnswered();
+      return hasAnswered;
+    } catch (error) {
+      this.#handlers.failed(error);
+      return false;
     }
-    if (this.#first * 2 < this.#queued.length) return;
+  };
+
+  #answerFirst(): boolean {
+    const handlers = this.#handlers;
+    const request = this.#queued[this.#first];
+    if (request === undefined) return false;
+    const { xid, opCode, frame, answer } = request;
+    if ((request.isForLeader && answer === undefined) || !handlers.mayRespond()) return false;
+    this.#removeFirst();
+    if (answer !== undefined) handlers.respond(xid, opCode, answer);
+    else handlers.answerLocally(xid, opCode, juteReader(frame.subarray(HEADER_BYTES)));
+    handlers.answered(request.receivedAtMs);
+    this.#forwardWrites();
+    return true;
+  }
+
+  #dropAnswered(): void {
+    if (this.#first === 0) return;
     this.#queued = this.#queued.slice(this.#first);
     this.#forwardedEnd -= this.#first;
     this.#first = 0;

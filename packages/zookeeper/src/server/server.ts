@@ -3,7 +3,7 @@
  * metadata, and uses the broker's copy of that tree to answer reads and trigger watches. Writes, and requests that
  * open, renew or close a session, are forwarded to the ZooKeeper server of the broker that leads the metadata quorum.
  */
-import type { Connection, TimerHandle } from '@odradek/ports';
+import { WorkSlices, type Connection, type TimerHandle } from '@odradek/ports';
 import { decode, encode } from '@odradek/protocol';
 import { joined, type TreeChange } from '@odradek/quorum';
 import { newCaller } from '../access/caller.ts';
@@ -17,6 +17,7 @@ import { Quotas } from '../quotas.ts';
 import { juteReader } from '../wire/jute.ts';
 import { ShortLivedCopies } from '../wire/short-lived.ts';
 import { ClientConnection } from './client-connection.ts';
+import { DescendantCounts } from './descendant-counts.ts';
 import { LeaderLink } from './leader-link.ts';
 import { registerIfNeeded } from './registration.ts';
 import type { ServerParts } from './server-parts.ts';
@@ -39,9 +40,11 @@ export class ZooKeeperServer {
   constructor(options: ZooKeeperOptions) {
     const { quorum, settings, clock } = options;
     const quotas = new Quotas(quorum.tree, settings);
-    const link = (requestsInFlightMax: number): LeaderLink =>
+    const work = new WorkSlices(clock);
+    const link = (requestsInFlightMax: number, slices?: WorkSlices): LeaderLink =>
       new LeaderLink({
         quorum,
+        work: slices,
         requestsInFlightMax,
         ask: (calls) => this.#ask(calls),
         onFailure: (error) => this.#warn(`the leader has not answered: ${String(error)}`),
@@ -50,8 +53,11 @@ export class ZooKeeperServer {
     this.#parts = {
       ...options,
       quotas,
-      watches: new Watches(quorum.tree),
-      writeLink: link(WRITE_REQUESTS_IN_FLIGHT_MAX),
+      watches: new Watches(quorum.tree, settings.watchBytesMax),
+      descendants: new DescendantCounts(quorum.tree),
+      work,
+      unsent: { bytes: 0 },
+      writeLink: link(WRITE_REQUESTS_IN_FLIGHT_MAX, work),
       renewalLink: link(1),
       outstanding: { requests: 0, bytes: 0 },
       sessions: new Map(),
@@ -116,6 +122,7 @@ export class ZooKeeperServer {
 
   #apply(changes: readonly TreeChange[], zxid: number): void {
     this.#parts.quotas.apply(changes);
+    this.#parts.descendants.apply(changes);
     this.#expiry.apply(changes);
     this.#leader.apply(changes);
     for (const change of changes)

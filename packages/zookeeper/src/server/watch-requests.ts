@@ -4,9 +4,10 @@
  */
 import type { Reader } from '@odradek/protocol';
 import type { TreeNode } from '@odradek/quorum';
+import { RESTORED_WATCHES_MAX } from '../limits.ts';
 import { toTree } from '../paths.ts';
 import { Code, EventType } from '../wire/codes.ts';
-import { readList, readString } from '../wire/jute.ts';
+import { readString } from '../wire/jute.ts';
 import { addWatch, type Client, type LocalParts, type LocalRequest } from './local-request.ts';
 import { WatchKind } from './watches.ts';
 
@@ -56,16 +57,25 @@ export function restoreWatches(
   parts: LocalParts,
 ): void {
   const seenZxid = reader.int64();
+  let total = 0;
   const restore = (
     kind: number,
     missed: (node: TreeNode | undefined) => EventType | undefined,
   ): void => {
-    for (const path of readList(reader, readString)) {
+    if (client.isEnding) return;
+    const count = reader.int32();
+    total += Math.max(0, count);
+    if (total > RESTORED_WATCHES_MAX && count <= reader.bytesLeft)
+      return client.refuse(
+        `it restores more than ${RESTORED_WATCHES_MAX} watches with one request`,
+      );
+    for (let left = count; left > 0; left--) {
+      const path = readString(reader);
       const node = parts.quorum.tree.get(toTree(path));
       const event = missed(node);
       if (event === undefined) addWatch(client, path, kind, parts);
       // The client may not have logged in again yet. It knows the path already, so the node's ACL is not checked.
-      else client.notify(event, path, undefined, -1);
+      else client.sendEvent({ type: event, path, node: undefined, zxid: -1 });
     }
   };
   restore(WatchKind.data, (node) => {

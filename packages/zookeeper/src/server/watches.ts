@@ -9,6 +9,8 @@ import {
   type TreeChange,
   type TreeNode,
 } from '@odradek/quorum';
+import { WATCHES_MAX, WATCH_BYTES } from '../limits.ts';
+import type { ZooKeeperSettings } from '../options.ts';
 import { toClient, toTree } from '../paths.ts';
 import { EventType } from '../wire/codes.ts';
 
@@ -17,25 +19,41 @@ export const WatchKind = { data: 1, children: 2, persistent: 4, recursive: 8 } a
 
 export interface Watcher {
   readonly sessionId: number;
-  /** `node` is the node whose ACL decides whether the client may learn of the event. */
-  notify(type: EventType, path: string, node: TreeNode | undefined, zxid: number): void;
+  /** All watchers of a change get the same object. */
+  notify(event: WatchEvent): void;
+  /** Ends the connection, which removes its watches. */
+  evict(reason: string): void;
 }
 
-/** For all clients of a server together. */
-const WATCHES_MAX = 2_000_000;
+export interface WatchEvent {
+  readonly type: EventType;
+  readonly path: string;
+  /** The node whose ACL decides whether the client may learn of the event. */
+  readonly node: TreeNode | undefined;
+  readonly zxid: number;
+}
+
 const ONE_TIME = WatchKind.data | WatchKind.children;
 const ON_NODE = WatchKind.data | WatchKind.persistent | WatchKind.recursive;
 const ON_CHILDREN = WatchKind.children | WatchKind.persistent;
+const REMEDY = '. Use fewer watches, or give the broker a larger heap (--max-old-space-size)';
+
+/** A character needs up to two bytes. */
+const bytesOf = (path: string): number => WATCH_BYTES + 2 * path.length;
 
 export class Watches {
   readonly #tree: ReadonlyTree;
   /** The kinds of each watcher's watches, by path. */
   readonly #byPath = new Map<string, Map<Watcher, number>>();
   readonly #byWatcher = new Map<Watcher, Set<string>>();
+  readonly #bytesMax: ZooKeeperSettings['watchBytesMax'];
+  readonly #bytesByWatcher = new Map<Watcher, number>();
+  #bytes = 0;
   #count = 0;
   #recursiveCount = 0;
 
-  constructor(tree: ReadonlyTree) {
+  constructor(tree: ReadonlyTree, bytesMax: ZooKeeperSettings['watchBytesMax']) {
+    this.#bytesMax = bytesMax;
     this.#tree = tree;
   }
 
@@ -56,13 +74,14 @@ export class Watches {
     return this.#byPath.get(path)?.get(watcher) ?? 0;
   }
 
-  /** Returns false if the server has too many watches. */
-  add(watcher: Watcher, path: string, kind: number): boolean {
+  /** Returns the reason if there is no room for the watch. */
+  add(watcher: Watcher, path: string, kind: number): string | undefined {
     // No node can have such a path, so the watch would never have an event.
-    if (path.length > TREE_LIMITS.pathLengthMax) return true;
-    if (this.#count >= WATCHES_MAX) return false;
-    this.#set(watcher, path, this.kindsOf(watcher, path) | kind);
-    return true;
+    if (path.length > TREE_LIMITS.pathLengthMax) return undefined;
+    const before = this.kindsOf(watcher, path);
+    const refusal = before === 0 ? this.#makeRoom(watcher, bytesOf(path)) : undefined;
+    if (refusal === undefined) this.#set(watcher, path, before | kind);
+    return refusal;
   }
 
   remove(watcher: Watcher, path: string, kinds: number): void {
@@ -98,6 +117,21 @@ export class Watches {
     }
   }
 
+  /** If the server is full, the client with the most watches has to go. So it cannot lock out the others. */
+  #makeRoom(watcher: Watcher, bytes: number): string | undefined {
+    const { connection, server } = this.#bytesMax;
+    const ownBytes = (this.#bytesByWatcher.get(watcher) ?? 0) + bytes;
+    if (ownBytes > connection) return `its watches need more than ${connection} bytes${REMEDY}`;
+    if (this.#bytes + bytes <= server && this.#count < WATCHES_MAX) return undefined;
+    const reason = `all watches need more than ${server} bytes or are more than ${WATCHES_MAX}, and this client has the most${REMEDY}`;
+    let [largest, largestBytes] = [watcher, ownBytes];
+    for (const [other, otherBytes] of this.#bytesByWatcher)
+      if (otherBytes > largestBytes) [largest, largestBytes] = [other, otherBytes];
+    if (largest === watcher) return reason;
+    largest.evict(reason);
+    return undefined;
+  }
+
   /** A watcher gets one event, even if several of its watches match. */
   #trigger(type: EventType, path: string, kinds: number, node: TreeNode, zxid: number): void {
     const notified = new Set<Watcher>();
@@ -113,13 +147,19 @@ export class Watches {
           if ((own & WatchKind.recursive) !== 0) notified.add(watcher);
       }
     }
-    for (const watcher of notified) watcher.notify(type, path, node, zxid);
+    const event: WatchEvent = { type, path, node, zxid };
+    for (const watcher of notified) watcher.notify(event);
   }
 
   #set(watcher: Watcher, path: string, kinds: number): void {
     const before = this.kindsOf(watcher, path);
     if (kinds === before) return;
-    this.#count += Math.sign(kinds) - Math.sign(before);
+    const growth = Math.sign(kinds) - Math.sign(before);
+    const ownBytes = (this.#bytesByWatcher.get(watcher) ?? 0) + growth * bytesOf(path);
+    if (ownBytes === 0) this.#bytesByWatcher.delete(watcher);
+    else this.#bytesByWatcher.set(watcher, ownBytes);
+    this.#bytes += growth * bytesOf(path);
+    this.#count += growth;
     this.#recursiveCount +=
       Math.sign(kinds & WatchKind.recursive) - Math.sign(before & WatchKind.recursive);
     const watchers = this.#byPath.get(path) ?? new Map<Watcher, number>();
