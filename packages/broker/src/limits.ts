@@ -13,6 +13,10 @@ export const PARTITIONS_PER_REQUEST_MAX = 10_000;
  * thousand partitions stays below this limit.
  */
 export const REQUEST_SLOTS_MAX = 2_097_152;
+/** How often a request may name a subject again that it has named before (handlers/repeated-subjects.ts). */
+export const REPEATED_SUBJECTS_MAX = 32;
+/** Groups whose settings one request may describe. Every name has settings, even if no such group exists. */
+export const DESCRIBED_GROUP_CONFIGS_MAX = 500;
 /** Heap memory of one partition, measured with 10,000 of them: 16 KiB, and half as much again while a broker starts. */
 export const HEAP_BYTES_PER_PARTITION = 24 * 1024;
 /** Heap memory that a broker needs besides its partitions. */

@@ -4,6 +4,7 @@
  */
 import { ApiKey, MalformedFrame, decode, decodeRequestHeader } from '@odradek/protocol';
 import { UNSUPPORTED_API_VERSIONS, type Handler } from '../handlers/handler.ts';
+import { assertFewRepetitions } from '../handlers/repeated-subjects.ts';
 import { REQUEST_SLOTS_MAX } from '../limits.ts';
 
 export interface DecodedRequest {
@@ -34,13 +35,15 @@ export const decodeRequest = (
     throw new MalformedFrame(`API key ${header.apiKey} is unknown or not supported`);
   const apiVersion = versionOf(handler, header.apiVersion);
   const isTooNew = apiVersion === UNSUPPORTED_API_VERSIONS;
+  const body = isTooNew ? {} : decode(handler.request, apiVersion, header.body);
+  assertFewRepetitions(handler, body);
   return {
     handler,
     apiVersion,
     responseVersion: isTooNew ? 0 : apiVersion,
     correlationId: header.correlationId,
     clientId: header.clientId,
-    body: isTooNew ? {} : decode(handler.request, apiVersion, header.body),
+    body,
   };
 };
 

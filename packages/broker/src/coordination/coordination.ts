@@ -3,7 +3,7 @@
  * tree to answer requests that read or watch nodes. Requests that change the tree or an application's session go to the
  * leader of the metadata quorum.
  */
-import type { Clock } from '@odradek/ports';
+import { WorkSlices, type Clock } from '@odradek/ports';
 import {
   ErrorCode,
   closeTreeSessionRequest,
@@ -77,6 +77,8 @@ export class Coordination {
   readonly #quorum: QuorumMember;
   readonly #leader: LeaderProxy | undefined;
   readonly #usage: AppUsage;
+  /** Reads and searches run after a wait, where the connection does not count their time (request-intake.ts). */
+  readonly #work: WorkSlices;
   readonly #history: ChangeHistory;
   /** Requests that wait until the tree reaches an offset. */
   readonly #waitingForOffset: TreeWaits;
@@ -87,6 +89,7 @@ export class Coordination {
   constructor({ quorum, clock, leader }: CoordinationOptions) {
     this.#quorum = quorum;
     this.#leader = leader;
+    this.#work = new WorkSlices(clock);
     this.#usage = new AppUsage(quorum.tree);
     this.#history = new ChangeHistory(quorum.snapshot.appliedOffset, APP_LIMITS.historyChangesMax);
     this.#waitingForOffset = new TreeWaits(clock, APP_LIMITS.waitingMax, POSITION_CHECK_MS);
@@ -170,12 +173,16 @@ export class Coordination {
         return refusedRead(unknownOutcome(error));
       }
     }
-    const denial = aclErrorOfReads(this.#quorum.tree, request.reads);
+    return this.#work.step(() => this.#readNow(request.reads));
+  }
+
+  #readNow(reads: ReadTreeRequest['reads']): Input<typeof readTreeResponse> {
+    const denial = aclErrorOfReads(this.#quorum.tree, reads);
     if (denial !== undefined) return refusedRead(refusedByAcl(denial));
     return {
       errorCode: ErrorCode.NONE,
       treeOffset: this.#treeOffset,
-      results: readHere(this.#quorum.tree, request.reads),
+      results: readHere(this.#quorum.tree, reads),
     };
   }
 
@@ -192,7 +199,7 @@ export class Coordination {
       return { ...this.#notReached(fromOffset), changes: [] };
     const set = new WatchSet(watches);
     let nextOffset = fromOffset;
-    let found = this.#changesSince(nextOffset, set);
+    let found = await this.#work.step(() => this.#changesSince(nextOffset, set));
     const hasChanged = (): boolean => {
       // Continue after the last batch that was searched, so that no batch is searched twice.
       nextOffset = found?.nextOffset ?? nextOffset;

@@ -19,6 +19,8 @@ export interface AppLimits {
   readonly readsPerRequestMax: number;
   /** Values and names in one response. Results beyond the limit must be requested again. */
   readonly readBytesMax: number;
+  /** The reads after this many names must be requested again, too. Short names need far more work than their bytes. */
+  readonly readNamesMax: number;
   readonly watchesPerRequestMax: number;
   /** Changes in one response. A single batch of the log with more changes is still sent completely. */
   readonly changesPerAnswerMax: number;
@@ -45,6 +47,7 @@ export const APP_LIMITS: AppLimits = {
   writeBytesMax: 4 * 1024 * 1024,
   readsPerRequestMax: 1_000,
   readBytesMax: 16 * 1024 * 1024,
+  readNamesMax: 50_000,
   watchesPerRequestMax: 1_000,
   changesPerAnswerMax: 1_000,
   waitingMax: 10_000,

@@ -25,9 +25,13 @@ type RequestedRead = ReadTreeRequest['reads'][number];
 /** Runs synchronously, so that the tree cannot change between the reads. */
 export function readHere(tree: ReadonlyTree, reads: readonly RequestedRead[]): readonly Result[] {
   let bytes = 0;
+  let names = 0;
   return reads.map((read) => {
+    if (bytes > APP_LIMITS.readBytesMax || names > APP_LIMITS.readNamesMax)
+      return { result: TreeResult.tooLarge };
     const result = resultOf(tree, read);
     bytes += sizeOf(result);
+    names += result.children?.length ?? 0;
     return bytes > APP_LIMITS.readBytesMax ? { result: TreeResult.tooLarge } : result;
   });
 }

@@ -12,7 +12,8 @@ import {
 import type { ConfigDescription } from '../config/index.ts';
 import type { ConfigResource } from '../controller/controller.ts';
 import { refuse, type Decision } from '../controller/outcome.ts';
-import { findResource, type ConfiguredBroker } from './config-resources.ts';
+import { DESCRIBED_GROUP_CONFIGS_MAX } from '../limits.ts';
+import { ResourceType, findResource, type ConfiguredBroker } from './config-resources.ts';
 import { handler } from './handler.ts';
 
 type Requested = Body<typeof describeConfigsRequest>['resources'][number];
@@ -24,11 +25,24 @@ export const describeConfigs = handler({
   response: describeConfigsResponse,
   versions: [1, 4],
   notes: 'Supports topics, groups, this broker, and the cluster-wide defaults for brokers.',
-  handle: (broker, request) => ({
-    results: request.resources.map((requested) =>
-      describeResource(broker, requested, request.includeSynonyms, request.includeDocumentation),
-    ),
-  }),
+  handle(broker, { resources, includeSynonyms, includeDocumentation }) {
+    let groupCount = 0;
+    return {
+      results: resources.map((requested) =>
+        requested.resourceType === ResourceType.GROUP && ++groupCount > DESCRIBED_GROUP_CONFIGS_MAX
+          ? oneGroupTooMany(requested)
+          : describeResource(broker, requested, includeSynonyms, includeDocumentation),
+      ),
+    };
+  },
+});
+
+const oneGroupTooMany = ({ resourceType, resourceName }: Requested): Result => ({
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: `a request may describe ${DESCRIBED_GROUP_CONFIGS_MAX} groups`,
+  resourceType,
+  resourceName,
+  configs: [],
 });
 
 /** Describes one resource. A gateway uses it for its own configuration. */
