@@ -255,6 +255,13 @@ export const CAMPAIGNS = [
     isAlone: true,
   },
   {
+    name: 'strangers',
+    what: 'expensive and damaged inputs over sockets against a broker with a heap of 256 MB, while other clients must wait less than 200 ms',
+    test: 'test/fuzz/strangers/strangers.campaign.ts',
+    rounds: 12,
+    isAlone: true,
+  },
+  {
     name: 'timings',
     what: 'delays for other clients after faults and greedy clients, and times of pages, compared with limits for this machine',
     test: [

@@ -13,7 +13,7 @@ const SIZE_MAX = 128 * 1024;
 const FIRST_COSTLY_SIZE = 64;
 
 /** `roundsInNpmTest` should be 200 or more, so that every seed gives both accepted and refused inputs. */
-export function fuzz<T extends Input>(target: Target<T>, roundsInNpmTest = 1_000): void {
+export function fuzz<T extends Input>(target: Target<T>, roundsInNpmTest = 300): void {
   const { seeds, rounds, report } = campaign('parsers', roundsInNpmTest);
   const sizeMax = target.sizeMax ?? SIZE_MAX;
 

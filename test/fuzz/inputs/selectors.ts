@@ -33,6 +33,15 @@ export const selectors: Inputs<string> = {
   wellFormed: (randomness) => condition(randomness, 3),
   words: ['(', ')', "'", '"', '%', '_', '-', '9', '0x', ' NOT ', ' AND ', ' LIKE ', ' IN ', ','],
   costly: {
+    'a long LIKE pattern': (size) => `text LIKE '%${repeated('a', size / 2)}b'`,
+    'many LIKE patterns': (size) =>
+      `${repeated("JMSXUserID LIKE '%b%' OR ", Math.min(size / 26, 1_000))}gift`,
+    'nested BETWEEN': (size) => {
+      const depth = Math.min(size / 20, 60);
+      return `${repeated('(', depth)}count${repeated(' BETWEEN 1 AND 9)', depth)}`;
+    },
+    'long numbers': (size) => `${repeated('9', size / 2)} * ${repeated('9', size / 2)} = 1`,
+    'an open string': (size) => `'${repeated("''", size / 2)}`,
     'open parentheses': (size) => repeated('(', size),
     'a long IN list': (size) => `text IN (${repeated("'a',", size / 4)}'b')`,
   },

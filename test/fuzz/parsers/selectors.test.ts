@@ -21,6 +21,8 @@ const messageWith = (text: string): Message => ({
 fuzz({
   name: 'the parser of selectors',
   ...selectors,
+  // The limit of steps is the same for every selector.
+  budget: { processorMs: 200, allocatedBytes: 2 ** 26 },
   run(text) {
     parseSelector(text)?.(messageWith('a'.repeat(text.length)));
     return 'accepted';
