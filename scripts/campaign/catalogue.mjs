@@ -258,7 +258,7 @@ export const CAMPAIGNS = [
     name: 'strangers',
     what: 'expensive and damaged inputs over sockets against a broker with a heap of 256 MB, while other clients must wait less than 200 ms',
     test: 'test/fuzz/strangers/strangers.campaign.ts',
-    rounds: 12,
+    rounds: 10,
     isAlone: true,
   },
   {

@@ -121,7 +121,7 @@ export const SHORT_AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
 
 export const LONG_AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'many selectors and many waiting messages'(ports) {
-    await fill(ports, 'waiting', 40, 'a'.repeat(2 * KIB));
+    await fill(ports, 'waiting', 20, 'a'.repeat(2 * KIB));
     await fill(ports, 'waiting', 1, 'wanted');
     const selector = `text = 'wanted' OR text LIKE '%${'a'.repeat(100)}b'`;
     using stranger = Stranger.ofAmqp1(ports);

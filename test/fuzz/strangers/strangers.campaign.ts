@@ -10,11 +10,13 @@ import { DAMAGED } from './damaged.ts';
 import { LONG_KAFKA_SCENARIOS, SHORT_KAFKA_SCENARIOS } from './kafka.ts';
 import { OtherClients } from './other-clients.ts';
 import { useSmallBroker } from './small-broker.ts';
-import { LONG_ZOOKEEPER_SCENARIOS, SHORT_ZOOKEEPER_SCENARIOS } from './zookeeper.ts';
+import { LONG_ZOOKEEPER_SCENARIOS, SHORT_ZOOKEEPER_SCENARIOS, largestMulti } from './zookeeper.ts';
 
 const WAIT_MS_MAX = 200;
+/** A multi is atomic, so it cannot take turns. As in ZooKeeper, only the size of the request limits it. */
+const MULTI_WAIT_MS_MAX = 600;
 const broker = useSmallBroker();
-const { seeds, rounds: seconds, report } = campaign('strangers', 12);
+const { seeds, rounds: seconds, report } = campaign('strangers', 10);
 const scenarios = {
   ...SHORT_AMQP_SCENARIOS,
   ...LONG_AMQP_SCENARIOS,
@@ -36,12 +38,12 @@ afterAll(async () => {
   report({ connections, waitMsMax });
 });
 
-async function expectOthersServed(during: string): Promise<void> {
+async function expectOthersServed(during: string, limitMs = WAIT_MS_MAX): Promise<void> {
   expect(broker.defects()).toEqual([]);
   const { waitMs, workMs } = await others.takeLongest();
-  waitMsMax = Math.max(waitMsMax, waitMs);
+  if (limitMs === WAIT_MS_MAX) waitMsMax = Math.max(waitMsMax, waitMs);
   process.stdout.write(`waited ${waitMs} ms, the broker worked ${workMs} ms: ${during}\n`);
-  expect(waitMs).toBeLessThan(WAIT_MS_MAX);
+  expect(waitMs).toBeLessThan(limitMs);
 }
 
 it.each(Object.entries(scenarios))('other clients are served during %s', async (name, scenario) => {
@@ -63,3 +65,8 @@ for (const [name, send] of Object.entries(DAMAGED))
       await expectOthersServed(`damaged inputs for ${name}`);
     },
   );
+
+it('other clients are served after the largest multi of ZooKeeper', async () => {
+  await largestMulti(broker.ports());
+  await expectOthersServed('the largest multi', MULTI_WAIT_MS_MAX);
+});

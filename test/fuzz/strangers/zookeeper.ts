@@ -75,11 +75,6 @@ export const LONG_ZOOKEEPER_SCENARIOS: Readonly<Record<string, Scenario>> = {
     using stranger = Stranger.ofZooKeeper(ports).send(repeated(joined(...reads), 500));
     await answered(stranger);
   },
-  'the largest multi': (ports) =>
-    withClient(ports, async (client) => {
-      const { results } = await client.multi(times(18_000, (at) => create(`/${at}`)));
-      expect(results).toHaveLength(18_000);
-    }),
   async 'many events for many watchers'(ports) {
     // The mode 1, a recursive watch, has the place of the version.
     const watch = { ...check('/', 1), opCode: OpCode.addWatch };
@@ -91,3 +86,10 @@ export const LONG_ZOOKEEPER_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await Promise.all(watchers.map((it) => it.receives('/last event').then(() => it.end())));
   },
 };
+
+/** Nearly fills a request of 1 MiB. */
+export const largestMulti: Scenario = (ports) =>
+  withClient(ports, async (client) => {
+    const { results } = await client.multi(times(18_000, (at) => create(`/${at}`)));
+    expect(results).toHaveLength(18_000);
+  });

@@ -73,6 +73,16 @@ class MessageReader extends ByteReader {
     return value;
   }
 
+  override text(length: number): string {
+    const start = this.skip(length);
+    let escapeBytes = 0;
+    for (let at = start; at < this.at; at++) if (hasLongEscape(this.bytes[at]!)) escapeBytes += 5;
+    this.#convertedBytes += escapeBytes;
+    this.#end -= escapeBytes;
+    this.at = start;
+    return super.text(length);
+  }
+
   override skip(length: number): number {
     const at = super.skip(length);
     if (this.at <= this.#end) return at;
@@ -82,6 +92,10 @@ class MessageReader extends ByteReader {
     );
   }
 }
+
+/** JSON writes a control character with six bytes, unless it is a tab or ends a line. */
+const hasLongEscape = (byte: number): boolean =>
+  byte < 0x20 && byte !== 0x09 && byte !== 0x0a && byte !== 0x0d;
 
 function addFields(fields: Map<Field, Value>, names: readonly Field[], section: Value): void {
   const items = itemsIn(section);

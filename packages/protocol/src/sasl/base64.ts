@@ -4,7 +4,10 @@
  */
 import { utf8Decode } from '../bytes/utf8.ts';
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-const VALUES = new Map([...ALPHABET].map((sign, value) => [sign, value]));
+/** By the code of the sign. */
+const VALUES = /*@__PURE__*/ Array.from({ length: 128 }, (_, code) =>
+  ALPHABET.indexOf(String.fromCharCode(code)),
+);
 /** A repeated group would overflow the stack of the regular expression on a long text. */
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const PADDING = 0x3d;
@@ -28,7 +31,7 @@ export function base64ToBytes(text: string): Uint8Array | undefined {
   let bits = 0;
   let at = 0;
   for (let index = 0; index < signs.length; index += 1) {
-    bits = ((bits << 6) | VALUES.get(signs[index]!)!) & 0xffffff;
+    bits = ((bits << 6) | VALUES[signs.charCodeAt(index)]!) & 0xffffff;
     // Each character adds six bits. In a group of four, every character except the first completes a byte.
     if (index % 4 !== 0) bytes[at++] = (bits >> (6 - 2 * (index % 4))) & 0xff;
   }
