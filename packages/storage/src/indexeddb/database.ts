@@ -36,6 +36,7 @@ const journalStores: StoreNames<Schema>[] = ['journal', 'owner'];
 export class Database {
   readonly #db: IDBPDatabase<Schema>;
   readonly #options: DatabaseOptions;
+  readonly #reads = new Set<Promise<void>>();
   #owner = 0;
   #durability: Durability = 'relaxed';
   #end: VolumeError | undefined;
@@ -76,6 +77,14 @@ export class Database {
     return this.#end;
   }
 
+  /**
+   * Resolves when the transactions of all reads have ended, which is later than their results arrive. Until then the
+   * browser delays closing the connection, and WebKit never closes it if the worker ends meanwhile.
+   */
+  async readsEnded(): Promise<void> {
+    await Promise.allSettled(this.#reads);
+  }
+
   /** Starts no more transactions. Transactions in progress finish. */
   end(reason: string): void {
     if (this.#end !== undefined) return;
@@ -88,8 +97,10 @@ export class Database {
     if (this.#end !== undefined) throw this.#end;
     try {
       const transaction = this.#db.transaction(stores, 'readonly');
-      // `done` needs no further handler: if the transaction fails, a request that `work` awaits fails, too.
-      transaction.done.catch(() => {});
+      // The error of `done` is not needed: if the transaction fails, a request that `work` awaits fails, too.
+      const forget = (): void => void this.#reads.delete(transaction.done);
+      this.#reads.add(transaction.done);
+      transaction.done.then(forget, forget);
       return await work(transaction);
     } catch (error) {
       throw await this.#explain(error);

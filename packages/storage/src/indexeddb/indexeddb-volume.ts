@@ -119,6 +119,7 @@ export class IndexedDbVolume implements Volume {
     await this.#tasks.idle();
     await Promise.all(Array.from(this.#files.values(), (file) => file?.close()));
     await this.#host.writer.idle();
+    await this.#database.readsEnded();
     this.#database.end('is closed');
     this.#lock.release();
   }
