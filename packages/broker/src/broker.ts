@@ -179,6 +179,12 @@ export class Broker {
     return String(this.#actor.getSnapshot().value);
   }
 
+  /** The versions of Odradek that the running members have, as far as this broker knows them. */
+  get versionsInCluster(): readonly string[] {
+    const members = this.#state.features.members();
+    return members.flatMap(({ software, isAway }) => (isAway ? [] : (software?.version ?? [])));
+  }
+
   get clusterId(): string {
     return this.image.clusterId;
   }

@@ -94,7 +94,7 @@ export class PeerClients {
 
   /** Brokers before version 0.2.0 neither issue tickets nor ask for them. */
   get #hasEarlierBroker(): boolean {
-    return false;
+    return this.#options.broker.versionsInCluster.some((it) => it.startsWith('0.1.'));
   }
 
   #issue(client: NamedClient): string {
