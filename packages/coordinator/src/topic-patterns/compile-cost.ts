@@ -18,6 +18,8 @@ const WIDE_CHARACTER = /\\x\{|[\u0100-\uffff]/g;
 const UNICODE_CLASS_COST = 200;
 /** To ignore case, re2js visits each character of a range. A range can have a hundred thousand. */
 const WIDE_RANGE_COST = 2_000;
+/** Parts that may be left out are all tried at once, for each character of a name. That cannot be interrupted either. */
+const BRANCH_COST = 5;
 
 interface Group {
   /** The instructions of the group so far. */
@@ -38,7 +40,7 @@ export function compileCost(text: string): number {
     group.last = last;
   };
   const repeat = (times: number, branches: number): void => {
-    const size = group.last * Math.max(times, 1) + branches;
+    const size = group.last * Math.max(times, 1) + branches * BRANCH_COST;
     add(size - group.last, size);
   };
   for (const [token, min, upTo] of text.matchAll(TOKEN)) {
@@ -50,12 +52,12 @@ export function compileCost(text: string): number {
       if (/[{,]0\d/.test(token)) add(token.length, group.last);
     } else if (token === '*') repeat(1, 2);
     else if (token === '+' || token === '?') repeat(1, 1);
-    else if (token === '|') add(isEmpty(group) ? 2 : 1, 0);
+    else if (token === '|') add(isEmpty(group) ? 1 + BRANCH_COST : 1, 0);
     else if (token.startsWith('(')) {
       outer.push(group);
       group = { size: token === '(' ? 2 : 0, last: 0 };
     } else if (token === ')') {
-      const size = group.size + (isEmpty(group) ? 1 : 0);
+      const size = group.size + (isEmpty(group) ? BRANCH_COST : 0);
       group = outer.pop() ?? group;
       add(size);
     } else if (token.startsWith('\\Q')) add(token.length, 1);
