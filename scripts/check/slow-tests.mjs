@@ -22,7 +22,7 @@ const NEARBY_TESTS = [
   'packages/broker/src/connection/connections.test.ts',
   'packages/broker/src/cluster/{broken-link,offline-replicas}.test.ts',
   'packages/broker/src/controller/controller.test.ts',
-  'packages/broker/src/coordination/coordination.test.ts',
+  'packages/broker/src/parts/tree/coordination.test.ts',
   'packages/broker/src/fetch/fetch-sessions.test.ts',
   'packages/broker/src/handlers/{01-fetch,78-share-fetch,advertised,lookups}.test.ts',
   'packages/broker/src/lifecycle.test.ts',

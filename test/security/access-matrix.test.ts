@@ -1,6 +1,6 @@
 /**
  * Tests which ACLs a client needs for each API. The expected rights are listed in
- * packages/broker/src/security/access/table.ts. Four clients with different rights send a request to every API, in the
+ * packages/broker/src/parts/security/access/table.ts. Four clients with different rights send a request to every API, in the
  * lowest and in the highest version that the broker supports.
  *
  * The responses are also compared with those of Apache Kafka, which are stored in access-matrix/.

@@ -16,7 +16,7 @@ import { sharingStates, type Connection } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, waitFor, type ActorRefFrom } from 'xstate';
 import { BrokerFailure, type BrokerOptions } from './broker-options.ts';
-import { brokerMachine } from './broker.machine.ts';
+import { brokerMachine } from './lifecycle/broker.machine.ts';
 import type { Authentication } from './connection/connections.ts';
 import { BrokerState, type BrokerParts, type BrokerPlugin } from './lifecycle/broker-state.ts';
 import { abandon, giveUp, shutDown } from './lifecycle/shutdown.ts';
@@ -27,7 +27,7 @@ import { brokerMetrics } from './metrics/broker-metrics.ts';
 import type { MetricFamily } from './metrics/types.ts';
 import type { Principal } from './security/principal.ts';
 import type { BrokerServices } from './services.ts';
-import type { Settings } from './settings.ts';
+import type { Settings } from './config/settings.ts';
 
 export type { BrokerPlugin };
 

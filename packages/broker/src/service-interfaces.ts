@@ -23,7 +23,7 @@ import type {
 import type { Decision } from './controller/outcome.ts';
 import type { FetchTarget } from './fetch/fetch-session.ts';
 import type { ReadablePartition } from './fetch/gather.ts';
-import type { LinkSnapshot } from './links/running-link.ts';
+import type { LinkSnapshot } from './parts/links/running-link.ts';
 import type { LinkNode } from './metadata/nodes.ts';
 import type { Operation, ResourceType } from './security/acl.ts';
 import type { Principal } from './security/principal.ts';

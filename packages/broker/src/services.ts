@@ -17,19 +17,19 @@ import type { NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import type { LiveActors } from './actors/live-actor.ts';
 import type { RequestBudget } from './connection/request-budget.ts';
-import type { ReplicationThrottle } from './cluster/replication-throttle.ts';
-import type { ClusterController } from './controller/cluster-controller.ts';
+import type { ReplicationThrottle } from './parts/cluster/replication-throttle.ts';
+import type { ClusterController } from './parts/cluster/controller/cluster-controller.ts';
 import type { Controller } from './controller/controller.ts';
 import type { ProducerIds } from './controller/producer-ids.ts';
-import type { ZooKeeperLink } from './coordination/zookeeper-link.ts';
+import type { ZooKeeperLink } from './parts/tree/zookeeper-link.ts';
 import type { Features } from './features/features.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
 import type { FollowedPartitions } from './fetch/followed-partitions.ts';
-import type { InternalTopics } from './internal-topics.ts';
+import type { InternalTopics } from './replicas/internal-topics.ts';
 import type { MetadataImage } from './metadata/image.ts';
 import type { ListenerAddress } from './metadata/nodes.ts';
-import type { ClientQuotas } from './quotas/client-quotas.ts';
-import type { ReplicaManager } from './replica-manager.ts';
+import type { ClientQuotas } from './parts/quotas/client-quotas.ts';
+import type { ReplicaManager } from './replicas/replica-manager.ts';
 import type {
   AccessService,
   Forwarding,
@@ -38,13 +38,13 @@ import type {
   ServedApi,
   TreeService,
 } from './service-interfaces.ts';
-import type { CheckLogin } from './security/sasl/passed-on.ts';
-import type { Settings } from './settings.ts';
-import type { Shares } from './shares/shares.ts';
-import type { MarkerWriter } from './transactions/marker-writer.ts';
-import type { TransactionGate } from './transactions/transaction-gate.ts';
-import type { CodecLoader } from './codec-loader.ts';
-import type { DecompressionLimit } from './decompression-limit.ts';
+import type { CheckLogin } from './parts/security/sasl/passed-on.ts';
+import type { Settings } from './config/settings.ts';
+import type { Shares } from './parts/share-groups/delivery/shares.ts';
+import type { MarkerWriter } from './parts/transactions/marker-writer.ts';
+import type { TransactionGate } from './parts/transactions/transaction-gate.ts';
+import type { CodecLoader } from './produce/codec-loader.ts';
+import type { DecompressionLimit } from './produce/decompression-limit.ts';
 
 export interface BrokerServices {
   /** Decides what the client of a connection may do. */

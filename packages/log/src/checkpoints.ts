@@ -7,7 +7,7 @@
  *
  *   In the folder of the partition:
  *     leader-epoch-checkpoint                            `epoch startOffset`
- *   Beside the folders of the partitions (packages/broker/src/checkpoint-files.ts):
+ *   Beside the folders of the partitions (packages/broker/src/replicas/checkpoint-files.ts):
  *     recovery-point-offset-checkpoint                   `topic partition offset`
  *     replication-offset-checkpoint (high watermarks)    `topic partition offset`
  *     log-start-offset-checkpoint                        `topic partition offset`

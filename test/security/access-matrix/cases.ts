@@ -4,8 +4,8 @@
  */
 import { handlers } from '@odradek/broker';
 import { CLUSTER_NAME, ResourceType } from '../../../packages/broker/src/security/acl.ts';
-import type { AccessRule, Right } from '../../../packages/broker/src/security/access/rule.ts';
-import { accessTable } from '../../../packages/broker/src/security/access/table.ts';
+import type { AccessRule, Right } from '../../../packages/broker/src/parts/security/access/rule.ts';
+import { accessTable } from '../../../packages/broker/src/parts/security/access/table.ts';
 import { apiOf, type Acl, type SecuredCluster } from './clusters.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { ALLOWED, requests } from './requests.ts';

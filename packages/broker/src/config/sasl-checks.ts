@@ -2,7 +2,7 @@
  * Finds mistakes in the configuration of listeners that use SASL. For example, it is a mistake to enable the mechanism
  * PLAIN without defining any users.
  */
-import { usersOf } from '../security/sasl/jaas.ts';
+import { usersOf } from '../security/jaas.ts';
 import type { BrokerConfig } from './broker-keys.ts';
 import { configOfListener } from './listener-config.ts';
 import { LISTENER_PROTOCOLS } from './listeners.ts';

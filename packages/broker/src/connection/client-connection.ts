@@ -5,7 +5,7 @@
  */
 import type { Clock, Connection, Logger } from '@odradek/ports';
 import { MalformedFrame, encodeResponse, frame as frameOf } from '@odradek/protocol';
-import { saslAuthenticate } from '../handlers/36-sasl-authenticate.ts';
+import { saslAuthenticate } from '../parts/security/handlers/36-sasl-authenticate.ts';
 import {
   CLOSE_CONNECTION,
   NO_RESPONSE,
@@ -13,12 +13,12 @@ import {
   type RequestContext,
 } from '../handlers/handler.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { ClientQuota } from '../quotas/client-quotas.ts';
-import { limitMutations } from '../quotas/mutations.ts';
-import { throttleTimeOf } from '../quotas/throttle.ts';
+import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
+import { limitMutations } from '../parts/quotas/mutations.ts';
+import { throttleTimeOf } from '../parts/quotas/throttle.ts';
 import type { Principal } from '../security/principal.ts';
-import type { SaslListener } from '../security/sasl/sasl-listener.ts';
-import { SaslReply, SaslSession } from '../security/sasl/sasl-session.ts';
+import type { SaslListener } from '../parts/security/sasl/sasl-listener.ts';
+import { SaslReply, SaslSession } from '../parts/security/sasl/sasl-session.ts';
 import type { ConnectionServices } from '../services.ts';
 import {
   apiKeyOf,

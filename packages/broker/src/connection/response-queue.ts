@@ -6,7 +6,7 @@
 import type { Clock, Connection } from '@odradek/ports';
 import type { Handler } from '../handlers/handler.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { ClientQuota } from '../quotas/client-quotas.ts';
+import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
 import type { RequestBudget } from './request-budget.ts';
 
 export interface PendingRequest {

@@ -6,15 +6,15 @@ import { ErrorCode, nodeId, offset, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { applyOps, imageOf, policyOf, WORDS } from '../testing/image-of.ts';
 import { ManualClock } from '@odradek/ports/testing';
-import { BrokerHeartbeats } from './broker-heartbeats.ts';
+import { BrokerHeartbeats } from '../parts/cluster/controller/broker-heartbeats.ts';
 import {
   decideHeartbeat,
   decideUnregister,
   fenceBroker,
   type Heartbeat,
-} from './broker-lifecycle.ts';
-import { decideElections } from './elect-leaders.ts';
-import { decideReassignments, listReassignments } from './reassignments.ts';
+} from '../parts/cluster/controller/broker-lifecycle.ts';
+import { decideElections } from '../parts/cluster/controller/elect-leaders.ts';
+import { decideReassignments, listReassignments } from '../parts/cluster/controller/reassignments.ts';
 import { decideClusterRegistration, type ClusterRegistration } from './register-broker.ts';
 
 const ONE = nodeId(1);

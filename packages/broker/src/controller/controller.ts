@@ -23,12 +23,12 @@ import {
 } from '../metadata/paths.ts';
 import { splitIntoProposals, partitionOp } from './broker-changes.ts';
 import type { Acl, AclFilter } from '../security/acl.ts';
-import { decideCreateAcls, decideDeleteAcls } from './change-acls.ts';
+import { decideCreateAcls, decideDeleteAcls } from '../parts/security/change-acls.ts';
 import { configOf, configOp, configPathOf, tooManyConfigs } from './change-configs.ts';
 import type { ConfigResource } from './change-configs.ts';
-import { decideCreateLink, decideDeleteLink, decidePromoteLink } from './change-links.ts';
-import { decideQuotaChanges, type QuotaChange } from './change-quotas.ts';
-import { decideScramChanges, type ScramChange, type ScramResult } from './change-scram-users.ts';
+import { decideCreateLink, decideDeleteLink, decidePromoteLink } from '../parts/links/change-links.ts';
+import { decideQuotaChanges, type QuotaChange } from '../parts/quotas/change-quotas.ts';
+import { decideScramChanges, type ScramChange, type ScramResult } from '../parts/security/change-scram-users.ts';
 import { decideCreatePartitions } from './create-partitions.ts';
 import {
   decideCreateTopic,

@@ -1,5 +1,5 @@
 /** Derives from a configuration which entrances a server opens, and on which listeners. */
-import { peerListenerOf } from '../cluster/peer-listener.ts';
+import { peerListenerOf } from '../config/peer-listener.ts';
 import { LISTENER_PROTOCOLS, configOfListener } from '../config/index.ts';
 import type { ListenerConfig, ParsedBrokerConfig } from '../config/index.ts';
 import { ENTRANCES, type EntranceName, type EntranceRule, type ServerKind } from './table.ts';

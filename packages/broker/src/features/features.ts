@@ -1,8 +1,8 @@
 /** Tells the parts of one broker which features its cluster may use, and refuses the requests that need others. */
 import { ApiKey, ErrorCode, type Message, type NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
-import { FORWARDED_KEYS } from '../cluster/forwarded-keys.ts';
-import type { ClusterController } from '../controller/cluster-controller.ts';
+import { FORWARDED_KEYS } from '../controller/forwarded-keys.ts';
+import type { ClusterController } from '../parts/cluster/controller/cluster-controller.ts';
 import { refusalOf } from '../handlers/refusals.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { Software } from '../metadata/nodes.ts';

@@ -1,16 +1,16 @@
 /** Tests how members are judged that do not say what they support. */
 import { encode, nodeId, type Message, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { memberApis, type MemberApisOptions } from '../cluster/member-apis.ts';
+import { memberApis, type MemberApisOptions } from '../parts/cluster/member-apis.ts';
 import { MetadataImage } from '../metadata/image.ts';
 import type { Software } from '../metadata/nodes.ts';
-import { decodeHello, encodeHello, type Hello } from '../peers/hello.ts';
-import { PeerError, RequestRefusedError } from '../peers/peer-channel.ts';
-import type { Peers } from '../peers/peers.ts';
-import { BEGIN_QUORUM_EPOCH, VOTE, quorumPeers } from '../peers/quorum-peers.ts';
+import { decodeHello, encodeHello, type Hello } from '../parts/cluster/peers/hello.ts';
+import { PeerError, RequestRefusedError } from '../parts/cluster/peers/peer-channel.ts';
+import type { Peers } from '../parts/cluster/peers/peers.ts';
+import { BEGIN_QUORUM_EPOCH, VOTE, quorumPeers } from '../parts/cluster/peers/quorum-peers.ts';
 import type { Acl } from '../security/acl.ts';
 import { levelOf, statesFor, whyTooOld, type Member } from './levels.ts';
-import { MetMembers } from './met-members.ts';
+import { MetMembers } from '../parts/cluster/met-members.ts';
 import { EARLY_0_1_0, OWN_SOFTWARE, RELEASE_0_1_0 } from './software.ts';
 
 const ACLS = 'odradek.acl.version';

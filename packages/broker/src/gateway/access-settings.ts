@@ -2,7 +2,7 @@
 import type { Logger } from '@odradek/ports';
 import { BrokerFailure } from '../broker-options.ts';
 import { LISTENER_PROTOCOLS } from '../config/index.ts';
-import type { Settings } from '../settings.ts';
+import type { Settings } from '../config/settings.ts';
 
 /** `aclCount` is undefined if the gateway was started without access rules. Throws BrokerFailure. */
 export function checkAccessSettings(

@@ -5,11 +5,11 @@
  */
 import type { Random } from '@odradek/ports';
 import { BrokerFailure } from '../broker-options.ts';
-import { randomUuid } from '../identity-file.ts';
+import { randomUuid } from '../lifecycle/identity-file.ts';
 import type { NodeChange } from '../metadata/image.ts';
 import { encodeNode } from '../metadata/nodes.ts';
 import { aclPath } from '../metadata/paths.ts';
-import type { Fields } from '../security/access/rule.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import {
   CLUSTER_NAME,
   Operation,

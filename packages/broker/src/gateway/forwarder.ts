@@ -6,9 +6,9 @@
 import { ApiKey, ErrorCode, type Message } from '@odradek/protocol';
 import type { Handler, RequestContext } from '../handlers/handler.ts';
 import type { Refusal } from '../handlers/refusals.ts';
-import { PeerError } from '../peers/peer-channel.ts';
-import { refusedRequest } from '../security/access/answers.ts';
-import type { Fields } from '../security/access/rule.ts';
+import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
+import { refusedRequest } from '../parts/security/access/answers.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import { COORDINATOR_ERRORS, hasError } from './answer-errors.ts';
 import type { CoordinatorKind, Coordinators } from './coordinators.ts';
 import type { KnownCluster } from './known-cluster.ts';

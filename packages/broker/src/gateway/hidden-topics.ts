@@ -6,7 +6,7 @@
  */
 import { ErrorCode, ZERO_UUID, type MetadataResponse } from '@odradek/protocol';
 import { metadata } from '../handlers/03-metadata.ts';
-import type { Fields } from '../security/access/rule.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call, Forwarder } from './forwarder.ts';
 import { keyOf } from './known-cluster.ts';

@@ -18,8 +18,8 @@ import type { PartitionAssignment } from '@odradek/replication';
 import type { MetadataImage, NodeChange, TopicImage } from '../metadata/image.ts';
 import { encodeNode, type BrokerNode, type ListenerAddress } from '../metadata/nodes.ts';
 import { CLUSTER_PATH, brokerPath, partitionPath, topicPath } from '../metadata/paths.ts';
-import { PeerError } from '../peers/peer-channel.ts';
-import type { Fields } from '../security/access/rule.ts';
+import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import type { Upstream, UpstreamApi, UpstreamBroker } from './upstream.ts';
 
 export interface KnownClusterOptions {

@@ -3,11 +3,11 @@
  * leaders, such as Produce. A request whose partitions have different leaders is split, and the responses are merged.
  */
 import { ApiKey, ErrorCode, type NodeId } from '@odradek/protocol';
-import { Relay, copiedRecords } from '../cluster/relay.ts';
+import { Relay, copiedRecords } from '../parts/cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
-import type { Peers } from '../peers/peers.ts';
-import { refusedPart } from '../security/access/answers.ts';
-import type { Fields } from '../security/access/rule.ts';
+import type { Peers } from '../parts/cluster/peers/peers.ts';
+import { refusedPart } from '../parts/security/access/answers.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call } from './forwarder.ts';
 import { keyOf, type KnownCluster, type TopicKey } from './known-cluster.ts';

@@ -1,11 +1,11 @@
 /** The routes of the requests that are about the gateway itself, which its clients see as the only broker. */
 import { ErrorCode, type DescribeConfigsRequest } from '@odradek/protocol';
-import { describeResource } from '../handlers/32-describe-configs.ts';
+import { describeResource } from '../parts/administration/handlers/32-describe-configs.ts';
 import { addressesOf } from '../handlers/addresses.ts';
-import { ResourceType } from '../handlers/config-resources.ts';
+import { ResourceType } from '../parts/administration/handlers/config-resources.ts';
 import type { Refusal } from '../handlers/refusals.ts';
-import { refusedPart } from '../security/access/answers.ts';
-import type { Fields } from '../security/access/rule.ts';
+import { refusedPart } from '../parts/security/access/answers.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import type { FetchServices } from '../services.ts';
 import { isForwarded, type Call, type Forwarder } from './forwarder.ts';
 import type { KnownCluster } from './known-cluster.ts';

@@ -11,11 +11,11 @@ import {
   type ConsumerGroupDescribeResponse,
   type ConsumerGroupHeartbeatResponse,
 } from '@odradek/protocol';
-import { copiedRecords } from '../cluster/relay.ts';
+import { copiedRecords } from '../parts/cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
-import { nameSelector } from '../links/topic-patterns.ts';
-import { refusedPart } from '../security/access/answers.ts';
-import type { Fields } from '../security/access/rule.ts';
+import { nameSelector } from '../metadata/topic-patterns.ts';
+import { refusedPart } from '../parts/security/access/answers.ts';
+import type { Fields } from '../parts/security/access/rule.ts';
 import type { Call } from './forwarder.ts';
 import { keyOf, type KnownCluster } from './known-cluster.ts';
 import { topicsIn } from './leaders.ts';

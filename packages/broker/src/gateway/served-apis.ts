@@ -1,5 +1,5 @@
 /** Lists the APIs that a gateway serves. A gateway is a proxy between Kafka clients and the brokers of a cluster. */
-import { handlers } from '../handlers/index.ts';
+import { handlers } from '../parts/all.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ROUTES, type Route } from './routes.ts';
 

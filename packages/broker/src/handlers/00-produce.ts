@@ -11,18 +11,18 @@ import {
   DECOMPRESSED_BYTES_PER_REQUEST_MAX,
 } from '../limits.ts';
 import type { BrokerServices } from '../services.ts';
-import type { Refusals } from '../transactions/transaction-gate.ts';
+import type { Refusals } from '../parts/transactions/transaction-gate.ts';
 import { handler, type Answer, type RequestContext } from './handler.ts';
 import { findPartition, topicNameOf } from './partitions.ts';
-import { produceProblem } from './produce-checks.ts';
+import { produceProblem } from '../produce/produce-checks.ts';
 import {
   ProduceResult,
   refused,
   type PartitionResponse,
   type PendingResult,
   type ProduceResponse,
-} from './produce-result.ts';
-import { TOPIC_ID_VERSION, admitToTransaction } from './transactional-produce.ts';
+} from '../produce/produce-result.ts';
+import { TOPIC_ID_VERSION, admitToTransaction } from '../parts/transactions/transactional-produce.ts';
 
 type Request = Body<typeof produceRequest>;
 

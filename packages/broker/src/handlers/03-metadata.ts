@@ -14,7 +14,7 @@ import {
   CLUSTER_OPERATIONS,
   OPERATIONS_NOT_ASKED,
   TOPIC_OPERATIONS,
-} from '../authorized-operations.ts';
+} from '../security/authorized-operations.ts';
 import { topicNameProblem } from '../controller/topic-name.ts';
 import { PARTITIONS_PER_REQUEST_MAX } from '../limits.ts';
 import type { TopicImage } from '../metadata/image.ts';

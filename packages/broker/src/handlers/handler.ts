@@ -4,7 +4,7 @@
  */
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';
 import type { Principal } from '../security/principal.ts';
-import type { ClientQuota } from '../quotas/client-quotas.ts';
+import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
 import type { BrokerServices } from '../services.ts';
 
 export interface RequestContext {

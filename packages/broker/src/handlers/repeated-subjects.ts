@@ -17,7 +17,7 @@ import {
   type shareGroupDescribeRequest,
 } from '@odradek/protocol';
 import { REPEATED_SUBJECTS_MAX } from '../limits.ts';
-import { ResourceType } from './config-resources.ts';
+import { ResourceType } from '../parts/administration/handlers/config-resources.ts';
 import type { Handler } from './handler.ts';
 
 /** Notes that the request names a subject. The same name may occur in different scopes, such as partitions in topics. */

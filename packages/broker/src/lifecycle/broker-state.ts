@@ -9,21 +9,21 @@ import type { Connection, Logger } from '@odradek/ports';
 import { nodeId, type NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import type { BrokerOptions } from '../broker-options.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { Cluster } from '../parts/cluster/cluster.ts';
 import type { Connections } from '../connection/connections.ts';
-import { DecompressionLimit } from '../decompression-limit.ts';
+import { DecompressionLimit } from '../produce/decompression-limit.ts';
 import { Features } from '../features/features.ts';
 import { OWN_SOFTWARE } from '../features/software.ts';
-import type { Housekeeping } from '../housekeeping.ts';
-import type { Identity } from '../identity-file.ts';
+import type { Housekeeping } from './housekeeping.ts';
+import type { Identity } from './identity-file.ts';
 import { MetadataImage } from '../metadata/image.ts';
 import { MetadataChanges } from '../metadata/metadata-changes.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { ReplicaManager } from '../replica-manager.ts';
+import type { ReplicaManager } from '../replicas/replica-manager.ts';
 import type { BrokerServices } from '../services.ts';
-import { Settings } from '../settings.ts';
-import { createCluster } from './create-cluster.ts';
+import { Settings } from '../config/settings.ts';
+import { createCluster } from '../parts/cluster/create-cluster.ts';
 
 /** A part that a host adds to a running broker with `Broker.attach`. */
 export interface BrokerPlugin {

@@ -1,7 +1,7 @@
 /** Opens the log of one partition, and supplies it with the broker's settings and shared resources. */
 import { PartitionLog, type LogOptions } from '@odradek/log';
 import { observerOfLog } from '@odradek/ports';
-import { metadataLogConfig } from '../log-config.ts';
+import { metadataLogConfig } from '../replicas/log-config.ts';
 import { METADATA_TOPIC } from '../metadata/image.ts';
 import type { LogToOpen } from '../replicas/replica-files.ts';
 import type { BrokerState } from './broker-state.ts';

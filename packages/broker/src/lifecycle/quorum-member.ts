@@ -3,9 +3,9 @@ import type { PartitionLog } from '@odradek/log';
 import { ZERO_UUID, type NodeId, type Uuid } from '@odradek/protocol';
 import { QuorumMember } from '@odradek/quorum';
 import { BrokerFailure } from '../broker-options.ts';
-import { voterIds, type Cluster } from '../cluster/cluster.ts';
-import { mayJoinByItself } from '../cluster/voter-changes.ts';
-import type { Identity } from '../identity-file.ts';
+import { voterIds, type Cluster } from '../parts/cluster/cluster.ts';
+import { mayJoinByItself } from '../parts/cluster/voter-changes.ts';
+import type { Identity } from './identity-file.ts';
 import { METADATA_TOPIC } from '../metadata/image.ts';
 import {
   isMetadataDamage,
@@ -13,7 +13,7 @@ import {
   replaceMetadataLog,
 } from '../metadata/metadata-replacement.ts';
 import type { BrokerState } from './broker-state.ts';
-import { configuredVoters } from './create-cluster.ts';
+import { configuredVoters } from '../parts/cluster/create-cluster.ts';
 import { openLog } from './open-log.ts';
 
 const CLUSTER_CHECK_INTERVAL_MS = 20;

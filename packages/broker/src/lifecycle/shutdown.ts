@@ -4,7 +4,7 @@
  * they skip the components that do not exist yet.
  */
 import type { Clock } from '@odradek/ports';
-import { markCleanShutdown } from '../clean-shutdown.ts';
+import { markCleanShutdown } from './clean-shutdown.ts';
 import type { BrokerParts, BrokerState } from './broker-state.ts';
 
 /**

@@ -8,16 +8,16 @@
  */
 import type { QuorumMember } from '@odradek/quorum';
 import type { ActorRefFrom } from 'xstate';
-import { machineHasRestarted, rememberBoot } from '../boot-file.ts';
+import { machineHasRestarted, rememberBoot } from './boot-file.ts';
 import { BrokerFailure } from '../broker-options.ts';
-import type { brokerMachine } from '../broker.machine.ts';
-import { takeCleanShutdown } from '../clean-shutdown.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { brokerMachine } from './broker.machine.ts';
+import { takeCleanShutdown } from './clean-shutdown.ts';
+import type { Cluster } from '../parts/cluster/cluster.ts';
 import { whyTooOld } from '../features/levels.ts';
-import { housekeeping } from '../housekeeping.ts';
-import { adoptCluster, establishIdentity, newClusterId, type Identity } from '../identity-file.ts';
+import { housekeeping } from './housekeeping.ts';
+import { adoptCluster, establishIdentity, newClusterId, type Identity } from './identity-file.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
-import { createParts } from '../parts/create-parts.ts';
+import { createParts } from './create-core.ts';
 import type { BrokerParts, BrokerState } from './broker-state.ts';
 import { startQuorumMember, untilClusterIsReady } from './quorum-member.ts';
 

@@ -13,8 +13,8 @@ import {
   fromNode,
   type ScramCredentialNode,
   type ScramNode,
-} from '../security/sasl/scram-credential.ts';
-import { ScramUsers } from '../security/sasl/scram-users.ts';
+} from '../security/scram-credential.ts';
+import { ScramUsers } from '../security/scram-users.ts';
 import {
   decodeNode,
   type BrokerEpochsNode,

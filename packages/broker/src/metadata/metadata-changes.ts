@@ -7,9 +7,9 @@ import type { GroupCoordinator } from '@odradek/coordinator';
 import type { BrokerObserver } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
 import type { QuorumMember, TreeChange } from '@odradek/quorum';
-import type { Cluster } from '../cluster/cluster.ts';
-import type { ReplicaManager } from '../replica-manager.ts';
-import type { Settings } from '../settings.ts';
+import type { Cluster } from '../parts/cluster/cluster.ts';
+import type { ReplicaManager } from '../replicas/replica-manager.ts';
+import type { Settings } from '../config/settings.ts';
 import type { ImageDelta, MetadataImage, NodeChange } from './image.ts';
 
 export interface MetadataChangesOptions {

@@ -15,7 +15,7 @@ import {
 } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';
 import { isDamage } from '@odradek/replication';
-import { randomUuid } from '../identity-file.ts';
+import { randomUuid } from '../lifecycle/identity-file.ts';
 import { finishSettingAside, isSetAside, setLogAside } from '../replicas/set-aside.ts';
 import { METADATA_TOPIC } from './image.ts';
 

@@ -7,9 +7,9 @@ import type { QuorumMember } from '@odradek/quorum';
 import type { Connections } from '../connection/connections.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { MetadataImage } from '../metadata/image.ts';
-import type { ClientQuotas } from '../quotas/client-quotas.ts';
-import type { ReplicaManager } from '../replica-manager.ts';
-import { queueFamilies } from './queue-metrics.ts';
+import type { ClientQuotas } from '../parts/quotas/client-quotas.ts';
+import type { ReplicaManager } from '../replicas/replica-manager.ts';
+import { queueFamilies } from '../parts/share-groups/queue-metrics.ts';
 import { LATENCY_BUCKETS_MS, type RequestMetrics } from './request-metrics.ts';
 import type { MetricFamily, ScalarSample } from './types.ts';
 

@@ -14,7 +14,7 @@ import {
   type Truncation,
 } from '@odradek/replication';
 import type { NewEpoch } from '../controller/controller.ts';
-import type { MirrorFeed } from '../replica-manager.ts';
+import type { MirrorFeed } from '../replicas/replica-manager.ts';
 import type { BrokerServices } from '../services.ts';
 import { Admission, type Copy } from './admission.ts';
 import { FetchSize } from './fetch-size.ts';

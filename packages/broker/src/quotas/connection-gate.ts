@@ -5,7 +5,7 @@
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MetadataImage } from '../metadata/image.ts';
 import { canonicalHost } from '../security/host.ts';
-import type { Settings } from '../settings.ts';
+import type { Settings } from '../config/settings.ts';
 import { RecentMap } from './recent-map.ts';
 import { WindowedRate, type Windows } from './windowed-rate.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { TokenBucket } from './token-bucket.ts';
+import { TokenBucket } from '../parts/quotas/token-bucket.ts';
 import { WindowedRate } from './windowed-rate.ts';
 
 const WINDOWS = { count: 11, sizeMs: 1000 };

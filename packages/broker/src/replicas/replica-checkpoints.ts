@@ -5,8 +5,8 @@
 import type { OffsetCheckpoint, PartitionLog } from '@odradek/log';
 import type { Clock, Crc32c, Logger, TimerHandle, Volume } from '@odradek/ports';
 import type { Offset } from '@odradek/protocol';
-import { CheckpointFiles } from '../checkpoint-files.ts';
-import { coalesce } from '../coalesce.ts';
+import { CheckpointFiles } from './checkpoint-files.ts';
+import { coalesce } from '../scheduling/coalesce.ts';
 
 const RECOVERY_POINTS = 'recovery-point-offset-checkpoint';
 const LOG_STARTS = 'log-start-offset-checkpoint';

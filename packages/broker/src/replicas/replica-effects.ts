@@ -11,7 +11,7 @@ import {
   type ReplicaKey,
 } from '@odradek/replication';
 import { fromPromise } from 'xstate';
-import type { Replication } from '../cluster/replication.ts';
+import type { Replication } from '../parts/cluster/replication.ts';
 import type { HostedReplica } from './hosted-replica.ts';
 import type { HostedReplicas } from './hosted-replicas.ts';
 import { idOf, type ReplicaCheckpoints } from './replica-checkpoints.ts';

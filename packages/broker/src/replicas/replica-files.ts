@@ -8,7 +8,7 @@ import type { Clock, FileEntry, Logger, Volume } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';
 import { failureOf, isDamage, type ReplicaKey } from '@odradek/replication';
 import type { MetadataImage } from '../metadata/image.ts';
-import type { Settings } from '../settings.ts';
+import type { Settings } from '../config/settings.ts';
 import { ConcurrencyLimiter } from './concurrency-limiter.ts';
 import type { HostedReplica } from './hosted-replica.ts';
 import { PartitionFolders } from './partition-folders.ts';

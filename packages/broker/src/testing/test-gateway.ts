@@ -3,7 +3,7 @@ import { silentLogger, type Clock, type CreateTokenVerifier } from '@odradek/por
 import { ErrorCode, utf8Encode } from '@odradek/protocol';
 import { Gateway } from '../gateway/gateway.ts';
 import { LoginRefusedError, type Upstream } from '../gateway/upstream.ts';
-import { PeerError } from '../peers/peer-channel.ts';
+import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
 import { connectTo, type TestClient } from './loopback.ts';
 import { wire } from './security.ts';
 import { seededRandom, type TestBroker } from './test-broker.ts';

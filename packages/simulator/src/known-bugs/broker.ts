@@ -8,7 +8,7 @@ export const BROKER_BUGS: readonly KnownBug[] = [
     shape: 'one',
     edits: [
       {
-        file: 'packages/broker/src/cluster/create-cluster-controller.ts',
+        file: 'packages/broker/src/parts/cluster/create-cluster-controller.ts',
         find: 'isUncleanElectionEnabled: (topic) => settings.topic(topic)',
         replace: 'isUncleanElectionEnabled: (topic) => true || settings.topic(topic)',
       },

@@ -2,7 +2,7 @@ import type { KnownBug } from './known-bug.ts';
 
 const LEADERSHIP = 'packages/replication/src/leadership.ts';
 const FOLLOWING = 'packages/replication/src/following.ts';
-const ALTER_PARTITION = 'packages/broker/src/controller/alter-partition.ts';
+const ALTER_PARTITION = 'packages/broker/src/parts/cluster/controller/alter-partition.ts';
 
 export const REPLICATION_BUGS: readonly KnownBug[] = [
   {

@@ -14,9 +14,9 @@ import {
   type ShareFetchResponse,
 } from '@odradek/protocol';
 import { epochAfter } from '../../fetch/fetch-session.ts';
-import { PeerError } from '../../peers/peer-channel.ts';
-import { byTopicId } from '../../handlers/share-messages.ts';
-import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts';
+import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
+import { byTopicId } from '../../parts/share-groups/handlers/share-messages.ts';
+import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { WaitingConnections } from '../connection-names.ts';
 import type { Upstream } from '../upstream.ts';
 

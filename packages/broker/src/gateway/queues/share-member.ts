@@ -11,8 +11,8 @@ import {
   type ShareFetchResponse,
   type shareFetchResponse,
 } from '@odradek/protocol';
-import { PeerError } from '../../peers/peer-channel.ts';
-import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts';
+import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
+import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { KnownCluster } from '../known-cluster.ts';
 import {
   LeaderSession,

@@ -14,9 +14,9 @@ import {
 } from '@odradek/protocol';
 import { EPOCH_FINAL, EPOCH_INITIAL, epochAfter } from '../../fetch/fetch-session.ts';
 import type { RequestContext } from '../../handlers/handler.ts';
-import { byTopicId, senderProblem } from '../../handlers/share-messages.ts';
+import { byTopicId, senderProblem } from '../../parts/share-groups/handlers/share-messages.ts';
 import type { AccessService } from '../../service-interfaces.ts';
-import { partitionKey, type PartitionId } from '../../shares/share-partitions.ts';
+import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { FetchPlan, Topics } from './leader-session.ts';
 import { NO_LEADER, ShareMember, type Outcome, type ShareMemberParts } from './share-member.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Uuid } from '@odradek/protocol';
-import { PeerError } from '../../peers/peer-channel.ts';
+import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
 import type {
   ClusterReader,
   FetchedPartition,

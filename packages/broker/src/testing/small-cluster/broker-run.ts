@@ -17,8 +17,8 @@ import {
 } from '@odradek/replication';
 import type { MemoryVolume } from '@odradek/storage/memory';
 import { createActor, fromPromise, type ActorRefFrom } from 'xstate';
-import { OfflineReplicas } from '../../cluster/offline-replicas.ts';
-import type { ReplicaLogInfo } from '../../controller/unclean-recovery.ts';
+import { OfflineReplicas } from '../../parts/cluster/offline-replicas.ts';
+import type { ReplicaLogInfo } from '../../parts/cluster/controller/unclean-recovery.ts';
 import { MetadataImage } from '../../metadata/image.ts';
 import { logInfoOf } from '../../replicas/log-info.ts';
 import { setLogAside } from '../../replicas/set-aside.ts';

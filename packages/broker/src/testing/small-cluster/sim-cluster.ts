@@ -11,7 +11,7 @@ import type {
   alterPartitionRequest,
 } from '@odradek/protocol';
 import type { LeaderFetcher } from '@odradek/replication';
-import type { HeartbeatRequest } from '../../controller/cluster-controller.ts';
+import type { HeartbeatRequest } from '../../parts/cluster/controller/cluster-controller.ts';
 import type { MetadataLog } from './metadata-log.ts';
 import type { Network } from './network.ts';
 import type { SimClock } from './sim-clock.ts';

@@ -17,7 +17,7 @@ import {
   type alterPartitionRequest,
 } from '@odradek/protocol';
 import { elrOf, type PartitionAssignment } from '@odradek/replication';
-import { ClusterController } from '../../controller/cluster-controller.ts';
+import { ClusterController } from '../../parts/cluster/controller/cluster-controller.ts';
 import { initialAssignment } from '../../controller/placement.ts';
 import { encodeNode } from '../../metadata/nodes.ts';
 import { partitionPath, topicPath } from '../../metadata/paths.ts';

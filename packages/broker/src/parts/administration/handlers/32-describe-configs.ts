@@ -1,0 +1,114 @@
+/**
+ * DescribeConfigs: returns the current settings of topics, groups and brokers, and says where each value comes from. On
+ * request, it also lists each setting's synonyms: all the settings from which it can take its value.
+ */
+import {
+  ErrorCode,
+  describeConfigsRequest,
+  describeConfigsResponse,
+  type Body,
+  type Input,
+} from '@odradek/protocol';
+import type { ConfigDescription } from '../../../config/index.ts';
+import type { ConfigResource } from '../../../controller/controller.ts';
+import { refuse, type Decision } from '../../../controller/outcome.ts';
+import { DESCRIBED_GROUP_CONFIGS_MAX } from '../../../limits.ts';
+import { ResourceType, findResource, type ConfiguredBroker } from './config-resources.ts';
+import { handler } from '../../../handlers/handler.ts';
+
+type Requested = Body<typeof describeConfigsRequest>['resources'][number];
+type Result = Input<typeof describeConfigsResponse>['results'][number];
+
+export const describeConfigs = handler({
+  name: 'DescribeConfigs',
+  request: describeConfigsRequest,
+  response: describeConfigsResponse,
+  versions: [1, 4],
+  notes: 'Supports topics, groups, this broker, and the cluster-wide defaults for brokers.',
+  handle(broker, { resources, includeSynonyms, includeDocumentation }) {
+    let groupCount = 0;
+    return {
+      results: resources.map((requested) =>
+        requested.resourceType === ResourceType.GROUP && ++groupCount > DESCRIBED_GROUP_CONFIGS_MAX
+          ? oneGroupTooMany(requested)
+          : describeResource(broker, requested, includeSynonyms, includeDocumentation),
+      ),
+    };
+  },
+});
+
+const oneGroupTooMany = ({ resourceType, resourceName }: Requested): Result => ({
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: `a request may describe ${DESCRIBED_GROUP_CONFIGS_MAX} groups`,
+  resourceType,
+  resourceName,
+  configs: [],
+});
+
+/** Describes one resource. A gateway uses it for its own configuration. */
+export const describeResource = (
+  broker: ConfiguredBroker,
+  requested: Requested,
+  withSynonyms: boolean,
+  withDocumentation: boolean,
+): Result => {
+  const { resourceType, resourceName } = requested;
+  const found = describable(broker, findResource(broker, resourceType, resourceName));
+  if (!found.ok) {
+    return {
+      errorCode: found.errorCode,
+      errorMessage: found.message,
+      resourceType,
+      resourceName,
+      configs: [],
+    };
+  }
+  return {
+    errorCode: ErrorCode.NONE,
+    errorMessage: null,
+    resourceType,
+    resourceName,
+    configs: descriptionsOf(broker, found.value, requested.configurationKeys).map((it) => ({
+      name: it.name,
+      value: it.value,
+      readOnly: it.isReadOnly,
+      isDefault: it.source === 5,
+      configSource: it.source,
+      isSensitive: it.isSensitive,
+      synonyms: withSynonyms ? it.synonyms : [],
+      configType: it.type,
+      documentation: withDocumentation ? it.documentation : null,
+    })),
+  };
+};
+
+/**
+ * Returns an error for another broker, because only a broker itself knows the configuration that it was started with.
+ */
+const describable = (
+  { nodeId }: ConfiguredBroker,
+  found: Decision<ConfigResource>,
+): Decision<ConfigResource> =>
+  found.ok &&
+  found.value.kind === 'broker' &&
+  found.value.node !== 'default' &&
+  found.value.node !== nodeId
+    ? refuse(
+        ErrorCode.INVALID_REQUEST,
+        `this is broker ${nodeId}: send the request to broker ${found.value.node}`,
+      )
+    : found;
+
+const descriptionsOf = (
+  { settings }: ConfiguredBroker,
+  resource: ConfigResource,
+  requested: readonly string[] | null,
+): readonly ConfigDescription[] => {
+  // An empty list requests all keys, like null.
+  const names = requested === null || requested.length === 0 ? null : requested;
+  if (resource.kind === 'topic') return settings.describeTopic(resource.topic, undefined, names);
+  if (resource.kind === 'group') return settings.describeGroup(resource.groupId, names);
+  return resource.node === 'default'
+    ? settings.describeBrokerDefaults(names)
+    : settings.describeBroker(names);
+};

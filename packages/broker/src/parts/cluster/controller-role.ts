@@ -1,0 +1,39 @@
+/**
+ * Selects the APIs that a node serves if it is only a controller (`process.roles=controller`) and not a broker. Such a
+ * node votes in the metadata quorum and can become its leader. The node is not registered as a broker, has no
+ * partitions, and is not in the clients' metadata.
+ */
+import { ApiKey } from '@odradek/protocol';
+import type { Handler } from '../../handlers/handler.ts';
+
+/** The APIs that Kafka offers on a controller's listener. Clients use them to administer the cluster. */
+const CONTROLLER_KEYS: ReadonlySet<number> = new Set([
+  ApiKey.ApiVersions,
+  ApiKey.SaslHandshake,
+  ApiKey.SaslAuthenticate,
+  ApiKey.CreateTopics,
+  ApiKey.DeleteTopics,
+  ApiKey.CreatePartitions,
+  ApiKey.DescribeAcls,
+  ApiKey.CreateAcls,
+  ApiKey.DeleteAcls,
+  ApiKey.DescribeConfigs,
+  ApiKey.AlterConfigs,
+  ApiKey.IncrementalAlterConfigs,
+  ApiKey.DescribeUserScramCredentials,
+  ApiKey.AlterUserScramCredentials,
+  ApiKey.DescribeClientQuotas,
+  ApiKey.AlterClientQuotas,
+  ApiKey.ElectLeaders,
+  ApiKey.AlterPartitionReassignments,
+  ApiKey.ListPartitionReassignments,
+  ApiKey.DescribeQuorum,
+  ApiKey.DescribeCluster,
+  ApiKey.UnregisterBroker,
+  ApiKey.UpdateFeatures,
+  ApiKey.AddRaftVoter,
+  ApiKey.RemoveRaftVoter,
+]);
+
+export const controllerHandlers = (handlers: readonly Handler[]): readonly Handler[] =>
+  handlers.filter(({ key }) => CONTROLLER_KEYS.has(key));

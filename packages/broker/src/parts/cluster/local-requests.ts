@@ -1,0 +1,37 @@
+/**
+ * Lets a node send a request to itself, for example when it needs to call the controller and holds that role itself.
+ * The same code handles these local requests and the ones from other nodes.
+ */
+import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
+import type { Hello } from './peers/hello.ts';
+import type { AnswerPeer, PeerApi } from './peers/peer-channel.ts';
+
+export type AskHere = <Request extends Message, Response extends Message>(
+  api: PeerApi<Request, Response>,
+  body: Input<Request>,
+) => Promise<Body<Response>>;
+
+export const askingHere =
+  (answer: AnswerPeer, self: () => Hello): AskHere =>
+  async <Request extends Message, Response extends Message>(
+    { request, response, version }: PeerApi<Request, Response>,
+    body: Input<Request>,
+  ): Promise<Body<Response>> => {
+    const asked = {
+      apiKey: request.info.key!,
+      apiVersion: version,
+      body: joined(encode(request, version, body as never)),
+    };
+    const answered = await answer(self(), asked);
+    return decode(response, version, joined(answered)) as Body<Response>;
+  };
+
+const joined = (chunks: readonly Uint8Array[]): Uint8Array => {
+  const bytes = new Uint8Array(chunks.reduce((sum, it) => sum + it.length, 0));
+  let at = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, at);
+    at += chunk.length;
+  }
+  return bytes;
+};

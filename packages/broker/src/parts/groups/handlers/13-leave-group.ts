@@ -1,0 +1,15 @@
+/**
+ * LeaveGroup: removes members from their group at once. Without this request, the members would stay in the group until
+ * their sessions expire.
+ */
+import { leaveGroupRequest, leaveGroupResponse } from '@odradek/protocol';
+import { handler } from '../../../handlers/handler.ts';
+import { memberContext } from './member-context.ts';
+export const leaveGroup = handler({
+  name: 'LeaveGroup',
+  request: leaveGroupRequest,
+  response: leaveGroupResponse,
+  versions: [0, 5],
+  notes: 'Several members in one request since version 3.',
+  handle: (broker, request, context) => broker.groups.leaveGroup(request, memberContext(context)),
+});

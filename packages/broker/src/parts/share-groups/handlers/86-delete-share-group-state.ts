@@ -1,0 +1,15 @@
+/**
+ * DeleteShareGroupState: deletes the state that a share group has for the given partitions. Group coordinators send
+ * this request.
+ */
+import { deleteShareGroupStateRequest, deleteShareGroupStateResponse } from '@odradek/protocol';
+import { handler } from '../../../handlers/handler.ts';
+
+export const deleteShareGroupState = handler({
+  name: 'DeleteShareGroupState',
+  request: deleteShareGroupStateRequest,
+  response: deleteShareGroupStateResponse,
+  isLongPoll: true,
+  versions: [0, 0],
+  handle: (broker, request) => broker.shareStates.delete(request),
+});

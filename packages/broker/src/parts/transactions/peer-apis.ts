@@ -1,0 +1,38 @@
+/** Lists the Kafka APIs that one broker calls on another broker to carry out transactions. */
+import {
+  ApiKey,
+  addPartitionsToTxnRequest,
+  addPartitionsToTxnResponse,
+  writeTxnMarkersRequest,
+  writeTxnMarkersResponse,
+  type Body,
+  type Input,
+  type Message,
+  type NodeId,
+} from '@odradek/protocol';
+import type { PeerApi } from '../cluster/peers/peer-channel.ts';
+
+export const ADD_PARTITIONS_TO_TXN = {
+  request: addPartitionsToTxnRequest,
+  response: addPartitionsToTxnResponse,
+  version: 5,
+};
+export const WRITE_TXN_MARKERS = {
+  request: writeTxnMarkersRequest,
+  response: writeTxnMarkersResponse,
+  version: 2,
+};
+
+/** The handlers for client requests also answer these requests when another broker sends them. */
+export const TRANSACTION_KEYS: ReadonlySet<number> = new Set([
+  ApiKey.AddPartitionsToTxn,
+  ApiKey.WriteTxnMarkers,
+]);
+
+/** Sends a request to another broker. Rejects with PeerError when there is no response in time. */
+export type SendToPeer = <Request extends Message, Response extends Message>(
+  to: NodeId,
+  api: PeerApi<Request, Response>,
+  body: Input<Request>,
+  timeoutMs: number,
+) => Promise<Body<Response>>;
