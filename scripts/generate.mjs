@@ -33,7 +33,7 @@ if (stale.length > 0) {
 async function makePages() {
   const [config, broker, gateway, cli, ...machineModules] = await loadSources([
     'packages/broker/src/config/index.ts',
-    'packages/broker/src/parts/all.ts',
+    'packages/broker/src/parts/handlers.ts',
     'packages/broker/src/gateway/served-apis.ts',
     'packages/cli/src/program.ts',
     ...machineFiles,

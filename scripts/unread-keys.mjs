@@ -21,6 +21,7 @@ const text = packageFolders()
     (path) =>
       path.endsWith('.ts') &&
       !path.endsWith('.test.ts') &&
+      !/[\\/]parts[\\/].*keys\.ts$/.test(path) &&
       !TABLES.some((table) => relative(root, path).startsWith(table)),
   )
   .map((path) => readFileSync(path, 'utf8'))

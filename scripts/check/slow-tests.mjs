@@ -20,7 +20,7 @@ const SLOW_TESTS = [
 /** Each of these files takes a few seconds. It runs only if a file in the same folder has changed. */
 const NEARBY_TESTS = [
   'packages/broker/src/connection/connections.test.ts',
-  'packages/broker/src/cluster/{broken-link,offline-replicas}.test.ts',
+  'packages/broker/src/parts/cluster/{broken-link,offline-replicas}.test.ts',
   'packages/broker/src/controller/controller.test.ts',
   'packages/broker/src/parts/tree/coordination.test.ts',
   'packages/broker/src/fetch/fetch-sessions.test.ts',

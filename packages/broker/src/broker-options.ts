@@ -17,6 +17,8 @@ import type {
 } from '@odradek/ports';
 import type { ConfigEntry } from './config/index.ts';
 import type { Software } from './metadata/nodes.ts';
+import type { LinkDirection } from './metadata/nodes.ts';
+import type { LinkRunner } from './parts/links/link-runner.ts';
 
 export interface BrokerOptions {
   /** The configuration as the user wrote it. The host has already rejected invalid values. */
@@ -60,6 +62,15 @@ export interface BrokerOptions {
   readonly loadPatternEngine?: LoadPatternEngine;
   /** For tests of upgrades only: the version and the features that the broker reports to its cluster. */
   readonly software?: Software;
+  /**
+   * Loads each optional part only when it is needed. A member of a cluster loads all of them nevertheless.
+   * Default: false.
+   */
+  readonly loadsPartsOnDemand?: boolean;
+  /** Parts that the host has imported itself, by name: `allParts` of `@odradek/broker/all-parts`. */
+  readonly importedParts?: Readonly<Record<string, object>>;
+  /** With them, a standalone broker runs links. */
+  readonly linkRunners?: Readonly<Partial<Record<LinkDirection, LinkRunner>>>;
   /** For simulations only. */
   readonly probe?: Probe;
 }

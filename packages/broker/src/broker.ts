@@ -18,7 +18,7 @@ import { createActor, fromPromise, waitFor, type ActorRefFrom } from 'xstate';
 import { BrokerFailure, type BrokerOptions } from './broker-options.ts';
 import { brokerMachine } from './lifecycle/broker.machine.ts';
 import type { Authentication } from './connection/connections.ts';
-import { BrokerState, type BrokerParts, type BrokerPlugin } from './lifecycle/broker-state.ts';
+import { BrokerState, type BrokerCore, type BrokerPlugin } from './lifecycle/broker-state.ts';
 import { abandon, giveUp, shutDown } from './lifecycle/shutdown.ts';
 import { joinQuorum, recoverLogs, register, serve } from './lifecycle/start.ts';
 import type { MetadataImage } from './metadata/image.ts';
@@ -26,8 +26,10 @@ import type { ListenerAddress } from './metadata/nodes.ts';
 import { brokerMetrics } from './metrics/broker-metrics.ts';
 import type { MetricFamily } from './metrics/types.ts';
 import type { Principal } from './security/principal.ts';
-import type { BrokerServices } from './services.ts';
 import type { Settings } from './config/settings.ts';
+import { catalog } from './parts/catalog.ts';
+import type { AllServices } from './parts/services.ts';
+import type { AccessService } from './service-interfaces.ts';
 
 export type { BrokerPlugin };
 
@@ -45,7 +47,7 @@ export class Broker {
   #hasBegun = false;
 
   constructor(options: BrokerOptions) {
-    const state = new BrokerState(options);
+    const state = new BrokerState(options, catalog);
     this.#state = state;
     this.nodeId = state.nodeId;
     this.image = state.image;
@@ -81,10 +83,9 @@ export class Broker {
    * During the shutdown, connections are closed.
    */
   accept(connection: Connection, listenerName: string): void {
-    const { isBehind, parts, earlyConnections } = this.#state;
+    const { isBehind, core, earlyConnections } = this.#state;
     if (isBehind) connection.destroy();
-    else if (this.isReady && parts !== undefined)
-      parts.connections.accept(connection, listenerName);
+    else if (this.isReady && core !== undefined) core.connections.accept(connection, listenerName);
     else if (this.#actor.getSnapshot().hasTag('isEnding')) connection.destroy();
     else if (earlyConnections.length < this.settings.broker['max.connections']) {
       earlyConnections.push({ connection, listenerName });
@@ -96,9 +97,9 @@ export class Broker {
    * the connection if the broker is not ready.
    */
   acceptAs(principal: Principal, connection: Connection, listenerName: string): void {
-    const { isBehind, parts } = this.#state;
-    if (isBehind || !this.isReady || parts === undefined) connection.destroy();
-    else parts.connections.accept(connection, listenerName, principal);
+    const { isBehind, core } = this.#state;
+    if (isBehind || !this.isReady || core === undefined) connection.destroy();
+    else core.connections.accept(connection, listenerName, principal);
   }
 
   /** How a listener identifies this client, for servers of other protocols. Undefined without metadata. */
@@ -106,12 +107,12 @@ export class Broker {
     connection: Pick<Connection, 'peerCertificate'>,
     listenerName: string,
   ): Authentication | undefined {
-    return this.#state.parts?.connections.authenticationOf(connection, listenerName);
+    return this.#state.core?.connections.authenticationOf(connection, listenerName);
   }
 
   /** Decides about rights, for entrances that do not speak Kafka's protocol. Undefined without metadata. */
-  get access(): BrokerServices['access'] | undefined {
-    return this.#state.parts?.services.access;
+  get access(): AccessService | undefined {
+    return this.#state.core?.services.access;
   }
 
   /**
@@ -119,20 +120,23 @@ export class Broker {
    * of a member in a page, which has no certificate and must send a token that this listener accepts.
    */
   acceptPeer(connection: Connection, tokenListener?: string): void {
-    const { cluster, identity, parts } = this.#state;
+    const { cluster, identity, core } = this.#state;
     if (cluster === undefined || identity === undefined) return connection.destroy();
     if (tokenListener === undefined) return cluster.accept(connection);
     // A broker that starts may not know all ACLs yet. The page tries again.
-    if (!this.isReady || parts === undefined) return connection.destroy();
-    cluster.accept(connection, parts.connections.memberAdmission(tokenListener));
+    if (!this.isReady || core === undefined) return connection.destroy();
+    cluster.accept(connection, core.services.logins!.memberAdmission(tokenListener));
   }
 
-  /** Adds a plugin to a running broker. The plugin is stopped before the broker's own parts. */
-  attach<Plugin extends BrokerPlugin>(create: (services: BrokerServices) => Plugin): Plugin {
-    const { parts, plugins } = this.#state;
-    if (!this.isReady || parts === undefined)
+  /**
+   * Adds a plugin to a running broker. The plugin is stopped before the broker's own parts. With
+   * `loadsPartsOnDemand`, `services` has only the services of the parts that run.
+   */
+  attach<Plugin extends BrokerPlugin>(create: (services: AllServices) => Plugin): Plugin {
+    const { core, plugins } = this.#state;
+    if (!this.isReady || core === undefined)
       throw new BrokerFailure(`a plugin needs a running broker, but this one is ${this.state}`);
-    const plugin = create(parts.services);
+    const plugin = create(core.services as AllServices);
     plugins.push(plugin);
     return plugin;
   }
@@ -141,11 +145,11 @@ export class Broker {
    * Adds a plugin that needs only the metadata. The plugin starts before the logs are opened, which can take long.
    * Rejects if the broker stops first.
    */
-  async attachEarly(create: (services: BrokerServices) => BrokerPlugin): Promise<void> {
+  async attachEarly(create: (services: AllServices) => BrokerPlugin): Promise<void> {
     await waitFor(this.#actor, (it) => !it.matches('starting'));
     if (this.#actor.getSnapshot().hasTag('isEnding'))
       throw new BrokerFailure('the broker was stopped while it started');
-    this.#state.plugins.push(create(this.#parts.services));
+    this.#state.plugins.push(create(this.#core.services as AllServices));
   }
 
   /**
@@ -153,7 +157,7 @@ export class Broker {
    * `recover`.
    */
   get isMember(): boolean {
-    return this.#state.cluster !== undefined;
+    return this.#state.isMember;
   }
 
   /** Answers the requests in progress, flushes and closes the logs, and marks a clean stop. */
@@ -185,35 +189,40 @@ export class Broker {
     return members.flatMap(({ software, isAway }) => (isAway ? [] : (software?.version ?? [])));
   }
 
+  /** The names of the optional parts that run. */
+  get runningParts(): readonly string[] {
+    return this.#state.parts.names;
+  }
+
   get clusterId(): string {
     return this.image.clusterId;
   }
 
   /** Why the broker is not ready, and which partitions it cannot serve. Empty if there is no problem. */
   problems(): readonly string[] {
-    const { metadataLog, parts } = this.#state;
+    const { metadataLog, core } = this.#state;
     const problems: string[] = this.isReady ? [] : [`the broker is ${this.state}`];
+    problems.push(...this.#state.parts.problems());
     const fullVolumeError = metadataLog?.fullVolumeError;
     if (fullVolumeError !== undefined)
       problems.push(`topics cannot be created, changed or deleted: ${fullVolumeError.message}`);
-    for (const { topic, partition, reason } of parts?.replicas.offline() ?? []) {
+    for (const { topic, partition, reason } of core?.replicas.offline() ?? []) {
       problems.push(`partition ${topic}-${partition} is offline: ${reason}`);
     }
     return problems;
   }
 
   metrics(): readonly MetricFamily[] {
-    const { requestMetrics, parts, quorum } = this.#state;
-    return brokerMetrics({
+    const { requestMetrics, core, quorum } = this.#state;
+    const ofCore = brokerMetrics({
       requests: requestMetrics,
-      connections: parts?.connections,
-      replicas: parts?.replicas,
+      connections: core?.connections,
+      replicas: core?.replicas,
       image: this.image,
       quorum,
-      fetchSessions: parts?.services.fetchSessions,
-      quotas: parts?.services.quotas,
-      shareStates: parts?.services.shareStates,
+      fetchSessions: core?.services.fetchSessions,
     });
+    return [...ofCore, ...this.#state.parts.metrics()];
   }
 
   #machine(): typeof brokerMachine {
@@ -221,8 +230,8 @@ export class Broker {
     return sharingStates(brokerMachine).provide({
       actors: {
         joinQuorum: fromPromise(() => this.#keepingError(joinQuorum(state, this.#actor))),
-        recoverLogs: fromPromise(() => this.#keepingError(recoverLogs(state, this.#parts))),
-        register: fromPromise(({ input }) => register(state, this.#parts, input.listeners)),
+        recoverLogs: fromPromise(() => this.#keepingError(recoverLogs(state, this.#core))),
+        register: fromPromise(({ input }) => register(state, this.#core, input.listeners)),
         shutDown: fromPromise(() => shutDown(state)),
         abandon: fromPromise(() => abandon(state)),
       },
@@ -233,11 +242,11 @@ export class Broker {
     });
   }
 
-  /** The state machine uses the parts only after `joinQuorum`, which creates them. */
-  get #parts(): BrokerParts {
-    const { parts } = this.#state;
-    if (parts === undefined) throw new Error('the broker has no parts yet');
-    return parts;
+  /** The state machine uses the core only after `joinQuorum`, which creates it. */
+  get #core(): BrokerCore {
+    const { core } = this.#state;
+    if (core === undefined) throw new Error('the broker has no core yet');
+    return core;
   }
 
   async #reaches(state: 'awaitingListeners' | 'running'): Promise<void> {
@@ -259,7 +268,7 @@ export class Broker {
   }
 
   #serve(): void {
-    serve(this.#state, this.#parts);
+    serve(this.#state, this.#core);
     // In a microtask, because this transition must not start other state machines.
     void Promise.resolve().then(() => {
       for (const { connection, listenerName } of this.#state.earlyConnections.splice(0)) {

@@ -3,28 +3,9 @@
  * import cycle: the implementations of these services import the handlers, which import `BrokerServices`. So
  * `BrokerServices` refers to these interfaces and not to the implementations.
  */
-import type {
-  CloseTreeSessionRequest,
-  Input,
-  Message,
-  NodeId,
-  OpenTreeSessionRequest,
-  ReadTreeRequest,
-  RenewTreeSessionRequest,
-  WatchTreeRequest,
-  WriteTreeRequest,
-  closeTreeSessionResponse,
-  openTreeSessionResponse,
-  readTreeResponse,
-  renewTreeSessionResponse,
-  watchTreeResponse,
-  writeTreeResponse,
-} from '@odradek/protocol';
-import type { Decision } from './controller/outcome.ts';
+import type { Message, NodeId } from '@odradek/protocol';
 import type { FetchTarget } from './fetch/fetch-session.ts';
 import type { ReadablePartition } from './fetch/gather.ts';
-import type { LinkSnapshot } from './parts/links/running-link.ts';
-import type { LinkNode } from './metadata/nodes.ts';
 import type { Operation, ResourceType } from './security/acl.ts';
 import type { Principal } from './security/principal.ts';
 
@@ -35,6 +16,24 @@ export interface ApiSchemas {
   readonly response: Message<unknown, unknown>;
 }
 
+export interface AdvertisedApi {
+  readonly key: number;
+  readonly versions: readonly [number, number];
+  readonly advertisedMin: number;
+}
+
+/** The APIs of a broker or a gateway. The functions that return a promise return none if there is nothing to wait for. */
+export interface ApiTable {
+  readonly advertised: readonly AdvertisedApi[];
+  /** Whether clients may use the API on this node. Other members may use all. */
+  isServed(key: number): boolean;
+  /** Undefined for an unknown API, and while its part does not run. */
+  handlerOf(key: number): ServedApi | undefined;
+  /** Starts the part that has this API. */
+  needFor(key: number): Promise<void> | undefined;
+  need(part: string): Promise<void> | undefined;
+}
+
 /** `Handler` (handlers/handler.ts) without the types of what a handler gets. */
 export interface ServedApi extends ApiSchemas {
   readonly name: string;
@@ -42,6 +41,7 @@ export interface ServedApi extends ApiSchemas {
   readonly advertisedMin: number;
   readonly notes: string;
   readonly isLongPoll: boolean;
+  readonly needs: ((request: never) => string | undefined) | undefined;
   handle(broker: never, request: never, context: never): unknown;
 }
 
@@ -52,7 +52,7 @@ export interface ClientIdentity {
   readonly member?: NodeId;
 }
 
-/** Decides what the client of a connection may do (security/access/access-control.ts). */
+/** Decides what the client of a connection may do (parts/security/access/access-control.ts). */
 export interface AccessService {
   /** Changes whenever an ACL or a user does. */
   readonly version: number;
@@ -85,10 +85,6 @@ export interface AccessService {
   refusalAt(entrance: string, client: ClientIdentity, operation: Operation): string | undefined;
   /** Whether a client may make the broker connect to other machines. */
   mayReachOut(client: ClientIdentity): boolean;
-  /** Why a user may not join the cluster with a broker in a page. Undefined if the user may. */
-  refusalOfMember(client: ClientIdentity): string | undefined;
-  /** Writes the refusal of a page without a valid token into the audit log. */
-  memberWithoutLogin(clientHost: string, reason: string): void;
 }
 
 /** Forwards client requests to the controller when that is another broker. */
@@ -111,39 +107,4 @@ export interface RequestRelay {
     target: FetchTarget,
     isolation: 'readCommitted' | 'readUncommitted',
   ): ReadablePartition | undefined;
-}
-
-/** Creates and describes the links to other clusters (links/link-manager.ts). */
-export interface LinkService {
-  create(name: string, link: LinkNode): Promise<Decision<null>>;
-  delete(name: string): Promise<Decision<null>>;
-  /** Begins to end the copying, so that clients may write to the copies. */
-  promote(name: string, isForced: boolean): Decision<null>;
-  /** Undefined if the link does not exist. */
-  describe(name: string): LinkSnapshot | undefined;
-}
-
-/** The client or member that sends a request for the tree. */
-export interface TreeCaller {
-  readonly member?: NodeId;
-  readonly onClosed: (listener: () => void) => () => void;
-}
-
-/** The part of the metadata quorum's tree that applications use, with one method for each API. */
-export interface TreeService {
-  openSession(
-    request: OpenTreeSessionRequest,
-    caller: TreeCaller,
-  ): Promise<Input<typeof openTreeSessionResponse>>;
-  renewSession(
-    request: RenewTreeSessionRequest,
-    caller: TreeCaller,
-  ): Promise<Input<typeof renewTreeSessionResponse>>;
-  closeSession(
-    request: CloseTreeSessionRequest,
-    caller: TreeCaller,
-  ): Promise<Input<typeof closeTreeSessionResponse>>;
-  read(request: ReadTreeRequest, caller: TreeCaller): Promise<Input<typeof readTreeResponse>>;
-  write(request: WriteTreeRequest, caller: TreeCaller): Promise<Input<typeof writeTreeResponse>>;
-  watch(request: WatchTreeRequest, caller: TreeCaller): Promise<Input<typeof watchTreeResponse>>;
 }

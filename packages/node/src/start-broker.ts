@@ -27,7 +27,7 @@ import {
   readBootId,
 } from './host.ts';
 import { localConnection } from './local-connection.ts';
-import { startLinks } from './links/start-links.ts';
+import { linkRunners } from './links/link-runners.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
@@ -78,6 +78,8 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       bootId: readBootId(),
       heapBytes: getHeapStatistics().heap_size_limit,
       dialPeer: dialPeer(),
+      loadsPartsOnDemand: true,
+      linkRunners: linkRunners(parsed.config['odradek.link.allowed.token.urls']),
     });
     const { logger } = options;
     const parts = {
@@ -118,7 +120,6 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     }
     await broker.open(listeners.map((it) => it.advertised));
     certificates?.watch(broker.settings);
-    if (!broker.isMember) startLinks(broker);
     await amqp?.open(listeners);
     await tree?.serving;
   } catch (error) {

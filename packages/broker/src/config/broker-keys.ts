@@ -4,22 +4,24 @@
  */
 import type { ValueOf } from './key.ts';
 import { amqpKeys } from './keys/amqp.ts';
-import { authorizationKeys } from '../parts/security/access/keys.ts';
 import { clusterKeys } from './keys/cluster.ts';
-import { consumerGroupKeys } from '../parts/consumer-groups/keys.ts';
-import { groupKeys } from '../parts/groups/keys.ts';
 import { identityKeys } from './keys/identity.ts';
 import { logKeys } from './keys/log.ts';
 import { networkKeys } from './keys/network.ts';
-import { quotaKeys } from '../parts/quotas/keys.ts';
-import { saslKeys } from '../parts/security/sasl/keys.ts';
-import { shareCoordinatorKeys } from '../parts/share-groups/state/keys.ts';
-import { shareGroupKeys } from '../parts/share-groups/keys.ts';
 import { tlsKeys } from './keys/tls.ts';
 import { topicDefaultKeys } from './keys/topics.ts';
-import { transactionKeys } from '../parts/transactions/keys.ts';
 import { keysWithoutEffect } from './keys/without-effect.ts';
 import { zookeeperKeys } from './keys/zookeeper.ts';
+import {
+  authorizationKeys,
+  consumerGroupKeys,
+  groupKeys,
+  quotaKeys,
+  saslKeys,
+  shareCoordinatorKeys,
+  shareGroupKeys,
+  transactionKeys,
+} from '../parts/keys.ts';
 
 export const brokerKeys = {
   ...identityKeys,

@@ -4,8 +4,7 @@
  * requests from the same connection.
  */
 import type { Clock, Connection, Logger } from '@odradek/ports';
-import { MalformedFrame, encodeResponse, frame as frameOf } from '@odradek/protocol';
-import { saslAuthenticate } from '../parts/security/handlers/36-sasl-authenticate.ts';
+import { ApiKey, MalformedFrame, encodeResponse, frame as frameOf } from '@odradek/protocol';
 import {
   CLOSE_CONNECTION,
   NO_RESPONSE,
@@ -13,12 +12,7 @@ import {
   type RequestContext,
 } from '../handlers/handler.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
-import { limitMutations } from '../parts/quotas/mutations.ts';
-import { throttleTimeOf } from '../parts/quotas/throttle.ts';
 import type { Principal } from '../security/principal.ts';
-import type { SaslListener } from '../parts/security/sasl/sasl-listener.ts';
-import { SaslReply, SaslSession } from '../parts/security/sasl/sasl-session.ts';
 import type { ConnectionServices } from '../services.ts';
 import {
   apiKeyOf,
@@ -31,6 +25,8 @@ import type { RequestBudget } from './request-budget.ts';
 import { RequestIntake } from './request-intake.ts';
 import type { ServeRequest } from './serve-request.ts';
 import { ResponseQueue, type PendingRequest } from './response-queue.ts';
+import { type SaslListener, SaslReply, type Login } from '../security/logins.ts';
+import type { ClientQuota } from '../quotas/client-quota.ts';
 
 export interface ClientConnectionOptions {
   readonly id: string;
@@ -44,7 +40,6 @@ export interface ClientConnectionOptions {
   readonly sasl: SaslListener | undefined;
   readonly broker: ConnectionServices;
   readonly serve: ServeRequest;
-  readonly handlers: ReadonlyMap<number, Handler>;
   readonly requestBytesMax: number;
   readonly requestsInFlightMax: number;
   readonly budget: RequestBudget;
@@ -68,7 +63,7 @@ export class ClientConnection {
   readonly #options: ClientConnectionOptions;
   readonly #clientHost: string;
   /** Undefined for a listener without SASL. */
-  readonly #sasl: SaslSession | undefined;
+  readonly #sasl: Login | undefined;
   #principal: Principal;
   readonly #responses: ResponseQueue;
   readonly #intake: RequestIntake;
@@ -163,10 +158,10 @@ export class ClientConnection {
   }
 
   /** Until the client has authenticated, its requests must be small and are handled one after the other. */
-  #beginAuthentication(listener: SaslListener): SaslSession {
+  #beginAuthentication(listener: SaslListener): Login {
     const { clock, requestBytesMax, requestsInFlightMax, events } = this.#options;
     this.#intake.limit(Math.min(listener.requestBytesMax, requestBytesMax), 1);
-    return new SaslSession({
+    return this.#options.broker.logins!.begin({
       listener,
       clock,
       onAuthenticated: (principal) => {
@@ -178,19 +173,24 @@ export class ClientConnection {
   }
 
   #process(frame: Uint8Array, owned: boolean): void {
-    const { handlers, clock, logger } = this.#options;
+    const { broker, clock, logger } = this.#options;
+    const { apis } = broker;
     let pending: PendingRequest | undefined;
     try {
       if (this.#sasl?.expectsRawToken === true) {
         this.#processRawToken(this.#sasl, frame.slice());
         return;
       }
-      const refusal = this.#sasl?.refusalOf(apiKeyOf(frame));
+      const apiKey = apiKeyOf(frame);
+      const refusal = this.#sasl?.refusalOf(apiKey);
       if (refusal !== undefined) throw new MalformedFrame(refusal);
+      if (this.#waitsFor(apis.needFor(apiKey), frame)) return;
       // The transport reuses its buffer after this call, so requests that take longer need a copy. Produce requests
       // need none: the log copies the records that it keeps, and the handler copies those that have to wait.
       const isProduce = isProduceRequest(frame);
-      const request = decodeRequest(owned || isProduce ? frame : frame.slice(), handlers);
+      const request = decodeRequest(owned || isProduce ? frame : frame.slice(), apis);
+      const part = request.handler.needs?.(request.body as never);
+      if (part !== undefined && this.#waitsFor(apis.need(part), frame)) return;
       if (!this.#isUnderstood) {
         this.#isUnderstood = true;
         this.#options.events.requestUnderstood();
@@ -207,6 +207,17 @@ export class ClientConnection {
         this.#breakRule(error);
       }
     }
+  }
+
+  /** A request whose part is being loaded is read again afterwards. Later requests wait behind it. */
+  #waitsFor(loading: Promise<void> | undefined, frame: Uint8Array): boolean {
+    if (loading === undefined) return false;
+    const resume = this.#intake.holdBack(frame.slice());
+    loading.then(resume, (error: Error) => {
+      this.#options.logger.error(error.message);
+      this.#breakRule(error);
+    });
+    return true;
   }
 
   #expect(
@@ -232,9 +243,13 @@ export class ClientConnection {
   }
 
   /** A token after a SaslHandshake of version 0. Neither the token nor its response has a header. */
-  #processRawToken(sasl: SaslSession, token: Uint8Array): void {
+  #processRawToken(sasl: Login, token: Uint8Array): void {
     const pending = this.#expect(
-      { handler: saslAuthenticate, responseVersion: 0, correlationId: 0 },
+      {
+        handler: this.#options.broker.apis.handlerOf(ApiKey.SaslAuthenticate)!,
+        responseVersion: 0,
+        correlationId: 0,
+      },
       token.byteLength,
     );
     sasl.answerRawToken(token).then(
@@ -273,7 +288,7 @@ export class ClientConnection {
     return broker.access.handle(handler, body, context, (allowed) =>
       quota === undefined
         ? proceed(allowed)
-        : limitMutations(broker, handler, apiVersion, quota, allowed, proceed),
+        : broker.quotas!.limitMutations(handler, apiVersion, quota, allowed, proceed),
     );
   }
 
@@ -294,14 +309,19 @@ export class ClientConnection {
   /** Requests before the authentication have no quota, because their user is not known yet. */
   #quotaOf({ clientId }: DecodedRequest): ClientQuota | undefined {
     const isKnown = this.#sasl === undefined || this.#principal !== this.#options.principal;
-    return isKnown ? this.#options.broker.quotas.of(this.#principal, clientId ?? '') : undefined;
+    return isKnown ? this.#options.broker.quotas?.of(this.#principal, clientId ?? '') : undefined;
   }
 
   /** If the client is over a quota, the answer contains the time for which the broker reads no further requests. */
   #throttled(request: PendingRequest, quota: ClientQuota, answer: unknown): unknown {
     const { handler, requestBytes, startedAtMs } = request;
     const workMs = request.workMs ?? this.#options.clock.monotonicMs() - startedAtMs;
-    const waitMs = throttleTimeOf(quota, { apiKey: handler.key, requestBytes, workMs, answer });
+    const waitMs = this.#options.broker.quotas!.throttleTimeOf(quota, {
+      apiKey: handler.key,
+      requestBytes,
+      workMs,
+      answer,
+    });
     if (waitMs === 0) return answer;
     quota.throttled(this.#intake.throttle(waitMs));
     return typeof answer === 'object' ? { ...answer, throttleTimeMs: waitMs } : answer;

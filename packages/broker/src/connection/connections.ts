@@ -7,20 +7,16 @@ import { sharingStates } from '@odradek/ports';
 import type { Clock, Connection, Logger } from '@odradek/ports';
 import { createActor, waitFor, type ActorRefFrom } from 'xstate';
 import type { LiveActor } from '../actors/live-actor.ts';
-import type { Handler } from '../handlers/handler.ts';
-import { unservedHandlers } from '../parts/administration/handlers/unserved.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
 import { ConnectionGate } from '../quotas/connection-gate.ts';
 import { principalOfSubject } from '../security/certificate-principal.ts';
 import { ANONYMOUS, type Principal } from '../security/principal.ts';
-import { memberAdmission } from '../parts/security/member-admission.ts';
-import { saslListeners, type SaslListener } from '../parts/security/sasl/sasl-listener.ts';
-import type { AdmitPeer } from '../parts/cluster/peers/peer-channel.ts';
 import type { ConnectionServices } from '../services.ts';
 import { ClientConnection, hostOf } from './client-connection.ts';
 import { clientConnectionMachine, type ConnectionEvent } from './client-connection.machine.ts';
 import type { RequestBudget } from './request-budget.ts';
 import type { ServeRequest } from './serve-request.ts';
+import type { SaslListener } from '../security/logins.ts';
 
 export interface Authentication {
   /** Undefined for a listener without SASL. */
@@ -40,12 +36,10 @@ export class Connections {
   readonly budget: RequestBudget;
   readonly #broker: ConnectionServices;
   readonly #serve: ServeRequest;
-  readonly #handlers: ReadonlyMap<number, Handler>;
   readonly #metrics: RequestMetrics;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #machine: typeof clientConnectionMachine;
-  readonly #saslListeners: ReadonlyMap<string, SaslListener>;
   readonly #open = new Map<string, Open>();
   readonly #byHost = new Map<string, number>();
   readonly #gate: ConnectionGate;
@@ -62,22 +56,12 @@ export class Connections {
   }) {
     this.#broker = options.broker;
     this.#serve = options.serve;
-    this.#handlers = new Map(
-      [...unservedHandlers, ...options.broker.handlers].map((it) => [it.key, it]),
-    );
     this.#metrics = options.metrics;
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.budget = options.broker.budget;
     this.#gate = new ConnectionGate(options.broker);
     this.#machine = this.#provide();
-    this.#saslListeners = saslListeners({ ...options.broker, logger: options.logger });
-  }
-
-  /** Brokers in pages send tokens. These are checked like the tokens of clients on this listener. */
-  memberAdmission(listenerName: string): AdmitPeer {
-    const mechanism = this.#saslListeners.get(listenerName)?.mechanisms.get('OAUTHBEARER');
-    return memberAdmission({ mechanism, access: this.#broker.access, clock: this.#clock });
   }
 
   get size(): number {
@@ -101,7 +85,7 @@ export class Connections {
     listenerName: string,
   ): Authentication {
     return {
-      sasl: this.#saslListeners.get(listenerName),
+      sasl: this.#broker.logins?.listeners.get(listenerName),
       principal: this.#principalOf(connection, listenerName),
     };
   }
@@ -167,7 +151,6 @@ export class Connections {
       sasl,
       broker: this.#broker,
       serve: this.#serve,
-      handlers: this.#handlers,
       requestBytesMax: config['socket.request.max.bytes'],
       requestsInFlightMax: config['odradek.connection.max.in.flight.requests'],
       budget: this.budget,
@@ -200,7 +183,10 @@ export class Connections {
     { peerCertificate }: Pick<Connection, 'peerCertificate'>,
     listenerName: string,
   ): Principal | undefined {
-    if (peerCertificate === undefined || this.#saslListeners.get(listenerName) !== undefined)
+    if (
+      peerCertificate === undefined ||
+      this.#broker.logins?.listeners.get(listenerName) !== undefined
+    )
       return ANONYMOUS;
     const config = this.#broker.settings.ofListener(listenerName);
     return principalOfSubject(peerCertificate.subject, config['ssl.principal.mapping.rules']);

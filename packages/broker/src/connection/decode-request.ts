@@ -6,6 +6,7 @@ import { ApiKey, MalformedFrame, decode, decodeRequestHeader } from '@odradek/pr
 import { UNSUPPORTED_API_VERSIONS, type Handler } from '../handlers/handler.ts';
 import { assertFewRepetitions } from '../handlers/repeated-subjects.ts';
 import { REQUEST_SLOTS_MAX } from '../limits.ts';
+import type { ApiTable } from '../service-interfaces.ts';
 
 export interface DecodedRequest {
   readonly handler: Handler;
@@ -27,10 +28,10 @@ export const isProduceRequest = (frame: Uint8Array): boolean =>
 
 export const decodeRequest = (
   frame: Uint8Array,
-  handlers: ReadonlyMap<number, Handler>,
+  apis: Pick<ApiTable, 'handlerOf' | 'isServed'>,
 ): DecodedRequest => {
   const header = decodeRequestHeader(frame, REQUEST_SLOTS_MAX);
-  const handler = handlers.get(header.apiKey);
+  const handler = apis.isServed(header.apiKey) ? apis.handlerOf(header.apiKey) : undefined;
   if (handler === undefined)
     throw new MalformedFrame(`API key ${header.apiKey} is unknown or not supported`);
   const apiVersion = versionOf(handler, header.apiVersion);

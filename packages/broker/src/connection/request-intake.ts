@@ -35,6 +35,7 @@ export class RequestIntake {
   #next = 0;
   #isPaused = false;
   #isStopped = false;
+  #isHeldBack = false;
   /** Work since the last pause for other connections. */
   #workedMs = 0;
   /** Set during a pause for other connections. */
@@ -82,6 +83,17 @@ export class RequestIntake {
       if (timer !== undefined) this.#options.clock.clearTimeout(timer);
     this.#options.budget.forget(this.proceed);
     this.#clearBacklog();
+  }
+
+  /** Takes back the request that was just passed on. The returned function passes it on again. */
+  holdBack(frame: Uint8Array): () => void {
+    this.#isHeldBack = true;
+    this.#backlog.splice(this.#next, 0, frame);
+    this.#pause();
+    return () => {
+      this.#isHeldBack = false;
+      this.proceed();
+    };
   }
 
   /** Reads no requests for this time, because the client is over a quota. Returns by how much the wait gets longer. */
@@ -146,6 +158,7 @@ export class RequestIntake {
   #hasRoom(): boolean {
     const { responses, connection, budget } = this.#options;
     return (
+      !this.#isHeldBack &&
       this.#rest === undefined &&
       this.#throttling === undefined &&
       responses.size < this.#requestsInFlightMax &&

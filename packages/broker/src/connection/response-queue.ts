@@ -6,8 +6,8 @@
 import type { Clock, Connection } from '@odradek/ports';
 import type { Handler } from '../handlers/handler.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
 import type { RequestBudget } from './request-budget.ts';
+import type { ClientQuota } from '../quotas/client-quota.ts';
 
 export interface PendingRequest {
   readonly handler: Handler;

@@ -14,7 +14,10 @@ import {
   type Heartbeat,
 } from '../parts/cluster/controller/broker-lifecycle.ts';
 import { decideElections } from '../parts/cluster/controller/elect-leaders.ts';
-import { decideReassignments, listReassignments } from '../parts/cluster/controller/reassignments.ts';
+import {
+  decideReassignments,
+  listReassignments,
+} from '../parts/cluster/controller/reassignments.ts';
 import { decideClusterRegistration, type ClusterRegistration } from './register-broker.ts';
 
 const ONE = nodeId(1);

@@ -1,5 +1,5 @@
 /**
- * Handles the controller's changes to topics, configurations, ACLs, users and quotas. The controller runs on the leader
+ * Handles the controller's changes to topics and configurations, and those of the parts. The controller runs on the leader
  * of the metadata quorum. It checks each request against its own copy of the metadata (the image), and then proposes
  * the change to the quorum. The change is complete once it has been committed and applied to the image.
  */
@@ -7,12 +7,7 @@ import type { Random } from '@odradek/ports';
 import { ErrorCode, leaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
 import type { QuorumMember, TreeOp } from '@odradek/quorum';
 import type { MetadataImage, TopicImage } from '../metadata/image.ts';
-import {
-  encodeNode,
-  type ConfigNode,
-  type LinkNode,
-  type MirrorOrigin,
-} from '../metadata/nodes.ts';
+import { encodeNode, type ConfigNode, type MirrorOrigin } from '../metadata/nodes.ts';
 import {
   CLUSTER_PATH,
   GROUP_CONFIGS_PATH,
@@ -22,13 +17,13 @@ import {
   topicPath,
 } from '../metadata/paths.ts';
 import { splitIntoProposals, partitionOp } from './broker-changes.ts';
-import type { Acl, AclFilter } from '../security/acl.ts';
-import { decideCreateAcls, decideDeleteAcls } from '../parts/security/change-acls.ts';
-import { configOf, configOp, configPathOf, tooManyConfigs } from './change-configs.ts';
-import type { ConfigResource } from './change-configs.ts';
-import { decideCreateLink, decideDeleteLink, decidePromoteLink } from '../parts/links/change-links.ts';
-import { decideQuotaChanges, type QuotaChange } from '../parts/quotas/change-quotas.ts';
-import { decideScramChanges, type ScramChange, type ScramResult } from '../parts/security/change-scram-users.ts';
+import {
+  configOf,
+  configOp,
+  configPathOf,
+  tooManyConfigs,
+  type ConfigResource,
+} from './change-configs.ts';
 import { decideCreatePartitions } from './create-partitions.ts';
 import {
   decideCreateTopic,
@@ -46,7 +41,6 @@ import { KeyedMutex } from './keyed-mutex.ts';
 
 /** After this many conflicts with other changes a change fails, and the client has to repeat it. */
 const TRIES_MAX = 5;
-const DECOY_KEY_BYTES = 32;
 
 export interface ControllerOptions {
   readonly quorum: QuorumMember;
@@ -189,7 +183,7 @@ export class Controller {
   ): Promise<Decision<null>> {
     // In the turn of the links, because a promotion writes the same node.
     return this.#inTurn(name, () =>
-      this.#changeLinks(() => {
+      this.changeLinks(() => {
         const topic = this.#image.topics.get(name);
         if (topic?.topicId !== topicId || topic.mirrorOf === undefined) return decided([]);
         const mirrorOf = { ...topic.mirrorOf, ...change(topic.mirrorOf) };
@@ -268,67 +262,15 @@ export class Controller {
     );
   }
 
-  createAcls(acls: readonly Acl[]): Promise<Decision<null>> {
-    return this.#changeInTurn('ACLs', () => {
-      const { tree } = this.#quorum;
-      const decision = decideCreateAcls(acls, this.#image, tree, () => this.#newUuid());
-      return decision.ok ? decided({ ops: decision.value, value: null }) : decision;
-    });
-  }
-
-  /** Returns the deleted ACLs for each filter. */
-  deleteAcls(filters: readonly AclFilter[]): Promise<Decision<readonly (readonly Acl[])[]>> {
-    return this.#changeInTurn('ACLs', () => {
-      const decision = decideDeleteAcls(filters, this.#image);
-      if (!decision.ok) return decision;
-      return decided({ ops: decision.value.ops, value: decision.value.selected });
-    });
-  }
-
-  /** Changes the SCRAM credentials of users. The result has an entry for each user. */
-  alterScramUsers(changes: readonly ScramChange[]): Promise<Decision<readonly ScramResult[]>> {
-    return this.#changeInTurn('SCRAM users', () => {
-      const newKey = (): Uint8Array => this.#random.bytes(DECOY_KEY_BYTES);
-      const { ops, results } = decideScramChanges(changes, this.#image, this.#quorum.tree, newKey);
-      return decided({ ops, value: results });
-    });
-  }
-
-  /** Changes quotas. The result has a decision for each change. */
-  alterQuotas(
-    changes: readonly QuotaChange[],
-    validateOnly: boolean,
-  ): Promise<Decision<readonly Decision<null>[]>> {
-    return this.#changeInTurn('quotas', () => {
-      const { ops, results } = decideQuotaChanges(changes, this.#image, this.#quorum.tree);
-      return decided({ ops: validateOnly ? [] : ops, value: results });
-    });
-  }
-
-  createLink(name: string, link: LinkNode): Promise<Decision<null>> {
-    return this.#changeLinks(() => decideCreateLink(name, link, this.#image, this.#quorum.tree));
-  }
-
-  /**
-   * Makes the copies of the link ordinary topics. `incomplete` says what may be missing in them, for the description of
-   * the link.
-   */
-  promoteLink(name: string, incomplete: string | undefined): Promise<Decision<null>> {
-    return this.#changeLinks(() => decidePromoteLink(name, incomplete, this.#image));
-  }
-
-  deleteLink(name: string): Promise<Decision<null>> {
-    return this.#changeLinks(() => decideDeleteLink(name, this.#image));
-  }
-
-  #changeLinks(decide: () => Decision<readonly TreeOp[]>): Promise<Decision<null>> {
-    return this.#changeInTurn('links', () => {
+  changeLinks(decide: () => Decision<readonly TreeOp[]>): Promise<Decision<null>> {
+    return this.change('links', () => {
       const decision = decide();
       return decision.ok ? decided({ ops: decision.value, value: null }) : decision;
     });
   }
 
-  #changeInTurn<T>(
+  /** Makes a change that a part has decided. Changes of the same `what` follow one another. */
+  change<T>(
     what: string,
     decide: () => Decision<{ readonly ops: readonly TreeOp[]; readonly value: T }>,
   ): Promise<Decision<T>> {

@@ -5,8 +5,8 @@
 import type { Random } from '@odradek/ports';
 import { producerId, type ProducerId } from '@odradek/protocol';
 import { PRODUCER_ID_BLOCK_SIZE } from '../limits.ts';
-import type { ControllerApi } from '../parts/cluster/routed-controller.ts';
 import { decided, type Decision } from './outcome.ts';
+import type { ControllerApi } from './controller-api.ts';
 
 /** Apache Kafka counts producer ids from 0, and its clusters stay far below this number. */
 const FIRST_ID_MIN = 2 ** 32;

@@ -2,7 +2,6 @@
 import { ApiKey, ErrorCode, type Message, type NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import { FORWARDED_KEYS } from '../controller/forwarded-keys.ts';
-import type { ClusterController } from '../parts/cluster/controller/cluster-controller.ts';
 import { refusalOf } from '../handlers/refusals.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { Software } from '../metadata/nodes.ts';
@@ -10,6 +9,7 @@ import type { ApiSchemas } from '../service-interfaces.ts';
 import { describeLacking, floorOf, levelOf, whyOff, type Member } from './levels.ts';
 import { EARLY_0_1_0, RELEASE_0_1_0 } from './software.ts';
 import { FEATURES, featureNamed, type Feature, type FeatureName } from './table.ts';
+import type { Decision } from '../controller/outcome.ts';
 
 export interface FeaturesOptions {
   readonly nodeId: NodeId;
@@ -22,7 +22,9 @@ export interface FeaturesOptions {
 export interface ClusterView {
   readonly quorum: Pick<QuorumMember, 'snapshot'> | undefined;
   /** Undefined while another node is the controller. */
-  readonly controller: Pick<ClusterController, 'useFeatures'> | undefined;
+  readonly controller:
+    | { useFeatures(features: readonly Feature[]): Promise<Decision<null>> }
+    | undefined;
   softwareOf(nodeId: NodeId): Software | undefined;
 }
 

@@ -5,13 +5,13 @@ import { memberApis, type MemberApisOptions } from '../parts/cluster/member-apis
 import { MetadataImage } from '../metadata/image.ts';
 import type { Software } from '../metadata/nodes.ts';
 import { decodeHello, encodeHello, type Hello } from '../parts/cluster/peers/hello.ts';
-import { PeerError, RequestRefusedError } from '../parts/cluster/peers/peer-channel.ts';
 import type { Peers } from '../parts/cluster/peers/peers.ts';
 import { BEGIN_QUORUM_EPOCH, VOTE, quorumPeers } from '../parts/cluster/peers/quorum-peers.ts';
 import type { Acl } from '../security/acl.ts';
 import { levelOf, statesFor, whyTooOld, type Member } from './levels.ts';
 import { MetMembers } from '../parts/cluster/met-members.ts';
 import { EARLY_0_1_0, OWN_SOFTWARE, RELEASE_0_1_0 } from './software.ts';
+import { PeerError, RequestRefusedError } from '../membership/peer-requests.ts';
 
 const ACLS = 'odradek.acl.version';
 const TREE = 'odradek.tree.version';

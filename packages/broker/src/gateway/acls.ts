@@ -9,7 +9,6 @@ import { randomUuid } from '../lifecycle/identity-file.ts';
 import type { NodeChange } from '../metadata/image.ts';
 import { encodeNode } from '../metadata/nodes.ts';
 import { aclPath } from '../metadata/paths.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import {
   CLUSTER_NAME,
   Operation,
@@ -19,6 +18,7 @@ import {
   type Acl,
 } from '../security/acl.ts';
 import { parsePrincipal } from '../security/principal.ts';
+import type { Fields } from '../parts/security/index.ts';
 
 type Names = Readonly<Record<string, number>>;
 

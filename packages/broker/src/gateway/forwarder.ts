@@ -6,14 +6,13 @@
 import { ApiKey, ErrorCode, type Message } from '@odradek/protocol';
 import type { Handler, RequestContext } from '../handlers/handler.ts';
 import type { Refusal } from '../handlers/refusals.ts';
-import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
-import { refusedRequest } from '../parts/security/access/answers.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import { COORDINATOR_ERRORS, hasError } from './answer-errors.ts';
 import type { CoordinatorKind, Coordinators } from './coordinators.ts';
 import type { KnownCluster } from './known-cluster.ts';
 import { sharedConnection, type WaitingConnections } from './connection-names.ts';
 import type { Upstream } from './upstream.ts';
+import { PeerError } from '../membership/peer-requests.ts';
+import { refusedRequest, type Fields } from '../parts/security/index.ts';
 
 /** One request of a client, or a part of it. */
 export interface Call {

@@ -4,12 +4,16 @@
  * cluster for the topics that a rule is about to look up. The rules refuse or hide an id that is still unknown then.
  */
 import { ApiKey, ErrorCode } from '@odradek/protocol';
-import { copiedRecords } from '../parts/cluster/relay.ts';
 import type { Handler, RequestContext } from '../handlers/handler.ts';
-import { AccessControl, type AccessControlOptions } from '../parts/security/access/access-control.ts';
-import { afterwards, type Fields } from '../parts/security/access/rule.ts';
 import { refused, type Call } from './forwarder.ts';
 import { keyOf, type KnownCluster, type TopicKey } from './known-cluster.ts';
+import { copiedRecords } from '../parts/cluster/index.ts';
+import {
+  AccessControl,
+  type AccessControlOptions,
+  afterwards,
+  type Fields,
+} from '../parts/security/index.ts';
 
 /** The routes of fetches get the topics of their sessions themselves, and the rule of Metadata looks up nothing. */
 const WITHOUT_LOOKUPS: ReadonlySet<number> = new Set([

@@ -27,8 +27,6 @@ import { RequestMetrics } from '../metrics/request-metrics.ts';
 import type { MetricFamily } from '../metrics/types.ts';
 import { createRequestBudget } from '../lifecycle/create-services.ts';
 import { periodically, type PeriodicTask } from '../scheduling/periodically.ts';
-import { ClientQuotas } from '../parts/quotas/client-quotas.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import type { ClientLogin } from '../security/principal.ts';
 import type { ConnectionServices, FetchServices } from '../services.ts';
 import { Settings } from '../config/settings.ts';
@@ -41,9 +39,13 @@ import { gatewayMachine } from './gateway.machine.ts';
 import { KnownCluster } from './known-cluster.ts';
 import { PausedTopics } from './paused-topics.ts';
 import { RecordCache } from './reads/record-cache.ts';
-import { routeOf, servedApis } from './served-apis.ts';
+import { apiTable, routeOf, servedApis } from './served-apis.ts';
 import type { Upstream } from './upstream.ts';
 import { createUserParts, type CommonParts, type UserParts } from './user-parts.ts';
+import { AccessGate } from '../security/access-gate.ts';
+import type { RunningPart } from '../lifecycle/part.ts';
+import { type Fields, securityPart } from '../parts/security/index.ts';
+import { quotasPart } from '../parts/quotas/index.ts';
 
 export interface GatewayOptions {
   /** The configuration of the listeners, of logins and of limits, as for a broker. */
@@ -73,6 +75,8 @@ export class Gateway {
   readonly #options: GatewayOptions;
   readonly #image = new MetadataImage();
   readonly #metrics = new RequestMetrics();
+  /** The parts of a broker that a gateway has, too. */
+  readonly #parts: RunningPart[] = [];
   readonly #services: ConnectionServices & Omit<FetchServices, 'relay'>;
   readonly #common: CommonParts;
   /** For requests with the gateway's own login. */
@@ -206,16 +210,15 @@ export class Gateway {
   }
 
   metrics(): readonly MetricFamily[] {
-    return brokerMetrics({
+    const ofCore = brokerMetrics({
       requests: this.#metrics,
       connections: this.#connections,
       image: this.#image,
       fetchSessions: this.#services.fetchSessions,
-      quotas: this.#services.quotas,
       replicas: undefined,
       quorum: undefined,
-      shareStates: undefined,
     });
+    return [...ofCore, ...this.#parts.flatMap((it) => it.metrics?.() ?? [])];
   }
 
   #machine(): typeof gatewayMachine {
@@ -263,20 +266,25 @@ export class Gateway {
     const { clock, random, cryptography, createTokenVerifier, logger } = this.#options;
     const image = this.#image;
     const { settings } = this;
-    return {
-      nodeId: NODE_ID,
-      image,
-      settings,
-      clock,
+    const common = { image, settings, clock, logger, access: new AccessGate(settings, image) };
+    const security = securityPart.start({
+      ...common,
       random,
       cryptography,
       createTokenVerifier,
       ...(settings.broker['odradek.gateway.forward.logins'] && {
         checkLogin: (login: ClientLogin) => this.#logins.check(login),
       }),
-      handlers: servedApis,
-      access: new GatewayAccess({ image, settings, clock, logger }, cluster),
-      quotas: new ClientQuotas({ image, settings, clock }),
+      accessControl: new GatewayAccess(common, cluster),
+    });
+    const quotas = quotasPart.start(common);
+    this.#parts.push(security, quotas);
+    return {
+      ...common,
+      ...security.services,
+      ...quotas.services,
+      nodeId: NODE_ID,
+      apis: apiTable,
       budget: createRequestBudget(settings),
       fetchSessions: new FetchSessions(
         settings.broker['max.incremental.fetch.session.cache.slots'],

@@ -6,11 +6,11 @@
  */
 import { ErrorCode, ZERO_UUID, type MetadataResponse } from '@odradek/protocol';
 import { metadata } from '../handlers/03-metadata.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call, Forwarder } from './forwarder.ts';
 import { keyOf } from './known-cluster.ts';
 import { NO_LEADER } from './queues/share-member.ts';
+import type { Fields } from '../parts/security/index.ts';
 
 const METADATA_VERSION = 12;
 

@@ -4,5 +4,5 @@
  */
 export { Gateway, type GatewayOptions } from './gateway.ts';
 export * from './upstream.ts';
-export { PeerError, RequestNotSentError } from '../parts/cluster/peers/peer-channel.ts';
+export { PeerError, RequestNotSentError } from '../membership/peer-requests.ts';
 export { ClientLogin } from '../security/principal.ts';

@@ -18,9 +18,9 @@ import type { PartitionAssignment } from '@odradek/replication';
 import type { MetadataImage, NodeChange, TopicImage } from '../metadata/image.ts';
 import { encodeNode, type BrokerNode, type ListenerAddress } from '../metadata/nodes.ts';
 import { CLUSTER_PATH, brokerPath, partitionPath, topicPath } from '../metadata/paths.ts';
-import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import type { Upstream, UpstreamApi, UpstreamBroker } from './upstream.ts';
+import { PeerError } from '../membership/peer-requests.ts';
+import type { Fields } from '../parts/security/index.ts';
 
 export interface KnownClusterOptions {
   readonly image: MetadataImage;

@@ -3,16 +3,14 @@
  * leaders, such as Produce. A request whose partitions have different leaders is split, and the responses are merged.
  */
 import { ApiKey, ErrorCode, type NodeId } from '@odradek/protocol';
-import { Relay, copiedRecords } from '../parts/cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
-import type { Peers } from '../parts/cluster/peers/peers.ts';
-import { refusedPart } from '../parts/security/access/answers.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import { LEADER_ERRORS, hasError } from './answer-errors.ts';
 import type { Call } from './forwarder.ts';
 import { keyOf, type KnownCluster, type TopicKey } from './known-cluster.ts';
 import { sharedConnection } from './connection-names.ts';
 import type { Upstream } from './upstream.ts';
+import { Relay, copiedRecords, type Peers } from '../parts/cluster/index.ts';
+import { refusedPart, type Fields } from '../parts/security/index.ts';
 
 export interface LeadersOptions {
   readonly cluster: KnownCluster;

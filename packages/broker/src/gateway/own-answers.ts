@@ -1,14 +1,13 @@
 /** The routes of the requests that are about the gateway itself, which its clients see as the only broker. */
 import { ErrorCode, type DescribeConfigsRequest } from '@odradek/protocol';
-import { describeResource } from '../parts/administration/handlers/32-describe-configs.ts';
 import { addressesOf } from '../handlers/addresses.ts';
-import { ResourceType } from '../parts/administration/handlers/config-resources.ts';
 import type { Refusal } from '../handlers/refusals.ts';
-import { refusedPart } from '../parts/security/access/answers.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import type { FetchServices } from '../services.ts';
 import { isForwarded, type Call, type Forwarder } from './forwarder.ts';
 import type { KnownCluster } from './known-cluster.ts';
+import { describeResource } from '../parts/administration/index.ts';
+import { refusedPart, type Fields } from '../parts/security/index.ts';
+import { ResourceType } from '../config/resource-type.ts';
 
 interface OwnParts {
   readonly cluster: KnownCluster;

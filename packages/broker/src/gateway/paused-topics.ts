@@ -11,14 +11,13 @@ import {
   type ConsumerGroupDescribeResponse,
   type ConsumerGroupHeartbeatResponse,
 } from '@odradek/protocol';
-import { copiedRecords } from '../parts/cluster/relay.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
 import { nameSelector } from '../metadata/topic-patterns.ts';
-import { refusedPart } from '../parts/security/access/answers.ts';
-import type { Fields } from '../parts/security/access/rule.ts';
 import type { Call } from './forwarder.ts';
 import { keyOf, type KnownCluster } from './known-cluster.ts';
 import { topicsIn } from './leaders.ts';
+import { copiedRecords } from '../parts/cluster/index.ts';
+import { refusedPart, type Fields } from '../parts/security/index.ts';
 
 type Assignment = ConsumerGroupHeartbeatResponse['assignment'];
 

@@ -13,11 +13,9 @@ import {
 } from '@odradek/protocol';
 import { answerFetch } from '../handlers/01-fetch.ts';
 import { timeIfWanted } from '../handlers/18-api-versions.ts';
-import { consumerGroupDescribe } from '../parts/consumer-groups/handlers/69-consumer-group-describe.ts';
 import { addressesOf } from '../handlers/addresses.ts';
 import { CLOSE_CONNECTION } from '../handlers/handler.ts';
-import type { ServedApiName } from '../parts/all.ts';
-import { afterwards, type Fields } from '../parts/security/access/rule.ts';
+import type { ServedApiName } from '../parts/handlers.ts';
 import type { FetchServices } from '../services.ts';
 import type { Capabilities } from './capabilities.ts';
 import { CoordinatorKind } from './coordinators.ts';
@@ -29,6 +27,8 @@ import { configsOfResources, describeCluster, findCoordinator } from './own-answ
 import type { PausedTopics } from './paused-topics.ts';
 import type { GatewayShares } from './queues/shares.ts';
 import type { SharedReads } from './reads/shared-reads.ts';
+import { consumerGroupDescribe } from '../parts/consumer-groups/index.ts';
+import { afterwards, type Fields } from '../parts/security/index.ts';
 
 export interface RouteParts {
   readonly reads: SharedReads;

@@ -3,7 +3,7 @@
  * cluster. The implementation is in packages/node, and uses the connections of an ordinary Kafka client.
  */
 import type { Message, NodeId } from '@odradek/protocol';
-import { RequestNotSentError } from '../parts/cluster/peers/peer-channel.ts';
+import { RequestNotSentError } from '../membership/peer-requests.ts';
 
 /** The cluster has refused the login with which the request was to be sent. */
 export class LoginRefusedError extends RequestNotSentError {}

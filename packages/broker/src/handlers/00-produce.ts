@@ -11,7 +11,6 @@ import {
   DECOMPRESSED_BYTES_PER_REQUEST_MAX,
 } from '../limits.ts';
 import type { BrokerServices } from '../services.ts';
-import type { Refusals } from '../parts/transactions/transaction-gate.ts';
 import { handler, type Answer, type RequestContext } from './handler.ts';
 import { findPartition, topicNameOf } from './partitions.ts';
 import { produceProblem } from '../produce/produce-checks.ts';
@@ -22,7 +21,11 @@ import {
   type PendingResult,
   type ProduceResponse,
 } from '../produce/produce-result.ts';
-import { TOPIC_ID_VERSION, admitToTransaction } from '../parts/transactions/transactional-produce.ts';
+import {
+  TOPIC_ID_VERSION,
+  type Refusals,
+  partOfProducer,
+} from '../produce/transactional-producers.ts';
 
 type Request = Body<typeof produceRequest>;
 
@@ -39,6 +42,7 @@ export const produce = handler({
   advertisedMin: 0,
   notes:
     'Apache Kafka 4 also advertises and refuses versions 0 to 2. Odradek supports acks 0, 1 and all, idempotent producers and transactions.',
+  needs: partOfProducer,
   handle(broker, request, context) {
     const acks = request.acks;
     if (acks !== 0 && acks !== 1 && acks !== -1) {
@@ -58,7 +62,7 @@ export const produce = handler({
     return broker.codecLoader.whenLoaded(request, context.connection, codecs, (body) =>
       body.transactionalId === null
         ? append(body)
-        : admitToTransaction(broker, body, context.apiVersion, append),
+        : broker.transactionalProducers!.admit(body, context.apiVersion, append),
     );
   },
 });

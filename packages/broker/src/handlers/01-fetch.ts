@@ -20,7 +20,6 @@ import { fetchInParts } from './fetch-in-parts.ts';
 import {
   NO_SESSION,
   SESSION_VERSION_MIN,
-  TOPIC_ID_VERSION,
   buildFetchResponse,
   leadersIn,
   refuseReplica,
@@ -29,6 +28,7 @@ import {
 } from './fetch-response.ts';
 import { handler, type RequestContext } from './handler.ts';
 import { findPartition } from './partitions.ts';
+import { TOPIC_ID_VERSION } from '../produce/transactional-producers.ts';
 
 type Request = Body<typeof fetchRequest>;
 

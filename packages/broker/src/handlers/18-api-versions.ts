@@ -10,7 +10,7 @@ import {
   type Input,
 } from '@odradek/protocol';
 import { FEATURES } from '../features/table.ts';
-import type { ServedApi } from '../service-interfaces.ts';
+import type { AdvertisedApi } from '../service-interfaces.ts';
 import { UNSUPPORTED_API_VERSIONS, handler, type RequestContext } from './handler.ts';
 
 /** Valid client names and versions: letters, digits, dots and dashes, with a letter or digit at both ends. */
@@ -31,7 +31,7 @@ export const apiVersions = handler({
   versions: [0, 4],
   notes: 'A feature is finalized when all brokers of the cluster support it.',
   handle: (broker, request, context) => ({
-    ...describeVersions(broker.handlers, request, context, {
+    ...describeVersions(broker.apis.advertised, request, context, {
       epoch: broker.image.features?.epoch ?? 0,
       levels: broker.features.levels(),
     }),
@@ -47,7 +47,7 @@ export const timeIfWanted = (
 
 /** Describes the versions of these APIs. A gateway uses it with the APIs of its cluster, and gets the highest levels. */
 export function describeVersions(
-  handlers: readonly Pick<ServedApi, 'advertisedMin' | 'key' | 'versions'>[],
+  handlers: readonly AdvertisedApi[],
   request: ApiVersionsRequest,
   context: RequestContext,
   finalized?: Finalized,

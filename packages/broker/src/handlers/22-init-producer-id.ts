@@ -5,6 +5,7 @@
 import { ErrorCode, initProducerIdRequest, initProducerIdResponse } from '@odradek/protocol';
 import { handler } from './handler.ts';
 import { errorCodeFor } from './transaction-errors.ts';
+import { partOfProducer } from '../produce/transactional-producers.ts';
 
 /** Means "no producer id" and "no epoch". */
 const NONE = -1;
@@ -18,6 +19,7 @@ export const initProducerId = handler({
   notes:
     'If the previous producer with this transactional id left a transaction open, the broker aborts it and then responds. Apache Kafka returns CONCURRENT_TRANSACTIONS instead.',
   isLongPoll: true,
+  needs: partOfProducer,
   async handle(broker, request, { apiVersion }) {
     const refused = (errorCode: ErrorCode) => ({ errorCode, producerId: -1, producerEpoch: -1 });
     const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;
@@ -25,7 +27,7 @@ export const initProducerId = handler({
     if ((producerId === NONE) !== (producerEpoch === NONE))
       return refused(ErrorCode.INVALID_REQUEST);
     if (transactionalId !== null) {
-      const begun = await broker.transactions.initProducerId(
+      const begun = await broker.transactionalProducers!.init(
         transactionalId,
         transactionTimeoutMs,
         producerId === NONE ? undefined : { producerId, producerEpoch },

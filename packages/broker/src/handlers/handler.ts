@@ -4,8 +4,8 @@
  */
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';
 import type { Principal } from '../security/principal.ts';
-import type { ClientQuota } from '../parts/quotas/client-quotas.ts';
 import type { BrokerServices } from '../services.ts';
+import type { ClientQuota } from '../quotas/client-quota.ts';
 
 export interface RequestContext {
   readonly apiVersion: number;
@@ -82,6 +82,7 @@ export interface Handler<Name extends string = string> {
   readonly request: Message;
   readonly response: Message<unknown, unknown>;
   readonly isLongPoll: boolean;
+  readonly needs: ((request: never) => string | undefined) | undefined;
   handle(broker: BrokerServices, request: never, context: RequestContext): unknown;
 }
 
@@ -89,6 +90,7 @@ export interface HandlerDefinition<
   Request extends Message,
   Response extends Message,
   Name extends string,
+  Services,
 > {
   readonly request: Request;
   readonly response: Response;
@@ -101,31 +103,35 @@ export interface HandlerDefinition<
    * progress.
    */
   readonly isLongPoll?: boolean;
+  /** Names a further part that this request needs. The request waits until that part runs. */
+  needs?(request: Body<Request>): string | undefined;
   /**
    * Handles one request. Until the first `await`, requests of one connection run in order. The connection also sends
    * the responses in order. An exception means an error in the broker: it is logged and the connection is closed.
    */
   handle(
-    broker: BrokerServices,
+    broker: Services,
     request: Body<Request>,
     context: RequestContext,
   ): Answer<Input<Response>> | Promise<Answer<Input<Response>>>;
 }
 
-export const handler = <
-  Request extends Message,
-  Response extends Message,
-  const Name extends string,
->(
-  definition: HandlerDefinition<Request, Response, Name>,
-): Handler<Name> => ({
-  key: definition.request.info.key!,
-  name: definition.name,
-  versions: definition.versions,
-  advertisedMin: definition.advertisedMin ?? definition.versions[0],
-  notes: definition.notes ?? '',
-  isLongPoll: definition.isLongPoll ?? false,
-  request: definition.request,
-  response: definition.response as unknown as Message<unknown, unknown>,
-  handle: definition.handle as Handler['handle'],
-});
+/** Returns the function that defines handlers which use these services. */
+export const handlerUsing =
+  <Services extends BrokerServices>() =>
+  <Request extends Message, Response extends Message, const Name extends string>(
+    definition: HandlerDefinition<Request, Response, Name, Services>,
+  ): Handler<Name> => ({
+    key: definition.request.info.key!,
+    name: definition.name,
+    versions: definition.versions,
+    advertisedMin: definition.advertisedMin ?? definition.versions[0],
+    notes: definition.notes ?? '',
+    isLongPoll: definition.isLongPoll ?? false,
+    needs: definition.needs,
+    request: definition.request,
+    response: definition.response as unknown as Message<unknown, unknown>,
+    handle: definition.handle as unknown as Handler['handle'],
+  });
+
+export const handler = /*@__PURE__*/ handlerUsing<BrokerServices>();

@@ -17,8 +17,8 @@ import {
   type shareGroupDescribeRequest,
 } from '@odradek/protocol';
 import { REPEATED_SUBJECTS_MAX } from '../limits.ts';
-import { ResourceType } from '../parts/administration/handlers/config-resources.ts';
 import type { Handler } from './handler.ts';
+import { ResourceType } from '../config/resource-type.ts';
 
 /** Notes that the request names a subject. The same name may occur in different scopes, such as partitions in topics. */
 type Note = (scope: string, name: string | number) => void;

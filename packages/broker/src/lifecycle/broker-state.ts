@@ -3,13 +3,11 @@
  * some of them, and start.ts adds the rest step by step while the broker starts. When the broker stops, shutdown.ts
  * closes those that have been created.
  */
-import type { GroupCoordinator, TransactionCoordinator } from '@odradek/coordinator';
 import { LogResources, type PartitionLog } from '@odradek/log';
 import type { Connection, Logger } from '@odradek/ports';
 import { nodeId, type NodeId } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
-import type { BrokerOptions } from '../broker-options.ts';
-import type { Cluster } from '../parts/cluster/cluster.ts';
+import { BrokerFailure, type BrokerOptions } from '../broker-options.ts';
 import type { Connections } from '../connection/connections.ts';
 import { DecompressionLimit } from '../produce/decompression-limit.ts';
 import { Features } from '../features/features.ts';
@@ -23,18 +21,18 @@ import { RequestMetrics } from '../metrics/request-metrics.ts';
 import type { ReplicaManager } from '../replicas/replica-manager.ts';
 import type { BrokerServices } from '../services.ts';
 import { Settings } from '../config/settings.ts';
-import { createCluster } from '../parts/cluster/create-cluster.ts';
+import { isMemberOfCluster, type ClusterMember } from '../membership/cluster-member.ts';
+import type { PartDeclaration } from './part.ts';
+import { Parts } from './parts.ts';
 
-/** A part that a host adds to a running broker with `Broker.attach`. */
+/** Something that a host adds to a running broker with `Broker.attach`. */
 export interface BrokerPlugin {
   stop(): void;
 }
 
-/** The parts that exist from the moment when the broker has its metadata quorum. */
-export interface BrokerParts {
+/** The components that exist from the moment when the broker has its metadata quorum. */
+export interface BrokerCore {
   readonly replicas: ReplicaManager;
-  readonly groups: GroupCoordinator;
-  readonly transactions: TransactionCoordinator;
   readonly services: BrokerServices;
   readonly connections: Connections;
 }
@@ -49,8 +47,8 @@ export class BrokerState {
   readonly requestMetrics = new RequestMetrics();
   readonly decompressionLimit: DecompressionLimit;
   readonly logResources: LogResources;
-  /** Undefined for a standalone broker. */
-  readonly cluster: Cluster | undefined;
+  readonly isMember: boolean;
+  readonly parts: Parts;
   readonly changes: MetadataChanges;
   /** Connections that were accepted before the broker runs. */
   readonly earlyConnections: { readonly connection: Connection; readonly listenerName: string }[] =
@@ -62,18 +60,20 @@ export class BrokerState {
    * before it recovers its logs. If other brokers cannot connect to it, only its own clients use them.
    */
   listeners: readonly ListenerAddress[] = [];
+  /** Undefined for a standalone broker. */
+  cluster: ClusterMember | undefined;
   identity: Identity | undefined;
   /** The broker epoch of the last run if that run stopped cleanly. Undefined after an unclean stop. */
   lastBrokerEpoch: number | undefined = -1;
   hasMachineRestarted: boolean | undefined;
   metadataLog: PartitionLog | undefined;
   quorum: QuorumMember | undefined;
-  parts: BrokerParts | undefined;
+  core: BrokerCore | undefined;
   housekeeping: Housekeeping | undefined;
   /** The write of the boot id after the recovery. The registration waits for it. */
   isBootIdWritten: Promise<void> | undefined;
 
-  constructor(options: BrokerOptions) {
+  constructor(options: BrokerOptions, catalog: readonly PartDeclaration[]) {
     this.options = options;
     this.settings = new Settings(options.entries, this.image);
     this.nodeId = nodeId(this.settings.broker['node.id']);
@@ -86,12 +86,15 @@ export class BrokerState {
       image: this.image,
       cluster: () => this.cluster,
     });
-    this.cluster = createCluster(this);
+    this.isMember = isMemberOfCluster(this.settings);
+    if (this.isMember && options.dialPeer === undefined)
+      throw new BrokerFailure('a broker with other voters needs `dialPeer` to connect to them');
+    this.parts = new Parts(this, catalog);
     this.changes = new MetadataChanges({
       nodeId: this.nodeId,
       image: this.image,
       settings: this.settings,
-      cluster: this.cluster,
+      cluster: () => this.cluster,
       observer: options.probe?.observer,
     });
   }

@@ -1,12 +1,5 @@
-/**
- * Creates the broker's `Controller`, which changes topics and configurations in the cluster's metadata.
- *
- * A separate class, `ClusterController`, elects partition leaders and manages reassignments. A broker in a cluster
- * creates it in cluster/local-controller.ts, and a standalone broker creates it here.
- */
+/** Creates the broker's `Controller`, which changes topics and configurations in the cluster's metadata. */
 import type { QuorumMember } from '@odradek/quorum';
-import { createClusterController } from '../parts/cluster/create-cluster-controller.ts';
-import type { ClusterController } from '../parts/cluster/controller/cluster-controller.ts';
 import { Controller } from '../controller/controller.ts';
 import type { TopicDefaults } from '../controller/create-topics.ts';
 import type { BrokerState } from './broker-state.ts';
@@ -46,18 +39,4 @@ const partitionsLimit = (
         partitionsLimit: 'give Node more with --max-old-space-size',
       }
     : { partitionsPerBrokerMax: configured, partitionsLimit: 'odradek.max.partitions' };
-};
-
-/**
- * A standalone broker decides its own elections and reassignments. Its controller is created when it is first needed.
- */
-export const standaloneController = (
-  { options, image, settings, features }: BrokerState,
-  quorum: QuorumMember,
-): (() => ClusterController) => {
-  let controller: ClusterController | undefined;
-  return () =>
-    (controller ??= createClusterController(quorum, image, settings, options, () =>
-      features.members(),
-    ));
 };

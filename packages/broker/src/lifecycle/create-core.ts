@@ -1,60 +1,41 @@
-/** Creates the parts of a broker: replicas, coordinators, client connections, and the services that handlers use. */
+/** Creates the core of a broker: its replicas, its client connections, and the services that handlers use. */
 import type { QuorumMember } from '@odradek/quorum';
 import type { LiveActors } from '../actors/live-actor.ts';
 import { Connections } from '../connection/connections.ts';
 import { serveBy } from '../connection/serve-request.ts';
-import { followLeadership } from '../replicas/coordinator-log.ts';
-import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../replicas/internal-topics.ts';
-import type { BrokerParts, BrokerState } from './broker-state.ts';
-import type { BrokerServices } from '../services.ts';
+import type { BrokerCore, BrokerState } from './broker-state.ts';
 import { createController } from './create-controller.ts';
-import { createCoordinators } from './create-coordinators.ts';
 import { createReplicas } from './create-replicas.ts';
 import { createServices } from './create-services.ts';
 
-/** `ownActors` are the state machines that do not belong to one of these parts. */
-export const createParts = (
+/** `ownActors` are the state machines that the caller has. */
+export const createCore = (
   broker: BrokerState,
   quorum: QuorumMember,
   ownActors: LiveActors,
-): BrokerParts => {
-  const { settings, logger } = broker;
+): BrokerCore => {
   const controller = createController(broker, quorum);
   const controllerApi = broker.cluster?.routedController ?? controller;
-  const replicas = createReplicas(broker, controller, controllerApi, (topic, _, replica) => {
-    const { broker: config } = settings;
-    if (topic === OFFSETS_TOPIC)
-      followLeadership(groups, replica, config['offsets.load.buffer.size'], logger);
-    if (topic === TRANSACTIONS_TOPIC) {
-      const bufferBytes = config['transaction.state.log.load.buffer.size'];
-      followLeadership(transactions, replica, bufferBytes, logger);
-    }
-    if (topic === SHARE_STATE_TOPIC) {
-      const bufferBytes = config['share.coordinator.load.buffer.size'];
-      followLeadership(shareStates, replica, bufferBytes, logger);
-    }
-  });
-  const coordinators = createCoordinators(
+  const replicas = createReplicas(
     broker,
-    replicas,
+    controller,
     controllerApi,
-    () => services.internalTopics,
+    (_topic, _partition, replica) => broker.parts.roleChanged(replica),
   );
-  const { groups, transactions, shareStates } = coordinators;
-  const services: BrokerServices = createServices(broker, {
+  const services = createServices(broker, {
     quorum,
     controller,
     controllerApi,
     replicas,
-    coordinators,
     ownActors,
   });
+  broker.parts.begin(services);
   const connections = new Connections({
     broker: services,
     serve: serveBy(services),
     metrics: broker.requestMetrics,
     clock: broker.options.clock,
-    logger,
+    logger: broker.logger,
   });
-  return { replicas, groups, transactions, services, connections };
+  return { replicas, services, connections };
 };

@@ -1,11 +1,11 @@
 /**
  * Creates the replica manager of a broker. In a cluster, the replica manager also copies records from other brokers.
  */
-import type { ControllerApi } from '../parts/cluster/routed-controller.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { BrokerState } from './broker-state.ts';
 import { openLog } from './open-log.ts';
 import { ReplicaManager, type ReplicaManagerOptions } from '../replicas/replica-manager.ts';
+import type { ControllerApi } from '../controller/controller-api.ts';
 
 export const createReplicas = (
   broker: BrokerState,

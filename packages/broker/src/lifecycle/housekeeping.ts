@@ -29,20 +29,20 @@ interface Parts {
   readonly connections: Connections;
 }
 
-export const housekeeping = (parts: Parts): Housekeeping => {
-  const { clock, logger, settings, replicas, connections } = parts;
+export const housekeeping = (core: Parts): Housekeeping => {
+  const { clock, logger, settings, replicas, connections } = core;
   const repeat = (name: string, intervalMs: () => number, task: () => Promise<void>) =>
     periodically(name, intervalMs, clock, logger, task);
   const tasks = [
     repeat(
       'retention',
       () => settings.broker['log.retention.check.interval.ms'],
-      () => forEachLog(parts, 'retention', enforceRetention),
+      () => forEachLog(core, 'retention', enforceRetention),
     ),
     repeat(
       'compaction',
       () => settings.broker['log.cleaner.backoff.ms'],
-      () => compactDirtiest(parts),
+      () => compactDirtiest(core),
     ),
     repeat(
       'recovery points',
@@ -76,18 +76,18 @@ const idleCheckIntervalMs = (idleMs: number): number =>
   Math.min(IDLE_CHECK_MS_MAX, Math.max(IDLE_CHECK_MS_MIN, idleMs / 2));
 
 /** One round of compaction: cleans every log that needs it, the dirtiest first, as Kafka's LogCleanerManager does. */
-const compactDirtiest = async (parts: Parts): Promise<void> => {
-  const { settings } = parts;
+const compactDirtiest = async (core: Parts): Promise<void> => {
+  const { settings } = core;
   if (!settings.broker['log.cleaner.enable']) return;
   const ratios = new Map<PartitionLog, number>();
-  await forEachLog(parts, 'compaction', async (log) => {
+  await forEachLog(core, 'compaction', async (log) => {
     if (!log.config.cleanupPolicy.includes('compact')) return;
     const need = await log.compactionNeed();
     if (need.isNeeded) ratios.set(log, need.cleanableRatio);
   });
   const dirtiest = [...ratios].sort(([, a], [, b]) => b - a).map(([log]) => log);
   await forEachLog(
-    parts,
+    core,
     'compaction',
     (log, replica) => compact(log, replica, settings.broker['log.cleaner.dedupe.buffer.size']),
     dirtiest,

@@ -3,8 +3,6 @@ import type { PartitionLog } from '@odradek/log';
 import { ZERO_UUID, type NodeId, type Uuid } from '@odradek/protocol';
 import { QuorumMember } from '@odradek/quorum';
 import { BrokerFailure } from '../broker-options.ts';
-import { voterIds, type Cluster } from '../parts/cluster/cluster.ts';
-import { mayJoinByItself } from '../parts/cluster/voter-changes.ts';
 import type { Identity } from './identity-file.ts';
 import { METADATA_TOPIC } from '../metadata/image.ts';
 import {
@@ -13,8 +11,8 @@ import {
   replaceMetadataLog,
 } from '../metadata/metadata-replacement.ts';
 import type { BrokerState } from './broker-state.ts';
-import { configuredVoters } from '../parts/cluster/create-cluster.ts';
 import { openLog } from './open-log.ts';
+import { configuredVoters, type ClusterMember } from '../membership/cluster-member.ts';
 
 const CLUSTER_CHECK_INTERVAL_MS = 20;
 /** There is no warning before this time, because the other members may be starting, too. */
@@ -61,7 +59,8 @@ const startMember = async (broker: BrokerState, directoryId: Uuid): Promise<Star
   broker.metadataLog = log;
   const quorum = await QuorumMember.start({
     nodeId,
-    voters: cluster === undefined ? [nodeId] : voterIds(configuredVoters(settings)),
+    voters:
+      cluster === undefined ? [nodeId] : configuredVoters(settings).map(({ id }) => id as NodeId),
     ...(cluster === undefined
       ? {}
       : {
@@ -70,7 +69,7 @@ const startMember = async (broker: BrokerState, directoryId: Uuid): Promise<Star
           electionTimeoutMs: settings.broker['controller.quorum.election.timeout.ms'],
           fetchTimeoutMs: settings.broker['controller.quorum.fetch.timeout.ms'],
           mayJoin: (id: NodeId) =>
-            broker.quorum === undefined || mayJoinByItself(broker.quorum, id),
+            broker.quorum === undefined || cluster.mayJoin(broker.quorum, id),
         }),
     directoryId,
     volume,
@@ -91,7 +90,7 @@ const startMember = async (broker: BrokerState, directoryId: Uuid): Promise<Star
 export const untilClusterIsReady = async (
   { options, image, logger }: BrokerState,
   quorum: QuorumMember,
-  cluster: Cluster,
+  cluster: ClusterMember,
   isStopRequested: () => boolean,
 ): Promise<void> => {
   const { clock } = options;

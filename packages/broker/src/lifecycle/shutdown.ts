@@ -5,7 +5,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import { markCleanShutdown } from './clean-shutdown.ts';
-import type { BrokerParts, BrokerState } from './broker-state.ts';
+import type { BrokerState } from './broker-state.ts';
 
 /**
  * How long a stopping broker waits for the requests in progress. After this time it closes its coordinators, which
@@ -18,6 +18,7 @@ export const shutDown = async (broker: BrokerState): Promise<void> => {
   broker.closeEarlyConnections();
   broker.metadataLog?.stopRetrying();
   for (const plugin of broker.plugins.splice(0)) plugin.stop();
+  broker.parts.stop();
   // Without a controlled shutdown the others notice the end of this broker by its broken connections.
   if (cluster !== undefined && settings.broker['controlled.shutdown.enable']) await cluster.leave();
   await finishRequests(broker);
@@ -29,20 +30,12 @@ export const shutDown = async (broker: BrokerState): Promise<void> => {
  * Waits until the requests in progress are answered. Offset commits get time to finish. Then the coordinators are
  * closed, which answers the members that wait for a rebalance.
  */
-const finishRequests = async ({ options, parts }: BrokerState): Promise<void> => {
+const finishRequests = async ({ options, core, parts }: BrokerState): Promise<void> => {
   // No `await` may come earlier in this function, because the broker accepts new requests until this call.
-  const drained = parts?.connections.drain() ?? Promise.resolve();
+  const drained = core?.connections.drain() ?? Promise.resolve();
   await within(drained, GROUP_ANSWERS_GRACE_MS, options.clock);
-  closeCoordinators(parts);
+  parts.close();
   await drained;
-};
-
-const closeCoordinators = (parts: BrokerParts | undefined): void => {
-  parts?.groups.close();
-  parts?.transactions.close();
-  parts?.services.shares.partitions.closeAll();
-  parts?.services.sharePersister.close();
-  parts?.services.shareStates.close();
 };
 
 const closeLogs = async (broker: BrokerState): Promise<{ readonly isClean: boolean }> => {
@@ -50,7 +43,7 @@ const closeLogs = async (broker: BrokerState): Promise<{ readonly isClean: boole
   // A compaction ends when its log is closed. So the logs are closed before the wait for the periodic work.
   const isIdle = broker.housekeeping?.stop();
   if (cluster !== undefined) await cluster.stop();
-  const closed = (await broker.parts?.replicas.close({ clean: true })) ?? { isClean: false };
+  const closed = (await broker.core?.replicas.close({ clean: true })) ?? { isClean: false };
   await isIdle;
   await broker.quorum?.close();
   cluster?.close();
@@ -68,7 +61,7 @@ const cleanEpochOf = ({ image, nodeId, cluster, lastBrokerEpoch }: BrokerState):
 /** Closes all connections after a failure, so that the broker acknowledges nothing any more. */
 export const giveUp = (broker: BrokerState, reason: string): void => {
   broker.logger.error(`the broker gives up: ${reason}`);
-  broker.parts?.connections.cutAll('the broker has failed');
+  broker.core?.connections.cutAll('the broker has failed');
   broker.closeEarlyConnections();
 };
 
@@ -76,11 +69,12 @@ export const giveUp = (broker: BrokerState, reason: string): void => {
 export const abandon = async (broker: BrokerState): Promise<void> => {
   const { cluster, plugins, logger } = broker;
   const isIdle = broker.housekeeping?.stop();
-  closeCoordinators(broker.parts);
+  broker.parts.stop();
+  broker.parts.close();
   const steps = [
     () => plugins.splice(0).forEach((it) => it.stop()),
     () => cluster?.stop(),
-    () => broker.parts?.replicas.close({ clean: false }),
+    () => broker.core?.replicas.close({ clean: false }),
     () => isIdle,
     () => broker.quorum?.close(),
     () => cluster?.close(),

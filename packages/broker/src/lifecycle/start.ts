@@ -1,7 +1,7 @@
 /**
  * Contains the phases of a broker's start. The state machine in broker.machine.ts runs the phases in this order:
  *
- *   joinQuorum    reads the broker's identity, joins the metadata quorum, and creates the parts of the broker
+ *   joinQuorum    reads the broker's identity, joins the quorum, creates the core, and starts the wanted parts
  *   recoverLogs   registers the broker as fenced (only in a cluster), and then opens all replicas
  *   register      registers a standalone broker, or unfences a broker of a cluster
  *   serve         starts the periodic work
@@ -12,19 +12,21 @@ import { machineHasRestarted, rememberBoot } from './boot-file.ts';
 import { BrokerFailure } from '../broker-options.ts';
 import type { brokerMachine } from './broker.machine.ts';
 import { takeCleanShutdown } from './clean-shutdown.ts';
-import type { Cluster } from '../parts/cluster/cluster.ts';
 import { whyTooOld } from '../features/levels.ts';
 import { housekeeping } from './housekeeping.ts';
 import { adoptCluster, establishIdentity, newClusterId, type Identity } from './identity-file.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
-import { createParts } from './create-core.ts';
-import type { BrokerParts, BrokerState } from './broker-state.ts';
+import { createCore } from './create-core.ts';
+import type { BrokerCore, BrokerState } from './broker-state.ts';
 import { startQuorumMember, untilClusterIsReady } from './quorum-member.ts';
+import type { ClusterMember } from '../membership/cluster-member.ts';
 
 type BrokerActor = ActorRefFrom<typeof brokerMachine>;
 
 export const joinQuorum = async (broker: BrokerState, actor: BrokerActor): Promise<void> => {
-  const { options, cluster, nodeId } = broker;
+  const cluster = await broker.parts.prepare();
+  broker.cluster = cluster;
+  const { options, nodeId } = broker;
   const { volume, random } = options;
   const identity = await establishIdentity(volume, nodeId, random, cluster === undefined);
   broker.identity = identity;
@@ -37,7 +39,7 @@ export const joinQuorum = async (broker: BrokerState, actor: BrokerActor): Promi
     if (failure !== null && actor.getSnapshot().status === 'active')
       actor.send({ type: 'metadata.failed', reason: failure.message });
   });
-  const { controller } = addParts(broker, quorum, actor).services;
+  const { controller } = addCore(broker, quorum, actor).services;
   broker.changes.follow(quorum);
   if (cluster === undefined)
     await controller.formatCluster(identity.clusterId ?? newClusterId(random));
@@ -49,18 +51,19 @@ export const joinQuorum = async (broker: BrokerState, actor: BrokerActor): Promi
     });
   }
   await checkClusterId(broker, identity);
+  await broker.parts.startWanted();
   // The registration checks this too, but standalone brokers and controllers do not register with a controller.
   const tooOld = whyTooOld(nodeId, broker.features.software, broker.image);
   if (tooOld !== undefined) throw new BrokerFailure(tooOld);
 };
 
-const addParts = (broker: BrokerState, quorum: QuorumMember, actor: BrokerActor): BrokerParts => {
-  const parts = createParts(broker, quorum, {
+const addCore = (broker: BrokerState, quorum: QuorumMember, actor: BrokerActor): BrokerCore => {
+  const core = createCore(broker, quorum, {
     broker: () => [{ name: String(broker.nodeId), actor }],
-    clientConnection: () => broker.parts?.connections.actors() ?? [],
+    clientConnection: () => broker.core?.connections.actors() ?? [],
   });
-  broker.parts = parts;
-  return parts;
+  broker.core = core;
+  return core;
 };
 
 /**
@@ -68,10 +71,10 @@ const addParts = (broker: BrokerState, quorum: QuorumMember, actor: BrokerActor)
  * clients to outdated leaders. So other brokers take over its partitions, and its clients are sent to them, until there
  * is space again.
  */
-const stopServing = (broker: BrokerState, quorum: QuorumMember, cluster: Cluster): void => {
+const stopServing = (broker: BrokerState, quorum: QuorumMember, cluster: ClusterMember): void => {
   quorum.resign();
   cluster.fellBehind();
-  broker.parts?.connections.sendAway('there is no space for the metadata');
+  broker.core?.connections.sendAway('there is no space for the metadata');
 };
 
 /** Stores the cluster id of a new member, and refuses data of two different clusters. */
@@ -88,9 +91,9 @@ const checkClusterId = async (broker: BrokerState, identity: Identity): Promise<
   }
 };
 
-export const recoverLogs = async (broker: BrokerState, parts: BrokerParts): Promise<void> => {
+export const recoverLogs = async (broker: BrokerState, core: BrokerCore): Promise<void> => {
   const { options, cluster, lastBrokerEpoch } = broker;
-  const { replicas, groups, services } = parts;
+  const { replicas, services } = core;
   if (cluster !== undefined && broker.isBroker) {
     await cluster.register({
       listeners: options.isReachable === false ? [] : broker.listeners,
@@ -103,13 +106,16 @@ export const recoverLogs = async (broker: BrokerState, parts: BrokerParts): Prom
   broker.isBootIdWritten = rememberBoot(options.volume, options.bootId);
   // The registration waits for this write. Listeners are opened meanwhile.
   broker.isBootIdWritten.catch(() => {});
-  broker.changes.reach(replicas, groups);
+  broker.changes.passTo((delta) => {
+    replicas.apply(delta);
+    broker.parts.metadataChanged(delta);
+  });
   replicas.refresh();
 };
 
 export const register = async (
   broker: BrokerState,
-  { services }: BrokerParts,
+  { services }: BrokerCore,
   listeners: readonly ListenerAddress[],
 ): Promise<void> => {
   const { cluster, nodeId, settings } = broker;
@@ -127,7 +133,7 @@ export const register = async (
   await broker.isBootIdWritten;
 };
 
-export const serve = (broker: BrokerState, { replicas, connections }: BrokerParts): void => {
+export const serve = (broker: BrokerState, { replicas, connections }: BrokerCore): void => {
   broker.housekeeping = housekeeping({
     clock: broker.options.clock,
     logger: broker.logger,
@@ -135,4 +141,5 @@ export const serve = (broker: BrokerState, { replicas, connections }: BrokerPart
     replicas,
     connections,
   });
+  broker.parts.serve();
 };

@@ -1,14 +1,11 @@
 /**
  * Applies committed metadata changes to the metadata image, which is this broker's in-memory copy of the cluster's
- * metadata. Once the broker has recovered its logs, the changes are also passed to the replica manager and the group
- * coordinator.
+ * metadata. Once the broker has recovered its logs, the changes are also passed to the replica manager and the
+ * parts.
  */
-import type { GroupCoordinator } from '@odradek/coordinator';
 import type { BrokerObserver } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
 import type { QuorumMember, TreeChange } from '@odradek/quorum';
-import type { Cluster } from '../parts/cluster/cluster.ts';
-import type { ReplicaManager } from '../replicas/replica-manager.ts';
 import type { Settings } from '../config/settings.ts';
 import type { ImageDelta, MetadataImage, NodeChange } from './image.ts';
 
@@ -16,7 +13,7 @@ export interface MetadataChangesOptions {
   readonly nodeId: NodeId;
   readonly image: MetadataImage;
   readonly settings: Settings;
-  readonly cluster: Pick<Cluster, 'topicConfigsChanged'> | undefined;
+  readonly cluster: () => { topicConfigsChanged(topics: ReadonlySet<string>): void } | undefined;
   readonly observer: BrokerObserver | undefined;
 }
 
@@ -25,7 +22,7 @@ const APPLICATION_NODES = '/app/';
 
 export class MetadataChanges {
   readonly #options: MetadataChangesOptions;
-  #reached: { readonly replicas: ReplicaManager; readonly groups: GroupCoordinator } | undefined;
+  #onDelta: ((delta: ImageDelta) => void) | undefined;
 
   constructor(options: MetadataChangesOptions) {
     this.#options = options;
@@ -47,9 +44,9 @@ export class MetadataChanges {
     });
   }
 
-  /** From now on changes are passed to these parts, too. */
-  reach(replicas: ReplicaManager, groups: GroupCoordinator): void {
-    this.#reached = { replicas, groups };
+  /** From now on changes are passed on, too. */
+  passTo(onDelta: (delta: ImageDelta) => void): void {
+    this.#onDelta = onDelta;
   }
 
   #apply(changes: readonly TreeChange[]): void {
@@ -65,14 +62,8 @@ export class MetadataChanges {
     const delta = image.apply(nodes);
     this.#observe(delta);
     if (delta.brokerConfigs.size > 0) settings.refresh();
-    cluster?.topicConfigsChanged(delta.topicConfigs);
-    if (this.#reached === undefined) return;
-    const { replicas, groups } = this.#reached;
-    replicas.apply(delta);
-    if (delta.topics.size > 0) groups.onTopicsChanged(delta.topics);
-    if (delta.topicConfigs.size > 0) groups.onTopicConfigsChanged(delta.topicConfigs);
-    if (delta.deletedTopics.length > 0)
-      groups.onTopicsDeleted(delta.deletedTopics.map((it) => it.name));
+    cluster()?.topicConfigsChanged(delta.topicConfigs);
+    this.#onDelta?.(delta);
   }
 
   #observe({ topics, deletedTopics }: ImageDelta): void {

@@ -2,14 +2,11 @@
  * Collects metrics from the broker's components each time the metrics are requested. All metric names begin with
  * `kafka_`, but they differ from the names of Kafka's JMX metrics.
  */
-import type { ShareStateCoordinator } from '@odradek/coordinator';
 import type { QuorumMember } from '@odradek/quorum';
 import type { Connections } from '../connection/connections.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { MetadataImage } from '../metadata/image.ts';
-import type { ClientQuotas } from '../parts/quotas/client-quotas.ts';
 import type { ReplicaManager } from '../replicas/replica-manager.ts';
-import { queueFamilies } from '../parts/share-groups/queue-metrics.ts';
 import { LATENCY_BUCKETS_MS, type RequestMetrics } from './request-metrics.ts';
 import type { MetricFamily, ScalarSample } from './types.ts';
 
@@ -20,15 +17,12 @@ export interface MetricSources {
   readonly replicas: ReplicaManager | undefined;
   readonly quorum: QuorumMember | undefined;
   readonly fetchSessions: FetchSessions | undefined;
-  readonly quotas: ClientQuotas | undefined;
-  readonly shareStates: ShareStateCoordinator | undefined;
 }
 
 export const brokerMetrics = (sources: MetricSources): readonly MetricFamily[] => [
   ...networkFamilies(sources),
   ...requestFamilies(sources.requests),
   ...partitionFamilies(sources),
-  ...queueFamilies(sources.shareStates, sources.image, sources.replicas),
   gauge('kafka_controller_active', 'Whether this broker is the active controller', [
     one(sources.quorum?.snapshot.role === 'leader' ? 1 : 0),
   ]),
@@ -38,14 +32,6 @@ export const brokerMetrics = (sources: MetricSources): readonly MetricFamily[] =
   gauge('kafka_fetch_sessions', 'Open incremental fetch sessions', [
     one(sources.fetchSessions?.size ?? 0),
   ]),
-  counter(
-    'kafka_client_throttled_seconds_total',
-    'Time for which the broker did not read the requests of clients over their quota, by user and client id',
-    (sources.quotas?.throttledTime.clients ?? []).map(({ user, clientId, throttledMs }) => ({
-      labels: { user, client_id: clientId },
-      value: throttledMs / 1000,
-    })),
-  ),
 ];
 
 const gauge = (name: string, help: string, samples: readonly ScalarSample[]): MetricFamily => ({

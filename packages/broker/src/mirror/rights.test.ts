@@ -4,6 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { Operation, PatternType, Permission, ResourceType, type Acl } from '../security/acl.ts';
 import { api } from '../testing/api.ts';
 import { COMPACTED, MirrorWorld, servicesOf } from '../testing/mirror-world.ts';
+import { createAclsIn } from '../parts/security/change-acls.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -27,7 +28,7 @@ const addAcl = async (world: MirrorWorld, operation: Operation, over: Partial<Ac
     permission: Permission.ALLOW,
     ...over,
   };
-  await servicesOf(world.server).controller.createAcls([acl]);
+  await createAclsIn(servicesOf(world.server), [acl]);
 };
 
 const untilRefused = async (world: MirrorWorld): Promise<string | undefined> => {

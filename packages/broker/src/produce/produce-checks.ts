@@ -1,8 +1,7 @@
 /** Validates the batches of a produce request before they are appended to the log, as Kafka does. */
 import { ErrorCode } from '@odradek/protocol';
-import { producerErrorOf, type Refusals } from '../parts/transactions/transaction-gate.ts';
 import type { FoundPartition } from '../handlers/partitions.ts';
-import { isTransactional } from '../parts/transactions/transactional-produce.ts';
+import { producerErrorOf, isTransactional, type Refusals } from './transactional-producers.ts';
 
 type Found = Extract<FoundPartition, { readonly ok: true }>;
 

@@ -7,10 +7,14 @@ import { ErrorCode, type Input, type Uuid, type produceResponse } from '@odradek
 import type { RequiredAcks } from '@odradek/replication';
 import { PRODUCE_TIMEOUT_MS_MIN, REQUEST_TIMEOUT_MS_MAX } from '../limits.ts';
 import type { BrokerServices } from '../services.ts';
-import type { Refusals } from '../parts/transactions/transaction-gate.ts';
 import { currentLeader, isWrongBroker, leaderEndpoints } from '../handlers/current-leader.ts';
-import { CLOSE_CONNECTION, NO_RESPONSE, type Answer, type RequestContext } from '../handlers/handler.ts';
-import { TOPIC_ID_VERSION } from '../parts/transactions/transactional-produce.ts';
+import {
+  CLOSE_CONNECTION,
+  NO_RESPONSE,
+  type Answer,
+  type RequestContext,
+} from '../handlers/handler.ts';
+import { TOPIC_ID_VERSION, type Refusals } from './transactional-producers.ts';
 
 export type ProduceResponse = Input<typeof produceResponse>;
 type TopicResponse = ProduceResponse['responses'][number];

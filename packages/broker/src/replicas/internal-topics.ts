@@ -4,11 +4,11 @@
  */
 import type { Logger } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
-import type { ControllerApi } from '../parts/cluster/routed-controller.ts';
 import type { TopicRequest } from '../controller/create-topics.ts';
 import { INTERNAL_TOPICS, METADATA_TOPIC, type MetadataImage } from '../metadata/image.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 import type { Settings } from '../config/settings.ts';
+import type { ControllerApi } from '../controller/controller-api.ts';
 
 export const OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTIONS_TOPIC = '__transaction_state';

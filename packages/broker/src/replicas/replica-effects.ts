@@ -11,13 +11,13 @@ import {
   type ReplicaKey,
 } from '@odradek/replication';
 import { fromPromise } from 'xstate';
-import type { Replication } from '../parts/cluster/replication.ts';
 import type { HostedReplica } from './hosted-replica.ts';
 import type { HostedReplicas } from './hosted-replicas.ts';
 import { idOf, type ReplicaCheckpoints } from './replica-checkpoints.ts';
 import type { ReplicaFiles } from './replica-files.ts';
 import type { ReplicaRemovals } from './replica-removals.ts';
 import type { Shortages } from './shortages.ts';
+import type { Replication } from '../membership/replication.ts';
 
 /** Copies the records of source topics into mirror partitions. Both methods are called inside a state transition. */
 export interface MirrorFeed {

@@ -14,7 +14,6 @@ import {
   type Truncation,
 } from '@odradek/replication';
 import type { LiveActor } from '../actors/live-actor.ts';
-import type { Replication } from '../parts/cluster/replication.ts';
 import type { ImageDelta, MetadataImage, PendingDeletion, TopicImage } from '../metadata/image.ts';
 import { closeReplicas } from './close-replicas.ts';
 import type { HostedReplica } from './hosted-replica.ts';
@@ -30,6 +29,7 @@ import { settled, settledWithin } from './replica-waits.ts';
 import { Shortages } from './shortages.ts';
 import { startReplica, type ReplicaStartOptions } from './start-replica.ts';
 import type { Settings } from '../config/settings.ts';
+import type { Replication } from '../membership/replication.ts';
 
 export interface ReplicaManagerOptions {
   readonly nodeId: NodeId;

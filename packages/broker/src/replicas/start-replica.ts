@@ -11,12 +11,12 @@ import {
   type partitionReplicaMachine,
 } from '@odradek/replication';
 import { createActor } from 'xstate';
-import type { Replication } from '../parts/cluster/replication.ts';
 import type { TopicImage } from '../metadata/image.ts';
 import type { Settings } from '../config/settings.ts';
 import { HostedReplica } from './hosted-replica.ts';
 import type { HostedReplicas } from './hosted-replicas.ts';
 import type { ReplicaFiles } from './replica-files.ts';
+import type { Replication } from '../membership/replication.ts';
 
 export interface ReplicaStartOptions {
   readonly nodeId: NodeId;

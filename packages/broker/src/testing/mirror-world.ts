@@ -13,12 +13,12 @@ import { onTestFinished } from 'vitest';
 import { decided } from '../controller/outcome.ts';
 import { Mirror, type MirrorOptions } from '../mirror/mirror.ts';
 import type { MirrorSnapshot } from '../mirror/snapshot.ts';
-import type { BrokerServices } from '../services.ts';
 import { api } from './api.ts';
 import { connectionPair, type ConnectionPair } from './connection-pair.ts';
 import { SlowLink } from './slow-link.ts';
 import { createTopic } from './stories.ts';
 import { seededRandom, startTestBroker, type TestBroker } from './test-broker.ts';
+import type { AllServices } from '../parts/services.ts';
 
 type Config = Readonly<Record<string, string>>;
 /** A copy of the files of a stopped broker. */
@@ -265,5 +265,5 @@ export class MirrorWorld {
   }
 }
 
-export const servicesOf = ({ broker }: TestBroker): BrokerServices =>
+export const servicesOf = ({ broker }: TestBroker): AllServices =>
   broker.attach((services) => ({ services, stop() {} })).services;

@@ -18,6 +18,7 @@ import { crc32cJs } from '@odradek/protocol';
 import type { BrokerOptions } from '../broker-options.ts';
 import { Broker } from '../broker.ts';
 import { connectTo, type TestClient } from './loopback.ts';
+import { allParts } from '../parts/all.ts';
 
 export { join, type TestClient } from './loopback.ts';
 
@@ -74,6 +75,8 @@ const noCompression: Compression = {
 };
 
 export interface TestBrokerOptions {
+  /** By default all parts run from the start. */
+  readonly parts?: Pick<BrokerOptions, 'importedParts' | 'loadsPartsOnDemand'>;
   readonly config?: Readonly<Record<string, string>>;
   readonly disk?: MemoryDisk;
   readonly software?: BrokerOptions['software'];
@@ -110,6 +113,7 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
     logger: options.logger ?? silentLogger,
     crc32c: crc32cJs,
     compression: options.compression ?? noCompression,
+    ...(options.parts ?? { importedParts: allParts }),
     bootId: `boot ${options.boots ?? 0}`,
     ...(options.createTokenVerifier && { createTokenVerifier: options.createTokenVerifier }),
     ...(options.software && { software: options.software }),

@@ -3,11 +3,11 @@ import { silentLogger, type Clock, type CreateTokenVerifier } from '@odradek/por
 import { ErrorCode, utf8Encode } from '@odradek/protocol';
 import { Gateway } from '../gateway/gateway.ts';
 import { LoginRefusedError, type Upstream } from '../gateway/upstream.ts';
-import { PeerError } from '../parts/cluster/peers/peer-channel.ts';
 import { connectTo, type TestClient } from './loopback.ts';
 import { wire } from './security.ts';
 import { seededRandom, type TestBroker } from './test-broker.ts';
 import { settle } from './turns.ts';
+import { PeerError } from '../membership/peer-requests.ts';
 
 const LISTENER = 'SASL_PLAINTEXT';
 

@@ -20,6 +20,7 @@ import type { Process } from '../time/process.ts';
 import type { Scheduler } from '../time/scheduler.ts';
 import { VirtualClock, type MachineTime } from '../time/virtual-clock.ts';
 import type { Trace } from '../trace.ts';
+import { allParts } from '@odradek/broker/all-parts';
 
 export type NodeState = 'down' | 'starting' | 'running' | 'stopping';
 
@@ -110,6 +111,7 @@ export class BrokerNode {
       crc32c: crc32cJs,
       compression: noCompression,
       loadPatternEngine: async () => createPatternEngine(),
+      importedParts: allParts,
       bootId: `boot ${this.#boots}`,
       dialPeer: network.dialFrom(process),
       isReachable: this.#options.isTab !== true,

@@ -118,6 +118,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     cryptography: createWebCryptography(() => crypto.subtle),
     logger,
     crc32c: createBrowserCrc32c(),
+    loadsPartsOnDemand: true,
     compression: createLazyCompression(undefined),
   });
   const stop = async (): Promise<void> => {

@@ -193,6 +193,7 @@ export async function hostBroker(options: HostBrokerOptions): Promise<HostedBrok
       logger: options.logger ?? silentLogger,
       crc32c: createBrowserCrc32c(),
       compression: createLazyCompression(options.zstdWasm),
+      loadsPartsOnDemand: true,
       isMirrored: (topic) =>
         isWantedBy([options.mirror ?? [], options.wishes?.selections ?? []].flat(), topic),
       ...(servers

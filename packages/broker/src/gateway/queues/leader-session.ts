@@ -14,11 +14,10 @@ import {
   type ShareFetchResponse,
 } from '@odradek/protocol';
 import { epochAfter } from '../../fetch/fetch-session.ts';
-import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
-import { byTopicId } from '../../parts/share-groups/handlers/share-messages.ts';
-import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { WaitingConnections } from '../connection-names.ts';
 import type { Upstream } from '../upstream.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
+import { byTopicId, partitionKey, type PartitionId } from '../../parts/share-groups/index.ts';
 
 export type Topics = ShareFetchRequest['topics'];
 export type FetchPlan = Pick<

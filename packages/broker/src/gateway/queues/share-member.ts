@@ -11,8 +11,6 @@ import {
   type ShareFetchResponse,
   type shareFetchResponse,
 } from '@odradek/protocol';
-import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
-import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { KnownCluster } from '../known-cluster.ts';
 import {
   LeaderSession,
@@ -22,6 +20,8 @@ import {
   type ShareMemberId,
   type Topics,
 } from './leader-session.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
+import { partitionKey, type PartitionId } from '../../parts/share-groups/index.ts';
 
 export interface ShareMemberParts extends SessionParts {
   readonly cluster: KnownCluster;

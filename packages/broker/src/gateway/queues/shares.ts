@@ -14,11 +14,15 @@ import {
 } from '@odradek/protocol';
 import { EPOCH_FINAL, EPOCH_INITIAL, epochAfter } from '../../fetch/fetch-session.ts';
 import type { RequestContext } from '../../handlers/handler.ts';
-import { byTopicId, senderProblem } from '../../parts/share-groups/handlers/share-messages.ts';
 import type { AccessService } from '../../service-interfaces.ts';
-import { partitionKey, type PartitionId } from '../../parts/share-groups/delivery/share-partitions.ts';
 import type { FetchPlan, Topics } from './leader-session.ts';
 import { NO_LEADER, ShareMember, type Outcome, type ShareMemberParts } from './share-member.ts';
+import {
+  byTopicId,
+  senderProblem,
+  partitionKey,
+  type PartitionId,
+} from '../../parts/share-groups/index.ts';
 
 type FetchResponse = Input<typeof shareFetchResponse>;
 type AcknowledgeResponse = Input<typeof shareAcknowledgeResponse>;

@@ -7,7 +7,6 @@ import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { unavailableRead, type PartitionRead, type ReadWatcher } from '@odradek/replication';
 import type { ReadablePartition } from '../../fetch/gather.ts';
-import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
 import type { WaitingConnections } from '../connection-names.ts';
 import { chunkOf, epochBefore, partOf, type Chunk } from './chunk.ts';
 import type {
@@ -18,6 +17,7 @@ import type {
 } from './cluster-reader.ts';
 import type { RecordCache } from './record-cache.ts';
 import type { Tails } from './tail.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 type ReadRequest = Parameters<ReadablePartition['read']>[0];
 

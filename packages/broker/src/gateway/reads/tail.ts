@@ -5,13 +5,13 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { NodeId, Uuid } from '@odradek/protocol';
-import { PeerError } from '../../parts/cluster/peers/peer-channel.ts';
 import type {
   ClusterReader,
   FetchedPartition,
   Isolation,
   WantedRecords,
 } from './cluster-reader.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 /** How long the leader may wait for new records. */
 const MAX_WAIT_MS = 500;

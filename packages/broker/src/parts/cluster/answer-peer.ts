@@ -17,7 +17,7 @@ import { METADATA_TOPIC_ID, type QuorumMember } from '@odradek/quorum';
 import { LEADER_KEYS } from '../tree/coordination.ts';
 import type { Handler, RequestContext } from '../../handlers/handler.ts';
 import type { Hello } from './peers/hello.ts';
-import { PeerError, type AnswerPeer, type PeerRequest } from './peers/peer-channel.ts';
+import type { AnswerPeer, PeerRequest } from './peers/peer-channel.ts';
 import { QUORUM_FETCH } from './peers/quorum-peers.ts';
 import type { BrokerServices } from '../../services.ts';
 import { SHARE_STATE_KEYS } from '../share-groups/state/peer-apis.ts';
@@ -27,13 +27,14 @@ import { FORWARDED_KEYS } from '../../controller/forwarded-keys.ts';
 import { memberApis, type MemberApisOptions } from './member-apis.ts';
 import { RELAYED_KEYS } from './relay.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
+import type { TreeServices } from '../tree/services.ts';
 
 export interface AnsweringOptions extends Pick<MemberApisOptions, 'softwareOf' | 'whyTooOld'> {
   readonly quorum: () => QuorumMember | undefined;
   readonly controllerRequests: () => ControllerRequestHandler | undefined;
   /** Undefined until the parts of the broker exist. */
   readonly services: () => BrokerServices | undefined;
-  readonly handlers: ReadonlyMap<number, Handler>;
   readonly listenerName: string;
   /** -1 before this broker is registered. */
   readonly brokerEpoch: () => number;
@@ -48,7 +49,7 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
     quorum: member,
     controllerRequests,
     replicas: () => services().replicas,
-    zookeeper: () => services().zookeeper,
+    zookeeper: () => (services() as BrokerServices & TreeServices).zookeeper,
     brokerEpoch: options.brokerEpoch,
     softwareOf: options.softwareOf,
     whyTooOld: options.whyTooOld,
@@ -60,7 +61,7 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
     request: PeerRequest,
     read?: unknown,
   ): Promise<readonly Uint8Array[]> => {
-    const handler = options.handlers.get(request.apiKey);
+    const handler = services().apis.handlerOf(request.apiKey);
     const { apiVersion } = request;
     if (
       handler === undefined ||
@@ -80,7 +81,7 @@ export const answerPeers = (options: AnsweringOptions): AnswerPeer => {
     const body = read ?? decode(handler.request, apiVersion, request.body);
     const broker = services();
     const answer = await broker.features.guard(handler, body, (it) =>
-      handler.handle(broker, it as never, context),
+      (handler as Handler).handle(broker, it as never, context),
     );
     if (typeof answer === 'symbol') throw new PeerError('the request has no response');
     return encode(handler.response as Message, apiVersion, answer as never);

@@ -4,30 +4,19 @@
  * standalone broker has no `Cluster`.
  */
 import type { Clock, Connection, Dial, Endpoint, Logger, Probe, Random } from '@odradek/ports';
-import {
-  nodeId,
-  type Body,
-  type Input,
-  type Message,
-  type NodeId,
-  type Uuid,
-} from '@odradek/protocol';
+import type { Body, Input, Message, NodeId, Uuid } from '@odradek/protocol';
 import type { QuorumMember, QuorumPeers } from '@odradek/quorum';
 import type { LiveActor } from '../../actors/live-actor.ts';
 import type { Voter } from '../../config/voters.ts';
 import type { ClusterController } from './controller/cluster-controller.ts';
 import type { Controller } from '../../controller/controller.ts';
-import type { LeaderProxy } from '../tree/leader-proxy.ts';
 import type { Features } from '../../features/features.ts';
 import { whyTooOld } from '../../features/levels.ts';
 import { MetMembers } from './met-members.ts';
-import type { Handler } from '../../handlers/handler.ts';
 import type { Identity } from '../../lifecycle/identity-file.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { Software } from '../../metadata/nodes.ts';
 import type { Hello } from './peers/hello.ts';
-import type { PeerApi } from './peers/peer-channel.ts';
-import type { AdmitPeer } from './peers/peer-channel.ts';
 import type { PeerToken } from './peers/peer-link.ts';
 import { Peers } from './peers/peers.ts';
 import { quorumPeers } from './peers/quorum-peers.ts';
@@ -47,6 +36,10 @@ import { Relay } from './relay.ts';
 import { Replication } from './replication.ts';
 import { RoutedController } from './routed-controller.ts';
 import { describeMissingVoters, isWithoutMajority, refusalByVoters } from './voter-connections.ts';
+import type { LeaderProxy, PeerApi, AdmitPeer } from '../../membership/peer-requests.ts';
+import type { ClusterMember } from '../../membership/cluster-member.ts';
+import { CONTROLLER_KEYS } from './controller-role.ts';
+import { mayJoinByItself } from './voter-changes.ts';
 
 /** How often the image is checked for this broker's own registration. */
 const REGISTRATION_CHECK_MS = 5;
@@ -68,7 +61,6 @@ export interface ClusterOptions {
   readonly image: MetadataImage;
   readonly settings: Settings;
   readonly features: Features;
-  readonly handlers: readonly Handler[];
   readonly identity: () => Identity;
   /** Identifies this process. */
   readonly processId: Uuid;
@@ -80,7 +72,7 @@ export interface ClusterOptions {
   readonly probe?: Probe | undefined;
 }
 
-export class Cluster {
+export class Cluster implements ClusterMember {
   readonly quorumPeers: QuorumPeers;
   readonly routedController: RoutedController;
   readonly forwarding: Forwarding;
@@ -105,7 +97,6 @@ export class Cluster {
       quorum: () => this.#quorum,
       controllerRequests: () => this.#localController?.requests,
       services: options.services,
-      handlers: new Map(options.handlers.map((it) => [it.key, it])),
       listenerName: PEER_LISTENER,
       brokerEpoch,
       softwareOf: (member) => this.#met.identify(member),
@@ -162,6 +153,17 @@ export class Cluster {
       replicas: () => options.replicas()?.all() ?? [],
       probe: options.probe,
     });
+  }
+
+  /** Whether clients may use the API on this node. */
+  serves(apiKey: number): boolean {
+    const isBroker = this.#options.settings.broker['process.roles'].includes('broker');
+    return isBroker || CONTROLLER_KEYS.has(apiKey);
+  }
+
+  /** Whether a node may become a voter without being added. */
+  mayJoin(quorum: QuorumMember, id: NodeId): boolean {
+    return mayJoinByItself(quorum, id);
   }
 
   linkActors(): Iterable<LiveActor> {
@@ -359,6 +361,3 @@ export class Cluster {
     return found && { host: found.host, port: found.port };
   }
 }
-
-export const voterIds = (voters: readonly Voter[]): readonly NodeId[] =>
-  voters.map(({ id }) => nodeId(id));

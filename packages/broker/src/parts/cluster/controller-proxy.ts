@@ -5,8 +5,8 @@
  */
 import type { Clock } from '@odradek/ports';
 import { ErrorCode, type Body, type Input, type Message, type NodeId } from '@odradek/protocol';
-import { RequestNotSentError, PeerError, type PeerApi } from './peers/peer-channel.ts';
 import type { Peers } from './peers/peers.ts';
+import { RequestNotSentError, PeerError, type PeerApi } from '../../membership/peer-requests.ts';
 
 /** The default timeout of one attempt. */
 const ATTEMPT_TIMEOUT_MS = 5_000;

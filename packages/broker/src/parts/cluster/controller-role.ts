@@ -4,10 +4,9 @@
  * partitions, and is not in the clients' metadata.
  */
 import { ApiKey } from '@odradek/protocol';
-import type { Handler } from '../../handlers/handler.ts';
 
 /** The APIs that Kafka offers on a controller's listener. Clients use them to administer the cluster. */
-const CONTROLLER_KEYS: ReadonlySet<number> = new Set([
+export const CONTROLLER_KEYS: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,
   ApiKey.SaslHandshake,
   ApiKey.SaslAuthenticate,
@@ -34,6 +33,3 @@ const CONTROLLER_KEYS: ReadonlySet<number> = new Set([
   ApiKey.AddRaftVoter,
   ApiKey.RemoveRaftVoter,
 ]);
-
-export const controllerHandlers = (handlers: readonly Handler[]): readonly Handler[] =>
-  handlers.filter(({ key }) => CONTROLLER_KEYS.has(key));

@@ -9,10 +9,10 @@ import { createTopics } from '../../handlers/19-create-topics.ts';
 import { deleteTopics } from '../administration/handlers/20-delete-topics.ts';
 import { describeQuorum } from './handlers/55-describe-quorum.ts';
 import type { Handler } from '../../handlers/handler.ts';
-import { PeerError } from './peers/peer-channel.ts';
 import { settle } from '../../testing/turns.ts';
 import { ControllerProxy } from './controller-proxy.ts';
 import { forwarding } from './forwarding.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 const created = (errorCode: ErrorCode) => ({ topics: [{ name: 'words', errorCode }] });
 

@@ -7,10 +7,10 @@
 import { ApiKey, ErrorCode } from '@odradek/protocol';
 import type { Body, Input, Message } from '@odradek/protocol';
 import { refusalOf } from '../../handlers/refusals.ts';
-import { PeerError } from './peers/peer-channel.ts';
 import type { ApiSchemas, Forwarding } from '../../service-interfaces.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
 import { FORWARDED_KEYS } from '../../controller/forwarded-keys.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 /** The timeout of requests that do not contain one. A longer timeout in a request is reduced to this value. */
 const TIMEOUT_MS = 30_000;

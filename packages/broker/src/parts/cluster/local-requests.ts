@@ -4,7 +4,8 @@
  */
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { Hello } from './peers/hello.ts';
-import type { AnswerPeer, PeerApi } from './peers/peer-channel.ts';
+import type { AnswerPeer } from './peers/peer-channel.ts';
+import type { PeerApi } from '../../membership/peer-requests.ts';
 
 export type AskHere = <Request extends Message, Response extends Message>(
   api: PeerApi<Request, Response>,

@@ -20,7 +20,7 @@ import type { QuorumMember } from '@odradek/quorum';
 import { CALL_ZOOKEEPER_LEADER, type ZooKeeperLink } from '../tree/zookeeper-link.ts';
 import type { Software } from '../../metadata/nodes.ts';
 import type { Hello } from './peers/hello.ts';
-import { PeerError, type PeerApi, type PeerRequest } from './peers/peer-channel.ts';
+import type { PeerRequest } from './peers/peer-channel.ts';
 import {
   BEGIN_QUORUM_EPOCH,
   END_QUORUM_EPOCH,
@@ -39,6 +39,7 @@ import {
 } from './controller-apis.ts';
 import type { ControllerRequestHandler } from './controller-request-handler.ts';
 import { answerLogInfo } from './replica-log-info.ts';
+import { PeerError, type PeerApi } from '../../membership/peer-requests.ts';
 
 export interface MemberApisOptions {
   readonly quorum: () => QuorumMember;

@@ -6,9 +6,9 @@
 import type { Clock, Logger, TimerHandle } from '@odradek/ports';
 import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import type { ListenerAddress, Software } from '../../metadata/nodes.ts';
-import { PeerError } from './peers/peer-channel.ts';
 import { BROKER_HEARTBEAT, BROKER_REGISTRATION } from './controller-apis.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 /** How long a start waits for the registration. After that an operator has to start the broker again. */
 const REGISTRATION_TIMEOUT_MS = 60_000;

@@ -5,8 +5,9 @@
 import { message, type NodeId } from '@odradek/protocol';
 import type { Software } from '../../metadata/nodes.ts';
 import type { Hello } from './peers/hello.ts';
-import { PeerError, RequestRefusedError, type PeerChannel } from './peers/peer-channel.ts';
+import type { PeerChannel } from './peers/peer-channel.ts';
 import { EARLY_0_1_0, RELEASE_0_1_0 } from '../../features/software.ts';
+import { PeerError, RequestRefusedError } from '../../membership/peer-requests.ts';
 
 type Channel = Pick<PeerChannel, 'ask'>;
 

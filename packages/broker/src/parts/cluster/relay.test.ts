@@ -7,11 +7,11 @@ import { describe, expect, it } from 'vitest';
 import { produce } from '../../handlers/00-produce.ts';
 import { listOffsets } from '../../handlers/02-list-offsets.ts';
 import { NO_RESPONSE } from '../../handlers/handler.ts';
-import { RequestNotSentError, PeerError } from './peers/peer-channel.ts';
 import type { Peers } from './peers/peers.ts';
 import { WORDS, WORDS_ID, imageOf } from '../../testing/image-of.ts';
 import { batchOf, valuesIn } from '../../testing/records.ts';
 import { Relay } from './relay.ts';
+import { RequestNotSentError, PeerError } from '../../membership/peer-requests.ts';
 
 const TAB = nodeId(4);
 

@@ -15,10 +15,10 @@ import {
 import type { FetchTarget } from '../../fetch/fetch-session.ts';
 import { NO_RESPONSE } from '../../handlers/handler.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts';
-import { RequestNotSentError, PeerError } from './peers/peer-channel.ts';
 import type { Peers } from './peers/peers.ts';
 import type { ApiSchemas, RequestRelay } from '../../service-interfaces.ts';
 import { RelayedPartition } from './relayed-partition.ts';
+import { RequestNotSentError, PeerError } from '../../membership/peer-requests.ts';
 
 /** Added to the timeout that the client allows for the work itself. */
 const ANSWER_GRACE_MS = 10_000;

@@ -12,9 +12,9 @@ import {
 } from '@odradek/replication';
 import type { FetchTarget } from '../../fetch/fetch-session.ts';
 import type { ReadablePartition } from '../../fetch/gather.ts';
-import { PeerError } from './peers/peer-channel.ts';
 import type { Peers } from './peers/peers.ts';
 import { REPLICA_FETCH } from './replication.ts';
+import { PeerError } from '../../membership/peer-requests.ts';
 
 const ANSWER_GRACE_MS = 5_000;
 /**

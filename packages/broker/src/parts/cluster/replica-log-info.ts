@@ -16,9 +16,9 @@ import {
   type LeaderlessPartition,
   type ReplicaLogInfo,
 } from './controller/unclean-recovery.ts';
-import type { PeerApi } from './peers/peer-channel.ts';
 import type { ReplicaManager } from '../../replicas/replica-manager.ts';
 import { GET_REPLICA_LOG_INFO } from './controller-apis.ts';
+import type { PeerApi } from '../../membership/peer-requests.ts';
 
 type Request = Body<typeof GET_REPLICA_LOG_INFO.request>;
 type Response = Input<typeof GET_REPLICA_LOG_INFO.response>;

@@ -11,17 +11,10 @@ import {
 } from '@odradek/protocol';
 import type { TopicRequest } from '../../controller/create-topics.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
-import { PeerError } from './peers/peer-channel.ts';
 import { ALLOCATE_PRODUCER_IDS, COMPLETE_DELETION } from './controller-apis.ts';
 import type { ControllerProxy } from './controller-proxy.ts';
-
-/** The part of `Controller` that also works when the controller is another broker. */
-export interface ControllerApi {
-  createTopic(request: TopicRequest, validateOnly: boolean): Promise<Decision<unknown>>;
-  /** Returns the first id of the block. */
-  allocateProducerIds(blockSize: number): Promise<Decision<number>>;
-  completeDeletion(node: NodeId, topicId: Uuid): Promise<Decision<null>>;
-}
+import { PeerError } from '../../membership/peer-requests.ts';
+import type { ControllerApi } from '../../controller/controller-api.ts';
 
 const CREATE_TOPICS = { request: createTopicsRequest, response: createTopicsResponse, version: 7 };
 const TIMEOUT_MS = 10_000;

@@ -7,7 +7,12 @@ import { ErrorCode, leaderEpoch } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';
 import { overlap, topicSelector } from '../../metadata/topic-patterns.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts';
-import { encodeNode, type FinishedLink, type LinkNode, type TopicNode } from '../../metadata/nodes.ts';
+import {
+  encodeNode,
+  type FinishedLink,
+  type LinkNode,
+  type TopicNode,
+} from '../../metadata/nodes.ts';
 import { LINKS_PATH, linkPath, topicPath } from '../../metadata/paths.ts';
 import { OPS_PER_PROPOSAL_MAX, partitionOp } from '../../controller/broker-changes.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';

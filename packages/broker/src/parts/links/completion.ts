@@ -3,11 +3,11 @@
  * leaving records behind: the copies must have caught up, and producers must have stopped writing to the source.
  */
 import type { Clock } from '@odradek/ports';
-import type { BrokerServices } from '../../services.ts';
 import type { LinkSource } from './link-source.ts';
+import type { LinkServices } from './services.ts';
 
 export interface CompletionOptions {
-  readonly services: Pick<BrokerServices, 'clock' | 'image' | 'replicas'>;
+  readonly services: Pick<LinkServices, 'clock' | 'image' | 'replicas'>;
   readonly source: LinkSource;
   /** As in the mirror: null for all topics of the source. */
   readonly topics: readonly string[] | null;

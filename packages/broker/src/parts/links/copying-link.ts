@@ -8,12 +8,12 @@ import { Mirror } from '../../mirror/mirror.ts';
 import type { MirrorSnapshot } from '../../mirror/snapshot.ts';
 import type { LinkNode } from '../../metadata/nodes.ts';
 import { periodically, type PeriodicTask } from '../../scheduling/periodically.ts';
-import type { BrokerServices } from '../../services.ts';
 import { untilComplete } from './completion.ts';
 import { GroupOffsets } from './group-offsets.ts';
 import type { LinkRunner } from './link-runner.ts';
 import type { LinkSource, OpenLinkSource } from './link-source.ts';
 import type { LinkSnapshot, RunningLink } from './running-link.ts';
+import type { LinkServices } from './services.ts';
 
 /** Interval between copies of the groups' offsets. */
 const GROUPS_MS = 3_000;
@@ -42,7 +42,7 @@ interface Parts {
 }
 
 class CopyingLink implements RunningLink {
-  readonly #services: BrokerServices;
+  readonly #services: LinkServices;
   readonly #link: LinkNode;
   readonly #isWanted: (topic: string) => boolean;
   readonly #started: Promise<void>;
@@ -54,7 +54,7 @@ class CopyingLink implements RunningLink {
   #waitingFor: string | undefined;
   #isStopped = false;
 
-  constructor(services: BrokerServices, link: LinkNode, open: OpenLinkSource) {
+  constructor(services: LinkServices, link: LinkNode, open: OpenLinkSource) {
     this.#services = services;
     this.#link = link;
     this.#isWanted = topicSelector(link.topics);

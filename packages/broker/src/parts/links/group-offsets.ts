@@ -5,11 +5,11 @@
  */
 import { ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import { byTopic } from '../../handlers/by-topic.ts';
-import type { BrokerServices } from '../../services.ts';
 import type { LinkSource, SourceOffset } from './link-source.ts';
+import type { LinkServices } from './services.ts';
 
 export interface GroupOffsetsOptions {
-  readonly services: Pick<BrokerServices, 'groups' | 'internalTopics' | 'replicas'>;
+  readonly services: Pick<LinkServices, 'groups' | 'internalTopics' | 'replicas'>;
   readonly source: LinkSource;
   readonly isWanted: (groupId: string) => boolean;
   /** Whether the link copies the topic. */

@@ -1,10 +1,19 @@
-/**
- * Exports what a broker needs to manage cluster links, which copy topics between clusters. The code that does the
- * copying is in a separate module, `@odradek/broker/copying-links`, which is loaded on demand. A broker without links
- * never loads it.
- */
-export { LinkManager, type LinkManagerOptions } from './link-manager.ts';
-export type { LinkRunner } from './link-runner.ts';
-export type { LinkSource, OpenLinkSource, SourceOffset } from './link-source.ts';
-export type * from './running-link.ts';
-export type { LinkDirection, LinkNode } from '../../metadata/nodes.ts';
+import type { Part } from '../../lifecycle/part.ts';
+import { linksHandlers } from './handlers/index.ts';
+import { LinkManager } from './link-manager.ts';
+import type { LinkServices, Links } from './services.ts';
+
+export const linksPart: Part<LinkServices, Links> = {
+  handlers: linksHandlers,
+  start(services, { linkRunners: runners }) {
+    let manager: LinkManager | undefined;
+    return {
+      services: { links: { manager: undefined } },
+      serve() {
+        if (runners !== undefined && services.cluster === undefined)
+          manager = new LinkManager({ services, runners });
+      },
+      stop: () => manager?.stop(),
+    };
+  },
+};

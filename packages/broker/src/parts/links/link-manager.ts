@@ -8,14 +8,14 @@ import type { BrokerPlugin } from '../../broker.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
 import type { LinkDirection, LinkNode } from '../../metadata/nodes.ts';
 import { LINKS_PATH } from '../../metadata/paths.ts';
-import type { LinkService } from '../../service-interfaces.ts';
-import type { BrokerServices } from '../../services.ts';
 import type { LinkRunner } from './link-runner.ts';
 import { abortOpenTransactions } from './open-transactions.ts';
 import type { LinkSnapshot, RunningLink } from './running-link.ts';
+import type { LinkService, LinkServices } from './services.ts';
+import { decideCreateLink, decideDeleteLink, decidePromoteLink } from './change-links.ts';
 
 export interface LinkManagerOptions {
-  readonly services: BrokerServices;
+  readonly services: LinkServices;
   readonly runners: Readonly<Partial<Record<LinkDirection, LinkRunner>>>;
 }
 
@@ -60,13 +60,16 @@ export class LinkManager implements BrokerPlugin, LinkService {
     } catch (error) {
       return refuse(ErrorCode.INVALID_CONFIG, reasonOf(error));
     }
-    const created = await services.controller.createLink(name, link);
+    const created = await services.controller.changeLinks(() =>
+      decideCreateLink(name, link, services.image, services.quorum.tree),
+    );
     await this.#aligning;
     return created;
   }
 
   async delete(name: string): Promise<Decision<null>> {
-    const deleted = await this.#options.services.controller.deleteLink(name);
+    const { controller, image } = this.#options.services;
+    const deleted = await controller.changeLinks(() => decideDeleteLink(name, image));
     await this.#aligning;
     return deleted;
   }
@@ -132,7 +135,9 @@ export class LinkManager implements BrokerPlugin, LinkService {
         if (!isForced || this.#isStopped) throw error;
         incomplete = `${missingIn(link)} (${reasonOf(error)})`;
       });
-    const promoted = await services.controller.promoteLink(name, incomplete);
+    const promoted = await services.controller.changeLinks(() =>
+      decidePromoteLink(name, incomplete, services.image),
+    );
     if (!promoted.ok) throw new Error(promoted.message ?? `error code ${promoted.errorCode}`);
     this.#loggerOf(name).info('the link is promoted: clients may write to its topics', {
       ...(incomplete !== undefined && { incomplete }),
@@ -171,7 +176,7 @@ export class LinkManager implements BrokerPlugin, LinkService {
     }
   }
 
-  #loggerOf(name: string): BrokerServices['logger'] {
+  #loggerOf(name: string): LinkServices['logger'] {
     return this.#options.services.logger.child({ link: name });
   }
 }

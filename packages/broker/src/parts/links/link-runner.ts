@@ -4,11 +4,11 @@
  * implemented (copying-link.ts).
  */
 import type { LinkNode } from '../../metadata/nodes.ts';
-import type { BrokerServices } from '../../services.ts';
 import type { RunningLink } from './running-link.ts';
+import type { LinkServices } from './services.ts';
 
 export interface LinkRunner {
   /** Rejects with the reason if the link cannot run with its configuration. Does not wait for the other cluster. */
   check(link: LinkNode): Promise<void>;
-  run(services: BrokerServices, link: LinkNode): Promise<RunningLink>;
+  run(services: LinkServices, link: LinkNode): Promise<RunningLink>;
 }

@@ -1,9 +1,9 @@
+import type { LinkServices } from './services.ts';
 /**
  * A link copies topics from another cluster, the source. Promoting the link ends the copying and lets clients write to
  * the copies. This module performs one step of the promotion: it aborts the transactions that are still open in the
  * copies.
  */
-import type { BrokerServices } from '../../services.ts';
 
 /**
  * A transaction can still be open if the source was unreachable during the promotion. Its coordinator is in the source
@@ -11,7 +11,7 @@ import type { BrokerServices } from '../../services.ts';
  * would wait forever.
  */
 export const abortOpenTransactions = async (
-  { replicas, image, markers, logger }: BrokerServices,
+  { replicas, image, markers, logger }: LinkServices,
   topics: readonly string[],
 ): Promise<void> => {
   for (const topic of topics) {

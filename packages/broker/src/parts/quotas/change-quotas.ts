@@ -6,6 +6,7 @@ import { encodeNode } from '../../metadata/nodes.ts';
 import { QUOTAS_PATH, SECURITY_PATH, quotaPath } from '../../metadata/paths.ts';
 import { entityName, type QuotaEntity } from '../../quotas/entity.ts';
 import { quotaProblem } from '../../quotas/quota-keys.ts';
+import type { BrokerServices } from '../../services.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
 
 export interface QuotaChange {
@@ -80,3 +81,14 @@ const problemOf = ({ entity, values }: QuotaChange, name: string): string | unde
   }
   return undefined;
 };
+
+/** The result has a decision for each change. */
+export const alterQuotas = (
+  { controller, image, quorum }: Pick<BrokerServices, 'controller' | 'image' | 'quorum'>,
+  changes: readonly QuotaChange[],
+  validateOnly: boolean,
+): Promise<Decision<readonly Decision<null>[]>> =>
+  controller.change('quotas', () => {
+    const { ops, results } = decideQuotaChanges(changes, image, quorum.tree);
+    return decided({ ops: validateOnly ? [] : ops, value: results });
+  });

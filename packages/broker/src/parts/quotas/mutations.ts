@@ -9,7 +9,7 @@ import type { Handler } from '../../handlers/handler.ts';
 import { emptyAnswer, refusedPart } from '../security/access/answers.ts';
 import { afterwards, type Fields, type List } from '../security/access/rule.ts';
 import type { BrokerServices } from '../../services.ts';
-import type { ClientQuota } from './client-quotas.ts';
+import type { ClientQuota } from '../../quotas/client-quota.ts';
 
 type Broker = Pick<BrokerServices, 'image' | 'settings'>;
 

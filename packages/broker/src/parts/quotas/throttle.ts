@@ -1,15 +1,7 @@
 /** Decides how long a client has to wait after a request, if the client is over its quota. */
 import { ApiKey } from '@odradek/protocol';
 import { NO_RESPONSE } from '../../handlers/handler.ts';
-import type { ClientQuota } from './client-quotas.ts';
-
-export interface FinishedRequest {
-  readonly apiKey: number;
-  readonly requestBytes: number;
-  readonly workMs: number;
-  /** What the handler has returned. It may contain a throttle time already. */
-  readonly answer: unknown;
-}
+import type { ClientQuota, FinishedRequest } from '../../quotas/client-quota.ts';
 
 export const throttleTimeOf = (
   quota: ClientQuota,

@@ -9,6 +9,8 @@ import { encodeNode } from '../../metadata/nodes.ts';
 import { ACLS_PATH, SECURITY_PATH, aclPath } from '../../metadata/paths.ts';
 import { isSameAcl, isSelected, type Acl, type AclFilter } from '../../security/acl.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
+import type { BrokerServices } from '../../services.ts';
+import { randomUuid } from '../../lifecycle/identity-file.ts';
 
 /** The tree accepts 10,000 operations in one change. Two of them may be needed for the parent nodes. */
 export const ACLS_PER_CHANGE_MAX = 9_998;
@@ -86,3 +88,25 @@ const tooMany = refuse(
   ErrorCode.POLICY_VIOLATION,
   `one request cannot change more than ${ACLS_PER_CHANGE_MAX} ACLs`,
 );
+
+type Broker = Pick<BrokerServices, 'controller' | 'image' | 'quorum' | 'random'>;
+
+export const createAclsIn = (
+  { controller, image, quorum, random }: Broker,
+  acls: readonly Acl[],
+): Promise<Decision<null>> =>
+  controller.change('ACLs', () => {
+    const decision = decideCreateAcls(acls, image, quorum.tree, () => randomUuid(random));
+    return decision.ok ? decided({ ops: decision.value, value: null }) : decision;
+  });
+
+/** Returns the deleted ACLs for each filter. */
+export const deleteAclsIn = (
+  { controller, image }: Broker,
+  filters: readonly AclFilter[],
+): Promise<Decision<AclDeletion['selected']>> =>
+  controller.change('ACLs', () => {
+    const decision = decideDeleteAcls(filters, image);
+    if (!decision.ok) return decision;
+    return decided({ ops: decision.value.ops, value: decision.value.selected });
+  });

@@ -21,6 +21,7 @@ import {
   toNode,
   type ScramCredential,
 } from '../../security/scram-credential.ts';
+import type { BrokerServices } from '../../services.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
 
 export interface ScramChange {
@@ -108,3 +109,21 @@ const problemOf = (
     ? refuse(ErrorCode.POLICY_VIOLATION, `the cluster cannot have more than ${USERS_MAX} users`)
     : undefined;
 };
+
+const DECOY_KEY_BYTES = 32;
+
+/** The result has an entry for each user. */
+export const alterScramUsers = (
+  {
+    controller,
+    image,
+    quorum,
+    random,
+  }: Pick<BrokerServices, 'controller' | 'image' | 'quorum' | 'random'>,
+  changes: readonly ScramChange[],
+): Promise<Decision<readonly ScramResult[]>> =>
+  controller.change('SCRAM users', () => {
+    const newKey = (): Uint8Array => random.bytes(DECOY_KEY_BYTES);
+    const { ops, results } = decideScramChanges(changes, image, quorum.tree, newKey);
+    return decided({ ops, value: results });
+  });

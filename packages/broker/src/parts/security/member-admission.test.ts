@@ -1,6 +1,5 @@
 import type { Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import type { Admission } from '../cluster/peers/peer-channel.ts';
 import { MetadataImage } from '../../metadata/image.ts';
 import { encodeNode } from '../../metadata/nodes.ts';
 import { aclPath } from '../../metadata/paths.ts';
@@ -8,9 +7,16 @@ import { Settings } from '../../config/settings.ts';
 import { ManualClock } from '@odradek/ports/testing';
 import { collectingLogger } from '../../testing/collecting-logger.ts';
 import { AccessControl } from './access/access-control.ts';
-import { CLUSTER_NAME, Operation, PatternType, Permission, ResourceType } from '../../security/acl.ts';
+import {
+  CLUSTER_NAME,
+  Operation,
+  PatternType,
+  Permission,
+  ResourceType,
+} from '../../security/acl.ts';
 import { memberAdmission } from './member-admission.ts';
 import { oauthExchange } from './sasl/oauthbearer.ts';
+import type { Admission } from '../../membership/peer-requests.ts';
 
 const LIFETIME_MS = 60_000;
 

@@ -5,15 +5,15 @@
  */
 import type { Clock } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';
-import type { AdmitPeer, Admission } from '../cluster/peers/peer-channel.ts';
-import type { AccessService } from '../../service-interfaces.ts';
-import type { SaslMechanism } from './sasl/sasl-listener.ts';
 import { SessionTerm } from './sasl/session-term.ts';
+import type { AdmitPeer, Admission } from '../../membership/peer-requests.ts';
+import type { SaslMechanism } from '../../security/logins.ts';
+import type { AccessControl } from './access/access-control.ts';
 
 export interface MemberAdmissionOptions {
   /** OAUTHBEARER on the listener for brokers. Undefined if it is not enabled there: then no page is admitted. */
   readonly mechanism: SaslMechanism | undefined;
-  readonly access: Pick<AccessService, 'refusalOfMember' | 'memberWithoutLogin' | 'onChange'>;
+  readonly access: Pick<AccessControl, 'refusalOfMember' | 'memberWithoutLogin' | 'onChange'>;
   readonly clock: Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
 }
 

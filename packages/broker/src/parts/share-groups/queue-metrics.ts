@@ -15,13 +15,13 @@ const REASONS = [
 ] as const;
 
 export const queueFamilies = (
-  shareStates: ShareStateCoordinator | undefined,
+  shareStates: ShareStateCoordinator,
   image: MetadataImage,
   replicas: ReplicaManager | undefined,
 ): MetricFamily[] => {
   const givenUp: ScalarSample[] = [];
   const waiting: ScalarSample[] = [];
-  for (const { key, state } of shareStates?.states() ?? []) {
+  for (const { key, state } of shareStates.states()) {
     const topic = image.topicsById.get(key.topicId)?.name;
     if (topic === undefined || state.startOffset < 0) continue;
     const labels = { group: key.groupId, topic, partition: String(key.partition) };

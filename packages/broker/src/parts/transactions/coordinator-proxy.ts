@@ -14,8 +14,8 @@ import { ErrorCode, type NodeId } from '@odradek/protocol';
 import { byTopic } from '../../handlers/by-topic.ts';
 import { TRANSACTIONS_TOPIC } from '../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
-import { PeerError } from '../cluster/peers/peer-channel.ts';
-import { ADD_PARTITIONS_TO_TXN, type SendToPeer } from './peer-apis.ts';
+import { ADD_PARTITIONS_TO_TXN } from './peer-apis.ts';
+import { PeerError, type SendToPeer } from '../../membership/peer-requests.ts';
 
 const ANSWER_TIMEOUT_MS = 10_000;
 

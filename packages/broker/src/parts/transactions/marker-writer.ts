@@ -13,9 +13,9 @@ import { appendMarker, type BatchStamp } from '../../replicas/coordinator-log.ts
 import { byTopic } from '../../handlers/by-topic.ts';
 import { OFFSETS_TOPIC } from '../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
-import { PeerError } from '../cluster/peers/peer-channel.ts';
 import type { ReplicaManager } from '../../replicas/replica-manager.ts';
-import { WRITE_TXN_MARKERS, type SendToPeer } from './peer-apis.ts';
+import { WRITE_TXN_MARKERS } from './peer-apis.ts';
+import { PeerError, type SendToPeer } from '../../membership/peer-requests.ts';
 
 /**
  * Time for a leader to wait for its followers. After that the coordinator tries the partition again, maybe on another

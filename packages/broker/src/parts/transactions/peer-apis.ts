@@ -5,12 +5,7 @@ import {
   addPartitionsToTxnResponse,
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
-  type Body,
-  type Input,
-  type Message,
-  type NodeId,
 } from '@odradek/protocol';
-import type { PeerApi } from '../cluster/peers/peer-channel.ts';
 
 export const ADD_PARTITIONS_TO_TXN = {
   request: addPartitionsToTxnRequest,
@@ -28,11 +23,3 @@ export const TRANSACTION_KEYS: ReadonlySet<number> = new Set([
   ApiKey.AddPartitionsToTxn,
   ApiKey.WriteTxnMarkers,
 ]);
-
-/** Sends a request to another broker. Rejects with PeerError when there is no response in time. */
-export type SendToPeer = <Request extends Message, Response extends Message>(
-  to: NodeId,
-  api: PeerApi<Request, Response>,
-  body: Input<Request>,
-  timeoutMs: number,
-) => Promise<Body<Response>>;

@@ -7,14 +7,12 @@ import type { ProducerIdentity } from '@odradek/coordinator';
 import { ErrorCode, producerEpoch, producerId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';
 import type { CoordinatorProxy } from './coordinator-proxy.ts';
+import type { Refusals } from '../../produce/transactional-producers.ts';
 
 /** A producer and the partition it writes to. */
 export interface PartitionProducer extends ProducerIdentity {
   readonly replica: PartitionReplica;
 }
-
-/** Error codes of the partitions that the coordinator did not confirm. */
-export type Refusals = ReadonlyMap<PartitionReplica, ErrorCode>;
 
 export interface Admission {
   readonly transactionalId: string;
@@ -114,30 +112,3 @@ const isInTransaction = ({ replica, ...producer }: PartitionProducer): boolean =
 
 const endedTransactionsOf = ({ replica, producerId: id }: PartitionProducer): number =>
   replica.log?.endedTransactions(producerId(id)) ?? 0;
-
-/**
- * The error code for a producer whose batch was not admitted. It replaces codes that the producer does not support. All
- * clients repeat a request that fails with `retriableError`, as with Apache Kafka.
- */
-export const producerErrorOf = (
-  errorCode: ErrorCode,
-  supportsAbortable: boolean,
-  retriableError: ErrorCode,
-): ErrorCode => {
-  switch (errorCode) {
-    case ErrorCode.PRODUCER_FENCED:
-      return ErrorCode.INVALID_PRODUCER_EPOCH;
-    case ErrorCode.TRANSACTION_ABORTABLE:
-      return supportsAbortable ? errorCode : ErrorCode.INVALID_TXN_STATE;
-    case ErrorCode.CONCURRENT_TRANSACTIONS:
-    case ErrorCode.NETWORK_EXCEPTION:
-    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
-    case ErrorCode.COORDINATOR_NOT_AVAILABLE:
-    case ErrorCode.NOT_COORDINATOR:
-    // The coordinator refused another partition of the same request.
-    case ErrorCode.OPERATION_NOT_ATTEMPTED:
-      return retriableError;
-    default:
-      return errorCode;
-  }
-};

@@ -5,27 +5,28 @@
 import { BATCH_HEADER_BYTES, BatchView, type Body, type produceRequest } from '@odradek/protocol';
 import { withCopiedRecords } from '../../produce/produced-batches.ts';
 import type { BrokerServices } from '../../services.ts';
-import type { PartitionProducer, Refusals } from './transaction-gate.ts';
+import type { PartitionProducer, TransactionGate } from './transaction-gate.ts';
 import { findPartition } from '../../handlers/partitions.ts';
+import {
+  type Refusals,
+  TOPIC_ID_VERSION,
+  isTransactional,
+} from '../../produce/transactional-producers.ts';
 
 type Request = Body<typeof produceRequest>;
 
-/** Since this version requests identify topics by id (KIP-516). */
-export const TOPIC_ID_VERSION = 13;
 /** Since this version producers do not add partitions to the transaction themselves (KIP-890). */
 const ADDING_VERSION_MIN = 12;
 
-/** The attributes of a batch are the int16 at byte 21. Bit 4 marks transactional batches. */
-export const isTransactional = (records: Uint8Array): boolean => (records[22]! & 16) !== 0;
-
 export const admitToTransaction = <Answer>(
   broker: BrokerServices,
+  gate: TransactionGate,
   request: Request,
   apiVersion: number,
   append: (request: Request, refusals: Refusals) => Answer | Promise<Answer>,
 ): Answer | Promise<Answer> => {
   let current = request;
-  return broker.transactionGate.admit(
+  return gate.admit(
     {
       transactionalId: request.transactionalId!,
       isAdding: apiVersion >= ADDING_VERSION_MIN,

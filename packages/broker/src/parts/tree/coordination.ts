@@ -29,7 +29,7 @@ import type { RequestContext } from '../../handlers/handler.ts';
 import { appPathError } from './app-paths.ts';
 import { AppUsage } from './app-usage.ts';
 import { ChangeHistory } from './change-history.ts';
-import { askLeader, unknownOutcome, type LeaderProxy, type Refusal } from './leader-proxy.ts';
+import { askLeader, unknownOutcome, type Refusal } from './leader-proxy.ts';
 import { APP_LIMITS, LEADER_TIMEOUT_MS, POSITION_CHECK_MS } from './limits.ts';
 import { LatestWatches } from './latest-watches.ts';
 import { isVisible, refusedByAcl } from './node-acls.ts';
@@ -38,6 +38,7 @@ import { closeSession, openSession, renewSession } from './sessions.ts';
 import { TreeWaits, type WaitLimits } from './tree-waits.ts';
 import { WatchSet } from './watch-set.ts';
 import { refusedWrite, writeAtLeader, writeError } from './write.ts';
+import type { LeaderProxy } from '../../membership/peer-requests.ts';
 
 export interface CoordinationOptions {
   readonly quorum: QuorumMember;

@@ -3,19 +3,15 @@
  * errors: NOT_CONTROLLER if it certainly did not reach the leader, or REQUEST_TIMED_OUT if the leader may have executed
  * it.
  */
-import { ErrorCode, type Body, type Input, type Message } from '@odradek/protocol';
+import { ErrorCode, type Input, type Message } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
-import { RequestNotSentError, PeerError, type PeerApi } from '../cluster/peers/peer-channel.ts';
 import { LEADER_TIMEOUT_MS } from './limits.ts';
-
-export interface LeaderProxy {
-  /** Rejects with PeerError when there is no response, and with RequestNotSentError when no request was sent. */
-  ask<Request extends Message, Response extends Message>(
-    api: PeerApi<Request, Response>,
-    body: Input<Request>,
-    timeoutMs: number,
-  ): Promise<Body<Response>>;
-}
+import {
+  RequestNotSentError,
+  PeerError,
+  type PeerApi,
+  type LeaderProxy,
+} from '../../membership/peer-requests.ts';
 
 export interface Refusal {
   readonly errorCode: ErrorCode;

@@ -13,10 +13,14 @@ import {
 } from '@odradek/protocol';
 import type { QuorumMember, ReadonlyTree, TreeError } from '@odradek/quorum';
 import { describe, expect, it } from 'vitest';
-import { RequestNotSentError, PeerError } from '../cluster/peers/peer-channel.ts';
 import { AppUsage } from './app-usage.ts';
-import { askLeader, type LeaderProxy } from './leader-proxy.ts';
+import { askLeader } from './leader-proxy.ts';
 import { refusedWrite, writeAtLeader } from './write.ts';
+import {
+  RequestNotSentError,
+  PeerError,
+  type LeaderProxy,
+} from '../../membership/peer-requests.ts';
 
 const tree = { get: () => undefined, descend: () => [] } as unknown as ReadonlyTree;
 const usage = new AppUsage(tree);

@@ -4,9 +4,8 @@
  */
 import { fields, message } from '@odradek/protocol';
 import { QuorumError } from '@odradek/quorum';
-import { PeerError } from '../cluster/peers/peer-channel.ts';
-import type { LeaderProxy } from './leader-proxy.ts';
 import { LEADER_TIMEOUT_MS } from './limits.ts';
+import { PeerError, type LeaderProxy } from '../../membership/peer-requests.ts';
 
 const KEY = 20_001;
 const body = () => ({ bytes: fields.bytes() });

@@ -8,7 +8,10 @@ import type { Random } from '@odradek/ports';
 import { ErrorCode, nodeId, type FetchResponse, type NodeId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';
 import { MemoryDisk } from '@odradek/storage/memory';
-import { replicaLogKey, type ReplicaLogInfo } from '../../parts/cluster/controller/unclean-recovery.ts';
+import {
+  replicaLogKey,
+  type ReplicaLogInfo,
+} from '../../parts/cluster/controller/unclean-recovery.ts';
 import { BrokerRun, TOPIC, TOPIC_ID } from './broker-run.ts';
 import type { FetchInput, SimCluster, SimLeader } from './sim-cluster.ts';
 

@@ -14,5 +14,5 @@ export const describeActors = handler({
   versions: [0, 0],
   notes:
     'The main parts of a broker run as state machines (actors). Returns the current state of each actor in the broker that receives the request. The broker keeps no history.',
-  handle: (broker, request) => answer(broker.actors, request),
+  handle: (broker, request) => answer(broker.actors(), request),
 });

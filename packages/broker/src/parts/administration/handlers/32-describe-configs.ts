@@ -13,8 +13,9 @@ import type { ConfigDescription } from '../../../config/index.ts';
 import type { ConfigResource } from '../../../controller/controller.ts';
 import { refuse, type Decision } from '../../../controller/outcome.ts';
 import { DESCRIBED_GROUP_CONFIGS_MAX } from '../../../limits.ts';
-import { ResourceType, findResource, type ConfiguredBroker } from './config-resources.ts';
+import { findResource, type ConfiguredBroker } from './config-resources.ts';
 import { handler } from '../../../handlers/handler.ts';
+import { ResourceType } from '../../../config/resource-type.ts';
 
 type Requested = Body<typeof describeConfigsRequest>['resources'][number];
 type Result = Input<typeof describeConfigsResponse>['results'][number];

@@ -10,7 +10,10 @@ import {
   type DescribeClusterResponse,
   type Input,
 } from '@odradek/protocol';
-import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from '../../../security/authorized-operations.ts';
+import {
+  CLUSTER_OPERATIONS,
+  OPERATIONS_NOT_ASKED,
+} from '../../../security/authorized-operations.ts';
 import { membersBelow } from '../../../features/levels.ts';
 import { FEATURES } from '../../../features/table.ts';
 import { addressesOf } from '../../../handlers/addresses.ts';

@@ -4,8 +4,8 @@ import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
 } from '@odradek/protocol';
-import { ResourceType } from './config-resources.ts';
 import { handler } from '../../../handlers/handler.ts';
+import { ResourceType } from '../../../config/resource-type.ts';
 
 export const listConfigResources = handler({
   name: 'ListConfigResources',

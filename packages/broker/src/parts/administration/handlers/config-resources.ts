@@ -9,15 +9,7 @@ import { topicNameProblem } from '../../../controller/topic-name.ts';
 import type { ConfigNode } from '../../../metadata/nodes.ts';
 import { groupConfigPath } from '../../../metadata/paths.ts';
 import type { BrokerServices } from '../../../services.ts';
-
-/** Kafka's codes for resource types. */
-export const ResourceType = {
-  TOPIC: 2,
-  BROKER: 4,
-  BROKER_LOGGER: 8,
-  CLIENT_METRICS: 16,
-  GROUP: 32,
-} as const;
+import { ResourceType } from '../../../config/resource-type.ts';
 
 /** The metadata tree accepts paths of at most 1024 characters. */
 const GROUP_PATH_LENGTH_MAX = 1024;

@@ -32,6 +32,7 @@ const unserved = (request: Message, response: Message): Handler => ({
   request,
   response: response as Message<unknown, unknown>,
   isLongPoll: false,
+  needs: undefined,
   handle: (_, requested) =>
     refusalOf(response, requested, {
       errorCode: ErrorCode.UNSUPPORTED_VERSION,

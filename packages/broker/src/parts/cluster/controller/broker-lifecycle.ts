@@ -6,7 +6,12 @@ import { ErrorCode, type NodeId } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';
 import type { MetadataImage } from '../../../metadata/image.ts';
 import { encodeNode, type BrokerNode } from '../../../metadata/nodes.ts';
-import { BROKER_EPOCHS_PATH, brokerPath, deletionPath, deletionsPath } from '../../../metadata/paths.ts';
+import {
+  BROKER_EPOCHS_PATH,
+  brokerPath,
+  deletionPath,
+  deletionsPath,
+} from '../../../metadata/paths.ts';
 import { brokerLeaves, brokerReturns, leadsAny } from '../../../controller/broker-changes.ts';
 import { decided, refuse, type Decision } from '../../../controller/outcome.ts';
 import type { TopicPolicy } from '../../../controller/topic-policy.ts';

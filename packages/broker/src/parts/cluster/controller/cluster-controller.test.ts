@@ -7,7 +7,13 @@ import type { TreeOp } from '@odradek/quorum';
 import { describe, expect, it } from 'vitest';
 import { partitionPath, topicPath } from '../../../metadata/paths.ts';
 import { encodeNode } from '../../../metadata/nodes.ts';
-import { partitionOf, policyOf, WORDS, WORDS_ID, type Partition } from '../../../testing/image-of.ts';
+import {
+  partitionOf,
+  policyOf,
+  WORDS,
+  WORDS_ID,
+  type Partition,
+} from '../../../testing/image-of.ts';
 import { ManualClock, seededRandom } from '@odradek/ports/testing';
 import { MetadataLog } from '../../../testing/small-cluster/metadata-log.ts';
 import { ClusterController, type ClusterControllerOptions } from './cluster-controller.ts';

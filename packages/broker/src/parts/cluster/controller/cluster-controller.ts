@@ -55,7 +55,10 @@ import { ProducerIdBlocks } from '../../../controller/producer-ids.ts';
 import { CONFLICTS, propose } from '../../../controller/propose.ts';
 import { decideReassignments, type ReassignmentResult } from './reassignments.ts';
 import { decideDirectories } from './replica-directories.ts';
-import { decideClusterRegistration, type ClusterRegistration } from '../../../controller/register-broker.ts';
+import {
+  decideClusterRegistration,
+  type ClusterRegistration,
+} from '../../../controller/register-broker.ts';
 import { withRemovalNotes } from '../../../controller/removal-notes.ts';
 import type { TopicPolicy } from '../../../controller/topic-policy.ts';
 import { KeyedMutex } from '../../../controller/keyed-mutex.ts';

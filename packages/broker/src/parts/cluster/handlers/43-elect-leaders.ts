@@ -3,7 +3,7 @@
  * election for partitions without a leader (KIP-460).
  */
 import { ErrorCode, electLeadersRequest, electLeadersResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const electLeaders = handler({
   name: 'ElectLeaders',

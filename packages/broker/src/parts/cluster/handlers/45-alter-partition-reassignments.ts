@@ -5,7 +5,7 @@ import {
   alterPartitionReassignmentsResponse,
 } from '@odradek/protocol';
 import { byTopic } from '../../../handlers/by-topic.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const alterPartitionReassignments = handler({
   name: 'AlterPartitionReassignments',

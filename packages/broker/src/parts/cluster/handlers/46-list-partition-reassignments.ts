@@ -8,7 +8,7 @@ import {
 } from '@odradek/protocol';
 import { listReassignments } from '../controller/reassignments.ts';
 import { byTopic } from '../../../handlers/by-topic.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const listPartitionReassignments = handler({
   name: 'ListPartitionReassignments',

@@ -5,7 +5,7 @@
 import { ErrorCode, describeQuorumRequest, describeQuorumResponse } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
 import { METADATA_TOPIC } from '../../../metadata/image.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 type Described = NonNullable<ReturnType<QuorumMember['describe']>>['voters'][number];
 

@@ -2,7 +2,7 @@
 import { ErrorCode, updateFeaturesRequest, updateFeaturesResponse } from '@odradek/protocol';
 import { refuse } from '../../../controller/outcome.ts';
 import { UpdateType } from '../../../features/change-levels.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const updateFeatures = handler({
   name: 'UpdateFeatures',

@@ -5,7 +5,7 @@ import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const unregisterBroker = handler({
   name: 'UnregisterBroker',

@@ -1,7 +1,7 @@
 /** AddRaftVoter: turns an observer of the metadata quorum into a voter (KIP-853). */
 import { ErrorCode, addRaftVoterRequest, addRaftVoterResponse } from '@odradek/protocol';
 import { addVoter } from '../voter-changes.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const addRaftVoter = handler({
   name: 'AddRaftVoter',

@@ -1,7 +1,7 @@
 /** RemoveRaftVoter: removes a voter from the metadata quorum, even if this voter is not available (KIP-853). */
 import { ErrorCode, removeRaftVoterRequest, removeRaftVoterResponse } from '@odradek/protocol';
 import { removeVoter } from '../voter-changes.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const removeRaftVoter = handler({
   name: 'RemoveRaftVoter',

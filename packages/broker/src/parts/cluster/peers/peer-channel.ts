@@ -26,6 +26,15 @@ import {
 } from '@odradek/protocol';
 import { decodeHello, encodeHello, whyRefused, type Hello, type ReceivedHello } from './hello.ts';
 import { Liveness, PEER_SILENCE_MS_MAX } from './liveness.ts';
+import {
+  PeerError,
+  PeerRefusedError,
+  RequestNotSentError,
+  RequestRefusedError,
+  type AdmitPeer,
+  type Admission,
+  type PeerApi,
+} from '../../../membership/peer-requests.ts';
 
 const HELLO = 0;
 const REQUEST = 1;
@@ -49,29 +58,6 @@ const PEER_REQUESTS_MAX = 1_024;
 export const HELLO_TIMEOUT_MS = 10_000;
 const REASON_BYTES_MAX = 1_024;
 
-/**
- * There is no response: the peer is not connected, has closed the connection, refused the request, or took too long. It
- * may have handled the request nevertheless.
- */
-export class PeerError extends Error {
-  override readonly name = 'PeerError';
-}
-
-/** Nothing was sent: the peer has certainly not handled the request. */
-export class RequestNotSentError extends PeerError {}
-
-/** The peer has answered the request with a refusal. */
-export class RequestRefusedError extends PeerError {}
-
-/** One of the two sides has refused the other: they do not belong together. */
-export class PeerRefusedError extends PeerError {}
-
-export interface PeerApi<Request extends Message, Response extends Message> {
-  readonly request: Request;
-  readonly response: Response;
-  readonly version: number;
-}
-
 export interface PeerRequest {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -87,22 +73,6 @@ export type AnswerPeer = (
   from: Hello,
   request: PeerRequest,
 ) => readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
-
-/** The decision about a member that identifies itself with a token. The channel is closed after `sessionMs`. */
-export type Admission =
-  | {
-      readonly isAdmitted: true;
-      readonly sessionMs: number;
-      /** Asked for each frame, because the timer for `sessionMs` can be late. */
-      hasEnded?(): boolean;
-      /** Calls the listener if the member has lost its right, or loses it. The returned function removes the listener. */
-      onWithdrawn?(listener: (reason: string) => void): () => void;
-    }
-  /** The other side gets the reason. */
-  | { readonly isAdmitted: false; readonly reason: string };
-
-/** Checks the token of a member. `from` is the address of the connection. */
-export type AdmitPeer = (token: string | undefined, from: string) => Promise<Admission>;
 
 export interface PeerChannelOptions {
   readonly connection: Connection;

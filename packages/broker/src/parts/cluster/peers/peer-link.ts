@@ -14,15 +14,14 @@ import type {
 } from '@odradek/ports';
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, type ActorRefFrom, type AnyActorRef } from 'xstate';
+import { PeerChannel, type PeerChannelOptions } from './peer-channel.ts';
+import { peerLinkMachine } from './peer-link.machine.ts';
 import {
   RequestNotSentError,
-  PeerChannel,
   PeerError,
   PeerRefusedError,
   type PeerApi,
-  type PeerChannelOptions,
-} from './peer-channel.ts';
-import { peerLinkMachine } from './peer-link.machine.ts';
+} from '../../../membership/peer-requests.ts';
 
 const PEER_BACKOFF_MS_MIN = 50;
 export const PEER_BACKOFF_MS_MAX = 2_000;

@@ -11,8 +11,8 @@ import { connectionPair } from '../../../testing/connection-pair.ts';
 import { seededRandom } from '../../../testing/test-broker.ts';
 import { settle } from '../../../testing/turns.ts';
 import { encodeHello, type Hello } from './hello.ts';
-import type { Admission, AdmitPeer } from './peer-channel.ts';
 import { Peers } from './peers.ts';
+import type { AdmitPeer, Admission } from '../../../membership/peer-requests.ts';
 
 const vote = { request: voteRequest, response: voteResponse, version: 2 };
 const BALLOT = { clusterId: 'c', voterId: 2, topics: [] };

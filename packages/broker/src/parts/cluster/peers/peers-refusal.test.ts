@@ -10,8 +10,8 @@ import { connectionPair } from '../../../testing/connection-pair.ts';
 import { ManualClock } from '@odradek/ports/testing';
 import { seededRandom } from '../../../testing/test-broker.ts';
 import { settle } from '../../../testing/turns.ts';
-import { PeerError } from './peer-channel.ts';
 import { Peers } from './peers.ts';
+import { PeerError } from '../../../membership/peer-requests.ts';
 
 const vote = { request: voteRequest, response: voteResponse, version: 2 };
 const BALLOT = { clusterId: 'c', voterId: 2, topics: [] };

@@ -21,9 +21,10 @@ import { seededRandom } from '../../../testing/test-broker.ts';
 import { settle } from '../../../testing/turns.ts';
 import type { Hello } from './hello.ts';
 import { PEER_SILENCE_MS_MAX } from './liveness.ts';
-import { HELLO_TIMEOUT_MS, PeerError, type AnswerPeer } from './peer-channel.ts';
+import { HELLO_TIMEOUT_MS, type AnswerPeer } from './peer-channel.ts';
 import { PEER_BACKOFF_MS_MAX } from './peer-link.ts';
 import { Peers } from './peers.ts';
+import { PeerError } from '../../../membership/peer-requests.ts';
 
 const vote = { request: voteRequest, response: voteResponse, version: 2 };
 const BALLOT = { clusterId: 'c', voterId: 2, topics: [] };

@@ -7,15 +7,13 @@ import type { Clock, Connection, Dial, Endpoint, Logger, Random } from '@odradek
 import type { Body, Input, Message, NodeId } from '@odradek/protocol';
 import type { LiveActor } from '../../../actors/live-actor.ts';
 import type { Hello } from './hello.ts';
+import { PeerChannel, type AnswerPeer, type PeerChannelOptions } from './peer-channel.ts';
+import { PeerLink, type PeerToken } from './peer-link.ts';
 import {
   RequestNotSentError,
-  PeerChannel,
   type AdmitPeer,
-  type AnswerPeer,
   type PeerApi,
-  type PeerChannelOptions,
-} from './peer-channel.ts';
-import { PeerLink, type PeerToken } from './peer-link.ts';
+} from '../../../membership/peer-requests.ts';
 
 /** Connections of other members that one member accepts at the same time. */
 const PEERS_MAX = 1_000;

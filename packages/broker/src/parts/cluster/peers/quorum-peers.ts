@@ -16,8 +16,8 @@ import {
   type NodeId,
 } from '@odradek/protocol';
 import type { QuorumPeers } from '@odradek/quorum';
-import { RequestNotSentError } from './peer-channel.ts';
 import type { Peers } from './peers.ts';
+import { RequestNotSentError } from '../../../membership/peer-requests.ts';
 
 export const VOTE = { request: voteRequest, response: voteResponse, version: 2 };
 export const BEGIN_QUORUM_EPOCH = {

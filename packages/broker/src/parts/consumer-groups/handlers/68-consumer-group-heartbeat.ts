@@ -8,8 +8,8 @@ import {
   consumerGroupHeartbeatResponse,
 } from '@odradek/protocol';
 import { Operation, ResourceType } from '../../../security/acl.ts';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from '../../groups/handlers/member-context.ts';
+import { handler } from '../../groups/services.ts';
 
 export const consumerGroupHeartbeat = handler({
   name: 'ConsumerGroupHeartbeat',

@@ -8,7 +8,7 @@ import {
   consumerGroupDescribeResponse,
 } from '@odradek/protocol';
 import { GROUP_OPERATIONS } from '../../../security/authorized-operations.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../../groups/services.ts';
 
 export const consumerGroupDescribe = handler({
   name: 'ConsumerGroupDescribe',

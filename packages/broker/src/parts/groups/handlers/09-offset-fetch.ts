@@ -3,8 +3,8 @@
  * version 10, requests contain topic ids instead of topic names.
  */
 import { offsetFetchRequest, offsetFetchResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from './member-context.ts';
+import { handler } from '../services.ts';
 
 export const offsetFetch = handler({
   name: 'OffsetFetch',

@@ -6,15 +6,24 @@
  */
 import { parseSharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, findCoordinatorRequest, findCoordinatorResponse } from '@odradek/protocol';
-import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../../replicas/internal-topics.ts';
+import {
+  OFFSETS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../../../replicas/internal-topics.ts';
 import type { PartitionAssignment } from '@odradek/replication';
-import type { BrokerServices } from '../../../services.ts';
 import { addressOn } from '../../../handlers/addresses.ts';
-import { handler, type RequestContext } from '../../../handlers/handler.ts';
+import type { RequestContext } from '../../../handlers/handler.ts';
+import { handler, type GroupServices } from '../services.ts';
+import type { AllServices } from '../../services.ts';
 
 const KEY_TYPE_GROUP = 0;
 const KEY_TYPE_TRANSACTION = 1;
 const KEY_TYPE_SHARE = 2;
+const PARTS: Readonly<Record<number, string>> = {
+  [KEY_TYPE_TRANSACTION]: 'transactions',
+  [KEY_TYPE_SHARE]: 'shareGroups',
+};
 /** The first version that knows share groups. */
 const SHARE_SINCE = 6;
 
@@ -32,6 +41,7 @@ export const findCoordinator = handler({
   request: findCoordinatorRequest,
   response: findCoordinatorResponse,
   versions: [0, 6],
+  needs: ({ keyType }) => PARTS[keyType],
   async handle(broker, request, context) {
     const keys = context.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
     const coordinators: Coordinator[] = [];
@@ -43,7 +53,7 @@ export const findCoordinator = handler({
 });
 
 const find = async (
-  broker: BrokerServices,
+  broker: GroupServices,
   key: string,
   keyType: number,
   context: RequestContext,
@@ -66,12 +76,13 @@ const NOT_AVAILABLE: Refusal = {
 
 /** The partition whose leader is the coordinator. */
 const leaderOf = async (
-  broker: BrokerServices,
+  broker: GroupServices,
   key: string,
   keyType: number,
   context: RequestContext,
 ): Promise<PartitionAssignment | Refusal> => {
-  const { groups, transactions, shareStates, internalTopics, image } = broker;
+  // Only the coordinator of this key type is sure to exist.
+  const { groups, transactions, shareStates, internalTopics, image } = broker as AllServices;
   const partitionOf = async (
     creation: Promise<ErrorCode>,
     topic: string,

@@ -3,8 +3,8 @@
  * phase of the rebalance has ended.
  */
 import { joinGroupRequest, joinGroupResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from './member-context.ts';
+import { handler } from '../services.ts';
 export const joinGroup = handler({
   name: 'JoinGroup',
   request: joinGroupRequest,

@@ -1,6 +1,6 @@
 /** Heartbeat: renews the session of a group member. The response shows whether the member has to rejoin. */
 import { heartbeatRequest, heartbeatResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 export const heartbeat = handler({
   name: 'Heartbeat',
   request: heartbeatRequest,

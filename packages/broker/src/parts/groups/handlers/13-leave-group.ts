@@ -3,8 +3,8 @@
  * their sessions expire.
  */
 import { leaveGroupRequest, leaveGroupResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from './member-context.ts';
+import { handler } from '../services.ts';
 export const leaveGroup = handler({
   name: 'LeaveGroup',
   request: leaveGroupRequest,

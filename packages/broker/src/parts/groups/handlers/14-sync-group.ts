@@ -2,8 +2,8 @@
  * SyncGroup: the leader of the group sends the assignments of all members, and each member receives its own assignment.
  */
 import { syncGroupRequest, syncGroupResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from './member-context.ts';
+import { handler } from '../services.ts';
 export const syncGroup = handler({
   name: 'SyncGroup',
   request: syncGroupRequest,

@@ -1,8 +1,8 @@
 /** DescribeGroups: returns the state, the protocol, the members and the assignments of groups. */
 import { ErrorCode, describeGroupsRequest, describeGroupsResponse } from '@odradek/protocol';
 import { GROUP_OPERATIONS } from '../../../security/authorized-operations.ts';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from './member-context.ts';
+import { handler } from '../services.ts';
 
 export const describeGroups = handler({
   name: 'DescribeGroups',

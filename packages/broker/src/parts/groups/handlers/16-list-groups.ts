@@ -1,6 +1,6 @@
 /** ListGroups: returns the groups that this broker coordinates. Clients can filter them by state and type. */
 import { listGroupsRequest, listGroupsResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 export const listGroups = handler({
   name: 'ListGroups',
   request: listGroupsRequest,

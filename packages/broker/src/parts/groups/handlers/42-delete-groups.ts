@@ -1,6 +1,6 @@
 /** DeleteGroups: deletes empty groups and their offsets. */
 import { deleteGroupsRequest, deleteGroupsResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 export const deleteGroups = handler({
   name: 'DeleteGroups',
   request: deleteGroupsRequest,

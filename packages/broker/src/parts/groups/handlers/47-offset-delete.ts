@@ -1,6 +1,6 @@
 /** OffsetDelete: deletes a group's committed offsets, but only for topics to which the group is not subscribed. */
 import { offsetDeleteRequest, offsetDeleteResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 export const offsetDelete = handler({
   name: 'OffsetDelete',
   request: offsetDeleteRequest,

@@ -12,9 +12,8 @@ import {
 } from '@odradek/protocol';
 import { refuse, type Decision } from '../../../controller/outcome.ts';
 import type { LinkNode } from '../../../metadata/nodes.ts';
-import type { LinkService } from '../../../service-interfaces.ts';
 import { isHost } from '../../../security/host.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler, type LinkService } from '../services.ts';
 
 const NAME = /^[a-zA-Z0-9._-]{1,100}$/;
 const ADDRESS = /^(\[.*\]|[^:]+):(\d{1,5})$/;

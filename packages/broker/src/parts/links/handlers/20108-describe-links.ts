@@ -3,7 +3,7 @@
  * another. This API is specific to Odradek.
  */
 import { ErrorCode, describeLinksRequest, describeLinksResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const describeLinks = handler({
   name: 'DescribeLinks',

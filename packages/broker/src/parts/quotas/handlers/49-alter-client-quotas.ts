@@ -3,7 +3,7 @@
  * such as a user. If an entry is invalid, the other entries still take effect.
  */
 import { ErrorCode, alterClientQuotasRequest, alterClientQuotasResponse } from '@odradek/protocol';
-import type { QuotaChange } from '../change-quotas.ts';
+import { type QuotaChange, alterQuotas } from '../change-quotas.ts';
 import { handler } from '../../../handlers/handler.ts';
 import { parseQuotaEntity } from './quota-messages.ts';
 
@@ -22,7 +22,7 @@ export const alterClientQuotas = handler({
       const values = ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value }));
       return { entity, index: changes.push({ entity: read.value, values }) - 1 };
     });
-    const altered = await broker.controller.alterQuotas(changes, validateOnly);
+    const altered = await alterQuotas(broker, changes, validateOnly);
     return {
       entries: parsed.map(({ entity, index, result }) => {
         const decision = result ?? (altered.ok ? altered.value[index]! : altered);

@@ -5,6 +5,7 @@
 import { ErrorCode, createAclsRequest, createAclsResponse } from '@odradek/protocol';
 import { parseAcl } from './acl-messages.ts';
 import { handler } from '../../../handlers/handler.ts';
+import { createAclsIn } from '../change-acls.ts';
 
 export const createAcls = handler({
   name: 'CreateAcls',
@@ -16,7 +17,7 @@ export const createAcls = handler({
   async handle(broker, request) {
     const parsed = request.creations.map(parseAcl);
     const valid = parsed.flatMap((it) => (it.ok ? [it.value] : []));
-    const created = await broker.controller.createAcls(valid);
+    const created = await createAclsIn(broker, valid);
     return {
       results: parsed.map((it) => {
         const result = it.ok ? created : it;

@@ -2,6 +2,7 @@
 import { ErrorCode, deleteAclsRequest, deleteAclsResponse } from '@odradek/protocol';
 import { entryOf, parseAclFilter, patternOf } from './acl-messages.ts';
 import { handler } from '../../../handlers/handler.ts';
+import { deleteAclsIn } from '../change-acls.ts';
 
 export const deleteAcls = handler({
   name: 'DeleteAcls',
@@ -12,7 +13,7 @@ export const deleteAcls = handler({
   async handle(broker, request) {
     const parsed = request.filters.map(parseAclFilter);
     const valid = parsed.flatMap((it) => (it.ok ? [it.value] : []));
-    const deleted = await broker.controller.deleteAcls(valid);
+    const deleted = await deleteAclsIn(broker, valid);
     let next = 0;
     return {
       filterResults: parsed.map((it) => {

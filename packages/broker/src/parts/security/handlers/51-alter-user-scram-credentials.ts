@@ -10,7 +10,7 @@ import {
   type Body,
   type Input,
 } from '@odradek/protocol';
-import type { ScramChange } from '../change-scram-users.ts';
+import { type ScramChange, alterScramUsers } from '../change-scram-users.ts';
 import { SCRAM_MECHANISMS } from '../../../security/scram-credential.ts';
 import { handler } from '../../../handlers/handler.ts';
 import { refusalOf } from '../../../handlers/refusals.ts';
@@ -26,7 +26,7 @@ export const alterUserScramCredentials = handler({
   versions: [0, 0],
   notes: 'Every broker forwards the request to the controller.',
   async handle(broker, request) {
-    const { cryptography, controller } = broker;
+    const { cryptography } = broker;
     if (cryptography === undefined)
       return refusalOf(alterUserScramCredentialsResponse, request, {
         errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM,
@@ -39,7 +39,7 @@ export const alterUserScramCredentials = handler({
     }));
     for (const upsertion of request.upsertions)
       changes.push(await changeOf(upsertion, cryptography));
-    const altered = await controller.alterScramUsers(changes);
+    const altered = await alterScramUsers(broker, changes);
     const results = altered.ok
       ? altered.value
       : [...new Set(changes.map((it) => it.user))].map((user) => ({ user, decision: altered }));

@@ -3,7 +3,17 @@
  * listener (listener-config.ts).
  */
 import { parseJaas } from '../../../security/jaas.ts';
-import { boolean, atLeast, int, list, listOf, long, oneOf, password, string } from '../../../config/key.ts';
+import {
+  boolean,
+  atLeast,
+  int,
+  list,
+  listOf,
+  long,
+  oneOf,
+  password,
+  string,
+} from '../../../config/key.ts';
 import type { Validator } from '../../../config/key.ts';
 
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];

@@ -1,21 +1,8 @@
 /** Collects the SASL settings of each listener, for example its mechanisms. */
 import { LISTENER_PROTOCOLS } from '../../../config/index.ts';
 import type { Settings } from '../../../config/settings.ts';
-import type { SaslExchange } from '../../../security/exchange.ts';
 import { mechanismOf, type MechanismParts } from './mechanisms.ts';
-
-export interface SaslMechanism {
-  readonly begin: () => SaslExchange;
-  /** After this time a client must authenticate again. 0 for no limit. */
-  readonly sessionMsMax: number;
-}
-
-export interface SaslListener {
-  readonly mechanisms: ReadonlyMap<string, SaslMechanism>;
-  /** Maximum size of a request before the client is authenticated, in bytes. */
-  readonly requestBytesMax: number;
-  readonly failureDelayMs: number;
-}
+import type { SaslListener, SaslMechanism } from '../../../security/logins.ts';
 
 /** The listeners with SASL by name. Their settings cannot change while the broker runs. */
 export const saslListeners = (

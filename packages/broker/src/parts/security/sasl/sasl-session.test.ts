@@ -3,8 +3,8 @@ import { ApiKey, ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { formatPrincipal } from '../../../security/principal.ts';
 import { plainExchange } from './plain.ts';
-import type { SaslListener } from './sasl-listener.ts';
-import { SaslSession, type SaslReply } from './sasl-session.ts';
+import { SaslSession } from './sasl-session.ts';
+import type { SaslListener, SaslReply } from '../../../security/logins.ts';
 
 const { NONE, ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM, SASL_AUTHENTICATION_FAILED } =
   ErrorCode;

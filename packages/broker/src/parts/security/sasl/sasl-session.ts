@@ -4,42 +4,21 @@
  * it succeeds, a session begins. If this session has a time limit, the client later has to authenticate again
  * (KIP-368).
  */
-import type { Clock } from '@odradek/ports';
 import {
   ApiKey,
   ErrorCode,
   type SaslAuthenticateRequest,
   type SaslHandshakeRequest,
 } from '@odradek/protocol';
-import { ANONYMOUS, type ClientLogin, type Principal } from '../../../security/principal.ts';
+import { ANONYMOUS, type ClientLogin } from '../../../security/principal.ts';
 import { NO_TOKEN, failed, type SaslExchange, type SaslStep } from '../../../security/exchange.ts';
-import type { SaslListener } from './sasl-listener.ts';
 import { SessionTerm } from './session-term.ts';
-
-export class SaslReply {
-  /** The body of SaslHandshake or SaslAuthenticate. */
-  readonly body: unknown;
-  /** Why the connection must end after the response. Undefined if it continues. */
-  readonly failure: string | undefined;
-
-  constructor(body: unknown, failure?: string) {
-    this.body = body;
-    this.failure = failure;
-  }
-}
-
-/** The answer to a token without a request header. A failure has no token. */
-export interface RawReply {
-  readonly token: Uint8Array | undefined;
-  readonly failure: string | undefined;
-}
-
-export interface SaslSessionOptions {
-  readonly listener: SaslListener;
-  readonly clock: Clock;
-  /** Called after the first authentication. */
-  readonly onAuthenticated: (principal: Principal) => void;
-}
+import {
+  SaslReply,
+  type Login,
+  type RawReply,
+  type SaslSessionOptions,
+} from '../../../security/logins.ts';
 
 /** More than any client needs: two ApiVersions requests, a handshake, and the tokens of a mechanism. */
 const REQUESTS_MAX = 20;
@@ -73,7 +52,7 @@ interface Session {
   readonly login: ClientLogin | undefined;
 }
 
-export class SaslSession {
+export class SaslSession implements Login {
   readonly #options: SaslSessionOptions;
   #chosen: Chosen | undefined;
   #session: Session | undefined;

@@ -19,8 +19,8 @@ import type { InternalTopics } from '../../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../../metadata/image.ts';
 import type { ReplicaManager } from '../../../replicas/replica-manager.ts';
 import type { Settings } from '../../../config/settings.ts';
-import type { SendToPeer } from '../../transactions/peer-apis.ts';
 import { Originals, letterOf, sizeBytesOf, type Content } from './letters.ts';
+import type { SendToPeer } from '../../../membership/peer-requests.ts';
 
 export interface DeadLetterTopicsOptions {
   readonly nodeId: NodeId;

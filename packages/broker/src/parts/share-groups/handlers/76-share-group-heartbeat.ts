@@ -3,8 +3,8 @@
  * assigned partitions (KIP-932).
  */
 import { shareGroupHeartbeatRequest, shareGroupHeartbeatResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { memberContext } from '../../groups/handlers/member-context.ts';
+import { handler } from '../services.ts';
 
 export const shareGroupHeartbeat = handler({
   name: 'ShareGroupHeartbeat',

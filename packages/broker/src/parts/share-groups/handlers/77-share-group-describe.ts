@@ -5,7 +5,7 @@ import {
   shareGroupDescribeResponse,
 } from '@odradek/protocol';
 import { GROUP_OPERATIONS } from '../../../security/authorized-operations.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const shareGroupDescribe = handler({
   name: 'ShareGroupDescribe',

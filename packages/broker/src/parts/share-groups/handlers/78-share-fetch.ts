@@ -13,14 +13,14 @@ import {
 import { EPOCH_FINAL, EPOCH_INITIAL } from '../../../fetch/fetch-session.ts';
 import { REQUEST_TIMEOUT_MS_MAX } from '../../../limits.ts';
 import { Operation, ResourceType } from '../../../security/acl.ts';
-import type { BrokerServices } from '../../../services.ts';
 import { acknowledgeAll, acknowledgementsIn } from '../delivery/acknowledging.ts';
 import type { PartitionId } from '../delivery/share-partitions.ts';
 import { SharePoll, type PolledPartition } from '../delivery/share-poll.ts';
 import type { ShareSession } from '../delivery/share-sessions.ts';
-import { handler, type RequestContext } from '../../../handlers/handler.ts';
+import type { RequestContext } from '../../../handlers/handler.ts';
 import { responsesOf } from './share-fetch-response.ts';
 import { LeaderHints, senderProblem } from './share-messages.ts';
+import { handler, type ShareServices } from '../services.ts';
 
 type Request = Body<typeof shareFetchRequest>;
 type Response = Input<typeof shareFetchResponse>;
@@ -72,7 +72,7 @@ const renewalProblem = (request: Request): string | undefined => {
 };
 
 const sessionOf = (
-  { shares }: BrokerServices,
+  { shares }: ShareServices,
   request: Request,
   { onClosed }: RequestContext,
 ): ShareSession | ErrorCode => {
@@ -98,7 +98,7 @@ const sessionOf = (
 };
 
 const answer = async (
-  broker: BrokerServices,
+  broker: ShareServices,
   request: Request,
   session: ShareSession,
   context: RequestContext,
@@ -137,7 +137,7 @@ const answer = async (
 };
 
 const poll = async (
-  broker: BrokerServices,
+  broker: ShareServices,
   request: Request,
   session: ShareSession,
   context: RequestContext,

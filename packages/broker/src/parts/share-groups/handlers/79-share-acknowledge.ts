@@ -11,8 +11,8 @@ import {
 } from '@odradek/protocol';
 import { EPOCH_FINAL } from '../../../fetch/fetch-session.ts';
 import { acknowledgeAll, acknowledgementsIn } from '../delivery/acknowledging.ts';
-import { handler } from '../../../handlers/handler.ts';
 import { LeaderHints, byTopicId, senderProblem } from './share-messages.ts';
+import { handler } from '../services.ts';
 
 type Response = Input<typeof shareAcknowledgeResponse>;
 

@@ -6,7 +6,7 @@ import {
   initializeShareGroupStateRequest,
   initializeShareGroupStateResponse,
 } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const initializeShareGroupState = handler({
   name: 'InitializeShareGroupState',

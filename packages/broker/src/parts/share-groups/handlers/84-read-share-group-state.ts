@@ -3,7 +3,7 @@
  * leader learns which of the partition's records a share group has finished processing.
  */
 import { readShareGroupStateRequest, readShareGroupStateResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const readShareGroupState = handler({
   name: 'ReadShareGroupState',

@@ -3,7 +3,7 @@
  * acknowledged and which are still available. The partition's leader sends this request to the share coordinator.
  */
 import { writeShareGroupStateRequest, writeShareGroupStateResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const writeShareGroupState = handler({
   name: 'WriteShareGroupState',

@@ -3,7 +3,7 @@
  * this request.
  */
 import { deleteShareGroupStateRequest, deleteShareGroupStateResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const deleteShareGroupState = handler({
   name: 'DeleteShareGroupState',

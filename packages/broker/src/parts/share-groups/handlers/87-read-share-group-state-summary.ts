@@ -6,7 +6,7 @@ import {
   readShareGroupStateSummaryRequest,
   readShareGroupStateSummaryResponse,
 } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const readShareGroupStateSummary = handler({
   name: 'ReadShareGroupStateSummary',

@@ -7,7 +7,7 @@ import {
   describeShareGroupOffsetsResponse,
   type Input,
 } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 type Topic = Input<typeof describeShareGroupOffsetsResponse>['groups'][number]['topics'][number];
 

@@ -2,7 +2,7 @@
  * AlterShareGroupOffsets: sets the offsets at which a share group continues to read. The group must have no members.
  */
 import { alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const alterShareGroupOffsets = handler({
   name: 'AlterShareGroupOffsets',

@@ -3,7 +3,7 @@
  * members.
  */
 import { deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const deleteShareGroupOffsets = handler({
   name: 'DeleteShareGroupOffsets',

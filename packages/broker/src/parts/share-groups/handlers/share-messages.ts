@@ -3,7 +3,6 @@
  * parts of the response.
  */
 import type { ErrorCode } from '@odradek/protocol';
-import type { BrokerServices } from '../../../services.ts';
 import type { PartitionId } from '../delivery/share-partitions.ts';
 import type { BrokerAddress } from '../../../handlers/addresses.ts';
 import {
@@ -12,6 +11,7 @@ import {
   leaderEndpoints,
   type CurrentLeader,
 } from '../../../handlers/current-leader.ts';
+import type { ShareServices } from '../services.ts';
 
 /** Member ids are UUIDs as text. */
 const MEMBER_ID_LENGTH_MAX = 36;
@@ -32,11 +32,11 @@ const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
 /** Collects the leaders of partitions for which the member must contact another broker. */
 export class LeaderHints {
-  readonly #broker: BrokerServices;
+  readonly #broker: ShareServices;
   readonly #listenerName: string;
   readonly #leaders: CurrentLeader[] = [];
 
-  constructor(broker: BrokerServices, listenerName: string) {
+  constructor(broker: ShareServices, listenerName: string) {
     this.#broker = broker;
     this.#listenerName = listenerName;
   }

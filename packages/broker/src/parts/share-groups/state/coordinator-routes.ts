@@ -6,7 +6,6 @@ import type { ShareStateApi, ShareStateCoordinator, SharePartitionKey } from '@o
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import { SHARE_STATE_TOPIC, type InternalTopics } from '../../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../../metadata/image.ts';
-import type { SendToPeer } from '../../transactions/peer-apis.ts';
 import {
   DELETE_STATE,
   INITIALIZE_STATE,
@@ -14,6 +13,7 @@ import {
   READ_SUMMARY,
   WRITE_STATE,
 } from './peer-apis.ts';
+import type { SendToPeer } from '../../../membership/peer-requests.ts';
 
 /** Longer than a coordinator waits for its followers (share.coordinator.write.timeout.ms). */
 const ANSWER_TIMEOUT_MS = 10_000;

@@ -4,9 +4,8 @@
  */
 import { ErrorCode, listOffsetsRequest, listOffsetsResponse, type NodeId } from '@odradek/protocol';
 import type { MetadataImage } from '../../../metadata/image.ts';
-import { PeerError } from '../../cluster/peers/peer-channel.ts';
 import type { ReplicaManager } from '../../../replicas/replica-manager.ts';
-import type { SendToPeer } from '../../transactions/peer-apis.ts';
+import { PeerError, type SendToPeer } from '../../../membership/peer-requests.ts';
 
 const LIST_OFFSETS = { request: listOffsetsRequest, response: listOffsetsResponse, version: 7 };
 const LATEST = -1;

@@ -12,10 +12,9 @@ import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
 } from '@odradek/protocol';
-import type { BrokerServices } from '../../../services.ts';
 import { byTopic } from '../../../handlers/by-topic.ts';
-import { handler } from '../../../handlers/handler.ts';
 import { errorCodeFor } from '../../../handlers/transaction-errors.ts';
+import { handler, type TransactionServices } from '../services.ts';
 
 interface Topic {
   readonly name: string;
@@ -75,7 +74,7 @@ export const addPartitionsToTxn = handler({
   },
 });
 
-const add = async (broker: BrokerServices, requested: Requested, version: 0 | 2) => {
+const add = async (broker: TransactionServices, requested: Requested, version: 0 | 2) => {
   const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = requested;
   const producer = { producerId, producerEpoch };
   const partitions = topics.flatMap(({ name: topic, partitions: of }) =>
@@ -106,7 +105,7 @@ const add = async (broker: BrokerServices, requested: Requested, version: 0 | 2)
  * of its partition.
  */
 const problemOf = (
-  { image }: BrokerServices,
+  { image }: TransactionServices,
   { topic, partition }: TransactionPartition,
   version: 0 | 2,
 ): ErrorCode => {

@@ -4,8 +4,8 @@
  */
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '@odradek/protocol';
 import { OFFSETS_TOPIC } from '../../../replicas/internal-topics.ts';
-import { handler } from '../../../handlers/handler.ts';
 import { errorCodeFor } from '../../../handlers/transaction-errors.ts';
+import { handler } from '../services.ts';
 
 const FENCED_SINCE = 2;
 

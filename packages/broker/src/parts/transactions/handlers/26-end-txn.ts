@@ -4,8 +4,8 @@
  * transaction.
  */
 import { endTxnRequest, endTxnResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
 import { errorCodeFor } from '../../../handlers/transaction-errors.ts';
+import { handler } from '../services.ts';
 
 const FENCED_SINCE = 2;
 const EPOCH_RAISED_SINCE = 5;

@@ -5,7 +5,8 @@
 import type { ProducerIdentity, TransactionVersion } from '@odradek/coordinator';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '@odradek/protocol';
 import { byTopic } from '../../../handlers/by-topic.ts';
-import { CLOSE_CONNECTION, handler } from '../../../handlers/handler.ts';
+import { CLOSE_CONNECTION } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const writeTxnMarkers = handler({
   name: 'WriteTxnMarkers',

@@ -4,8 +4,8 @@
  */
 import { ErrorCode, txnOffsetCommitRequest, txnOffsetCommitResponse } from '@odradek/protocol';
 import { OFFSETS_TOPIC } from '../../../replicas/internal-topics.ts';
-import { producerErrorOf } from '../transaction-gate.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
+import { producerErrorOf } from '../../../produce/transactional-producers.ts';
 
 const ABORTABLE_SINCE = 4;
 /** Since this version the request itself adds the group's partition to the transaction. */

@@ -1,7 +1,7 @@
 /** DescribeTransactions: returns the states of transactions by their transactional ids (KIP-664). */
 import { describeTransactionsRequest, describeTransactionsResponse } from '@odradek/protocol';
 import { byTopic } from '../../../handlers/by-topic.ts';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const describeTransactions = handler({
   name: 'DescribeTransactions',

@@ -4,7 +4,7 @@
  */
 import type { TransactionStatus } from '@odradek/coordinator';
 import { ErrorCode, listTransactionsRequest, listTransactionsResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 const STATUSES: Readonly<Record<TransactionStatus, true>> = {
   Empty: true,

@@ -4,7 +4,7 @@
  * ends. Kafka does not have this API.
  */
 import { openTreeSessionRequest, openTreeSessionResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const openTreeSession = handler({
   name: 'OpenTreeSession',

@@ -3,7 +3,7 @@
  * application sends this request to keep its session alive: each request restarts the session timeout.
  */
 import { renewTreeSessionRequest, renewTreeSessionResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const renewTreeSession = handler({
   name: 'RenewTreeSession',

@@ -3,7 +3,7 @@
  * (docs/coordination.md), and deletes the session's ephemeral nodes. This API is specific to Odradek.
  */
 import { closeTreeSessionRequest, closeTreeSessionResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const closeTreeSession = handler({
   name: 'CloseTreeSession',

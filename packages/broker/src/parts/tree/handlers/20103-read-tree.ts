@@ -3,7 +3,7 @@
  * (docs/coordination.md). This API is specific to Odradek. The broker answers from its own copy of the tree.
  */
 import { readTreeRequest, readTreeResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const readTree = handler({
   name: 'ReadTree',

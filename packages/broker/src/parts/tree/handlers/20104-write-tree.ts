@@ -3,7 +3,7 @@
  * znodes (docs/coordination.md). One request can create, change, delete and check several nodes atomically.
  */
 import { writeTreeRequest, writeTreeResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const writeTree = handler({
   name: 'WriteTree',

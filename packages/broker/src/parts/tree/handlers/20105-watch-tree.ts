@@ -4,7 +4,7 @@
  * changes yet, the broker waits for the next change before it responds.
  */
 import { watchTreeRequest, watchTreeResponse } from '@odradek/protocol';
-import { handler } from '../../../handlers/handler.ts';
+import { handler } from '../services.ts';
 
 export const watchTree = handler({
   name: 'WatchTree',

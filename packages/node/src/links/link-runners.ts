@@ -1,12 +1,9 @@
 /** Enables a broker to run links: tasks that copy topics from another cluster. */
-import type { Broker } from '@odradek/broker';
-import { LinkManager, type LinkRunner } from '@odradek/broker/links';
+import type { LinkManagerOptions, LinkRunner } from '@odradek/broker/links';
 
-export const startLinks = (broker: Broker): void => {
-  const tokenUrls = broker.settings.broker['odradek.link.allowed.token.urls'];
-  const from = late(() => loadCopying(tokenUrls));
-  broker.attach((services) => new LinkManager({ services, runners: { from } }));
-};
+export const linkRunners = (tokenUrls: readonly string[]): LinkManagerOptions['runners'] => ({
+  from: late(() => loadCopying(tokenUrls)),
+});
 
 /** The code that copies topics is loaded on first use, so that brokers without links start faster. */
 const loadCopying = async (tokenUrls: readonly string[]): Promise<LinkRunner> => {

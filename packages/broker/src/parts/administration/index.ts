@@ -1,0 +1,13 @@
+import type { Part } from '../../lifecycle/part.ts';
+import type { BrokerServices } from '../../services.ts';
+import { administrationHandlers } from './handlers/index.ts';
+import { unservedHandlers } from './handlers/unserved.ts';
+
+export const administrationPart: Part<BrokerServices> = {
+  handlers: [...administrationHandlers, ...unservedHandlers],
+  start: () => ({}),
+};
+
+// A gateway uses these, too.
+export { describeResource } from './handlers/32-describe-configs.ts';
+export { unservedHandlers } from './handlers/unserved.ts';

@@ -1,0 +1,100 @@
+import { ShareStateClient, ShareStateCoordinator, type ShareGroupHost } from '@odradek/coordinator';
+import type { BrokerOptions } from '../../broker-options.ts';
+import type { Part } from '../../lifecycle/part.ts';
+import type { BrokerServices } from '../../services.ts';
+import { shareGroupsHandlers } from './handlers/index.ts';
+import { followLeadership } from '../../replicas/coordinator-log.ts';
+import { SHARE_STATE_TOPIC } from '../../replicas/internal-topics.ts';
+import { DeadLetterTopics } from './dead-letters/dead-letter-topics.ts';
+import { Shares } from './delivery/shares.ts';
+import { queueFamilies } from './queue-metrics.ts';
+import type { ShareGroups } from './services.ts';
+import { CoordinatorRoutes } from './state/coordinator-routes.ts';
+import { endOffsets } from './state/end-offsets.ts';
+import { shareGroupConfigOf } from './state/share-group-config.ts';
+import { shareStateConfigOf } from './state/state-config.ts';
+import { shareStateLog } from './state/state-log.ts';
+
+export const shareGroupsPart: Part<BrokerServices, ShareGroups> = {
+  handlers: shareGroupsHandlers,
+  start(services, host) {
+    const { nodeId, image, replicas, settings, clock, logger, sendToPeer } = services;
+    const shareStates = createStateCoordinator(services, host);
+    const routes = new CoordinatorRoutes({
+      nodeId,
+      image,
+      coordinator: shareStates,
+      internalTopics: () => services.internalTopics,
+      sendToPeer,
+    });
+    const sharePersister = new ShareStateClient({
+      clock,
+      coordinatorOf: (key) => routes.coordinatorOf(key),
+    });
+    const shareGroupHost: ShareGroupHost = {
+      states: sharePersister,
+      config: (groupId) => shareGroupConfigOf(settings, groupId),
+      endOffsets: (partitions) => endOffsets(partitions, { nodeId, image, replicas, sendToPeer }),
+    };
+    const shares = createShares(services, host, sharePersister);
+    return {
+      services: { shareStates, sharePersister, shares, shareGroupHost },
+      actors: { sharePartition: () => shares.partitions.actors() },
+      metrics: () => queueFamilies(shareStates, image, replicas),
+      roleChanged(replica) {
+        if (replica.topic !== SHARE_STATE_TOPIC) return;
+        followLeadership(
+          shareStates,
+          replica,
+          settings.broker['share.coordinator.load.buffer.size'],
+          logger,
+        );
+      },
+      close() {
+        shares.partitions.closeAll();
+        sharePersister.close();
+        shareStates.close();
+      },
+    };
+  },
+};
+
+const createStateCoordinator = (
+  { image, settings, logger, replicas }: BrokerServices,
+  host: BrokerOptions,
+): ShareStateCoordinator =>
+  new ShareStateCoordinator({
+    clock: host.clock,
+    logger: logger.child({ part: 'share groups' }),
+    compression: host.compression,
+    get config() {
+      return shareStateConfigOf(settings, image);
+    },
+    ...shareStateLog(replicas, host),
+    partitionCount: (topicId) => image.topicsById.get(topicId)?.partitions.length,
+  });
+
+function createShares(
+  { nodeId, image, settings, logger, replicas, internalTopics, sendToPeer }: BrokerServices,
+  { clock, crc32c, compression }: BrokerOptions,
+  persister: ShareStateClient,
+): Shares {
+  const common = { image, replicas, settings, clock, logger };
+  return new Shares({
+    ...common,
+    persister,
+    sessionsMax: () => settings.broker['group.share.max.share.sessions'],
+    deadLetterTopics: new DeadLetterTopics({
+      ...common,
+      nodeId,
+      internalTopics,
+      sendToPeer,
+      crc32c,
+      compression,
+    }),
+  });
+}
+
+// A gateway uses these, too.
+export { partitionKey, type PartitionId } from './delivery/share-partitions.ts';
+export { byTopicId, senderProblem } from './handlers/share-messages.ts';
