@@ -1,9 +1,9 @@
 // Bundles the client for web pages (packages/web/dist). The code that a page needs immediately is in one file. Code for
 // special cases (such as consumer groups and compression) is in other files, which are loaded on demand.
-import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { errorCodesAsNumbers } from './error-codes-as-numbers.mjs';
 import { root } from './tree.mjs';
 
 // The bundler is Rolldown, which comes with vite. Its output is 3 % smaller than esbuild's. Files that are loaded later
@@ -13,7 +13,6 @@ const { rolldown } = await import(pathToFileURL(require.resolve('rolldown')).hre
 
 /** Files in packages/web/src/bundle. An application loads one of them. */
 const ENTRIES = ['producer', 'client', 'odradek'];
-const ERROR_CODES = join(root, 'packages/protocol/src/error-codes.ts');
 
 /**
  * Resolves to the chunks of all entries. Entries share no chunks. A chunk has a name, code, sources, and static and
@@ -71,24 +70,3 @@ const chunksOf = ({ output }) =>
       imports,
       dynamicImports,
     }));
-
-/**
- * Replaces each expression such as `ErrorCode.NONE` by its number, as TypeScript does for a `const enum`. Some code
- * needs the names of the errors. For this code, the bundle contains one list of all names.
- */
-function errorCodesAsNumbers() {
-  const table = readFileSync(ERROR_CODES, 'utf8').matchAll(/^ {2}([A-Z_0-9]+): (-?\d+),$/gm);
-  const codes = new Map([...table].map(([, name, code]) => [name, code]));
-  const names = 'Object.keys(ErrorCode) as ErrorName[]';
-  return {
-    name: 'error-codes-as-numbers',
-    transform(code, id) {
-      if (!id.includes('/packages/') || !code.includes('ErrorCode')) return null;
-      const folded = code.replaceAll(/\bErrorCode\.([A-Z_0-9]+)\b/g, (_, name) => codes.get(name));
-      if (id !== ERROR_CODES) return { code: folded, moduleType: 'ts' };
-      if (!folded.includes(names)) throw new Error(`${id}: expected ${names} in this file`);
-      const inOrder = `${JSON.stringify([...codes.keys()].join(' '))}.split(' ') as ErrorName[]`;
-      return { code: folded.replace(names, inOrder), moduleType: 'ts' };
-    },
-  };
-}

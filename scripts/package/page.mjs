@@ -1,19 +1,19 @@
 // Builds the files of the package `odradek` that run in browsers. Bundlers often fail to copy WebAssembly files and
 // worker scripts into an application. So this script embeds the WebAssembly and the worker scripts in JavaScript
 // modules.
-import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { root, zstdWasmFile } from '../tree.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { library } from './library.mjs';
+import { workerPieces } from './worker-pieces.mjs';
 
 const WORKER_OF_BUNDLERS =
   /new Worker\(new URL\('\.\/[\w-]+\.worker\.ts', import\.meta\.url\), \{ type: 'module' \}\)/;
 
 export async function pageLibrary() {
-  const program = await workerProgram();
+  const program = await workerPieces();
   return library({
     entries: PAGE_ENTRIES,
     platform: 'browser',
@@ -21,64 +21,24 @@ export async function pageLibrary() {
     // A page without a bundler cannot find other packages by their names, so these files contain everything. Only a
     // library that the application must share with this package stays outside.
     external: PEER_DEPENDENCIES,
-    plugins: [parts(program.code), withoutBundlersWorkers()],
+    plugins: [parts(program), withoutBundlersWorkers()],
   });
 }
 
-/**
- * One program for all kinds of workers. It is a classic script, because a program that starts from a blob cannot
- * import other files.
- */
-async function workerProgram() {
-  const { outputFiles, metafile } = await build({
-    entryPoints: [join(root, 'packages/web/src/entries/package.worker.ts')],
-    bundle: true,
-    write: false,
-    metafile: true,
-    minify: true,
-    format: 'iife',
-    platform: 'browser',
-    conditions: ['package-worker'],
-    target: 'es2022',
-    charset: 'ascii',
-    legalComments: 'none',
-    logLevel: 'warning',
-    absWorkingDir: root,
-    plugins: [withoutBundlersWorkers(), patternsInPage()],
-  });
-  if (Object.keys(metafile.inputs).some((path) => path.includes('/re2js/')))
-    throw new Error('the program for workers contains re2js, which must be loaded on demand');
-  return { code: outputFiles[0].text };
-}
-
-/** A worker cannot import re2js on demand, so its page compares subscription patterns for it. */
-function patternsInPage() {
-  return {
-    name: 'patterns-in-page',
-    setup({ onResolve }) {
-      onResolve({ filter: /\/topic-patterns\/load-engine\.ts$/ }, () => ({
-        path: join(root, 'packages/web/src/entries/patterns-in-page.ts'),
-      }));
-    },
-  };
-}
-
-function parts(program) {
+function parts({ build, texts, starts, piecesOfStorage }) {
+  const imports = texts.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
   return {
     name: 'parts-of-the-package',
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^odradek:/ }, ({ path }) => ({ path, namespace: 'part' }));
-      // The program is compressed to about a third of its size, and decompressed in the page.
       onLoad({ filter: /worker-program$/, namespace: 'part' }, () => ({
-        contents: `export const loadProgram = async () => {
-            const { default: compressed } = await import('odradek:worker-program/compressed');
-            const decompression = new DecompressionStream('deflate-raw');
-            return new Response(new Blob([compressed]).stream().pipeThrough(decompression)).text();
-          };`,
+        contents: `export const program = { build: '${build}', pieces: [${imports}] };
+          export const starts = ${JSON.stringify(starts)};
+          export const piecesOfStorage = ${JSON.stringify(piecesOfStorage)};`,
       }));
-      onLoad({ filter: /worker-program\/compressed$/, namespace: 'part' }, () => ({
-        contents: deflateRawSync(program, { level: 9 }),
-        loader: 'binary',
+      // The pieces are plain text, which a web server can compress better than deflated bytes in base64.
+      onLoad({ filter: /worker-piece\/\d+$/, namespace: 'part' }, ({ path }) => ({
+        contents: `export default ${JSON.stringify([build, texts[path.split('/')[1]]])};`,
       }));
       // The WebAssembly code is compressed, too. esbuild embeds it as base64, which is a third longer than the bytes.
       onLoad({ filter: /zstd\.wasm$/, namespace: 'part' }, () => ({

@@ -13,7 +13,7 @@ import type { MirrorOptions, MirrorSelection } from '../mirror/selection.ts';
 import { askToKeep } from '../origin-storage.ts';
 import { openStore } from '../users/open-store.ts';
 import type { Lockout, UserGuard } from '../users/user-guard.ts';
-import { shareBroker } from '../worker/share-broker.ts';
+import { shareWithoutPreload } from '../worker/share-broker.ts';
 import type { ShareBrokerOptions } from '../worker/share-broker.ts';
 import type { BusNetwork } from './bus-network.ts';
 import { loaded } from './loaded.ts';
@@ -124,7 +124,7 @@ async function openForUser(
   let guardExists!: (guard: UserGuard) => void;
   const whenGuarded = new Promise<UserGuard>((resolve) => (guardExists = resolve));
   const guarded = credentials && (async () => (await whenGuarded).credentials());
-  const shared = shareBroker({
+  const shared = shareWithoutPreload({
     ...ofBroker,
     name: storageName,
     ...(mirror && { mirror, ...(guarded && { credentials: guarded }) }),
@@ -150,8 +150,6 @@ async function openForUser(
     });
     if (guard!.lockout !== undefined) return guard!.lockout;
     if (persist === true) void askToKeep();
-    // `bus.admin` needs this code. The page may be offline when it is first used.
-    void import('@odradek/client/admin-functions').catch(() => {});
     return (bus = new client.TabBus({ name, guard: guard!, local: local!, shared, uplink }));
   } finally {
     isOver = true;

@@ -13,7 +13,9 @@ import type {
   WaitOptions,
 } from '@odradek/client';
 import type { Outbox } from '@odradek/client/outbox';
+import { preloadClient } from '@odradek/client/preload';
 import { ErrorCode } from '@odradek/protocol/core';
+import { IdlePreload } from '../idle-preload.ts';
 import { isWantedBy, toSelection } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { eraseStore, finishSignOuts } from '../users/erase.ts';
@@ -61,6 +63,7 @@ export class TabBus extends Bus {
   /** The names and patterns that were passed to `mirror`. */
   readonly #added = new Set<string>();
   readonly #stopErasing: () => void;
+  readonly #preload: IdlePreload;
   #isLeaving = false;
   #stopping: Promise<void> | undefined;
   #erasing: Promise<SignedOut> | undefined;
@@ -84,6 +87,11 @@ export class TabBus extends Bus {
     shared.subscribe(() => guard.checkRegister());
     guard.checkRegister();
     this.#stopErasing = finishSignOuts((hasLeftovers) => this.#report.setLeftovers(hasLeftovers));
+    this.#preload = new IdlePreload({
+      clock: local.host.clock,
+      load: () => this.preload(),
+      whenQuiet: () => Promise.allSettled([this.producer.flush(), ...this.#publishing]),
+    });
   }
 
   /**
@@ -222,6 +230,22 @@ export class TabBus extends Bus {
   }
 
   /**
+   * Downloads the code that the start of the bus did not need. When it resolves, all features of the bus work offline
+   * at their first use. The bus also does this by itself when the page is idle, so call it only to know when.
+   *
+   * @throws ConnectionLost when the code cannot be loaded
+   */
+  async preload(): Promise<void> {
+    const parts = [
+      this.#shared.preload(),
+      preloadClient(),
+      import('./uplink.ts'),
+      import('@odradek/compression/portable'),
+    ];
+    await loaded('working offline', Promise.all(parts));
+  }
+
+  /**
    * Returns the state of the bus. The result is the same object until something changes, as React and Svelte expect.
    */
   readonly getSnapshot = (): TabBusSnapshot => this.#report.getSnapshot();
@@ -311,6 +335,7 @@ export class TabBus extends Bus {
    */
   protected override async closeParts(): Promise<void> {
     this.#isLeaving = true;
+    this.#preload.close();
     this.#stopErasing();
     this.#report.close();
     await this.#uplink?.close();

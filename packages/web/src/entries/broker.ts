@@ -36,7 +36,7 @@ export interface EmbeddedBroker extends StartedBroker {
  * ```
  */
 export const startBroker = async (options: StartBrokerOptions): Promise<EmbeddedBroker> => {
-  const worker = options.worker ?? (await makeWorker('broker'));
+  const worker = options.worker ?? (await makeWorker('broker', options.storage));
   const broker = await startBrokerWith({ ...options, ...(worker && { worker }) });
   const { clientHost: host, bootstrap: brokers, stop } = broker;
   return {

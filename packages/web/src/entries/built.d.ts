@@ -1,7 +1,11 @@
 /**
- * Declares the module `odradek:worker-program`, which provides the code of the broker's web worker as a string. The
- * module is generated when the package `odradek` is built (scripts/package/page.mjs).
+ * Declares the module `odradek:worker-program`, which provides the code of the broker's web worker. The module is
+ * generated when the package `odradek` is built (scripts/package/page.mjs).
  */
 declare module 'odradek:worker-program' {
-  export const loadProgram: () => Promise<string>;
+  export const program: import('../pieces/piece-downloads.ts').WorkerProgram;
+  /** The last line of a worker's program, which starts this kind of worker. */
+  export const starts: Readonly<Record<'tab' | 'broker', string>>;
+  /** The pieces that a broker needs to open its data. */
+  export const piecesOfStorage: Readonly<Record<'opfs' | 'indexeddb', readonly number[]>>;
 }

@@ -41,6 +41,6 @@ export const openBus = async (options: OpenBusOptions): Promise<TabBus> => {
   // `openBusWith` needs these parts when the program of the worker is loaded. So both are loaded at the same time.
   void import('../bus/tab-bus.ts').catch(() => {});
   if (options.upstream !== undefined) void import('../bus/uplink.ts').catch(() => {});
-  const worker = options.worker ?? (await makeWorker('tab'));
+  const worker = options.worker ?? (await makeWorker('tab', options.storage));
   return openBusWith({ ...options, ...(worker && { worker }) });
 };

@@ -1,7 +1,7 @@
 /**
- * Lets the page compare subscription patterns for a worker that the package `odradek` has started. The worker's script
- * has a blob URL, so it cannot import code later, and re2js would enlarge it by 45 KiB for a feature that few pages use.
- * The page can import it. In the worker's program, this module replaces the coordinator's load-engine.ts.
+ * Lets the page compare subscription patterns for a worker that the package `odradek` has started. Under a strict
+ * Content-Security-Policy such a worker starts with all its pieces, and re2js would add 45 KiB for a feature that few
+ * pages use. The page can import it at any time. In the worker's program, this module replaces the coordinator's load-engine.ts.
  */
 import type { Compare, Comparison, LoadPatternEngine } from '@odradek/broker';
 

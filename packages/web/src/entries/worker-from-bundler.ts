@@ -3,10 +3,11 @@
  * the application's bundler to build the worker's script. The prebuilt `odradek` package uses worker-from-package.ts
  * instead.
  */
+import type { StorageKind } from '../worker/data-place.ts';
 
 /**
  * Returns undefined, so that the caller creates the worker with `new Worker(new URL(...))`, an expression that bundlers
  * recognise.
  */
-export const makeWorker = async (_kind: 'tab' | 'broker'): Promise<(() => Worker) | undefined> =>
+export const makeWorker = async (_kind: 'tab' | 'broker', _storage?: StorageKind): Promise<(() => Worker) | undefined> =>
   undefined;

@@ -1,27 +1,47 @@
 /**
- * Creates Web Workers for a page that imports the `odradek` package. The package ships the workers' code as a string in
- * an ordinary module, so the application's bundler does not have to emit a separate worker file.
+ * Creates Web Workers for a page that imports the `odradek` package. The package ships the workers' code as strings in
+ * ordinary modules, so the application's bundler does not have to emit a separate worker file.
  */
 import type { LoadPatternEngine } from '@odradek/broker';
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
-import { loadProgram } from 'odradek:worker-program';
-import { loaded } from '../bus/loaded.ts';
 import { ZSTD_REQUEST } from '@odradek/compression/zstd-from-page';
+import { piecesOfStorage, program, starts } from 'odradek:worker-program';
+import { addressOfProgram, mayAddCode } from '../pieces/may-add-code.ts';
+import { PIECE_REQUEST, type PieceRequest } from '../pieces/messages.ts';
+import { PieceDownloads } from '../pieces/piece-downloads.ts';
+import type { StorageKind } from '../worker/data-place.ts';
 import { PATTERNS_REQUEST, answerWorkers } from './patterns-in-page.ts';
 
-let address: string | undefined;
+const addresses: { tab?: string; broker?: string } = {};
+let downloads: PieceDownloads | undefined;
+let isInPieces: Promise<boolean> | undefined;
 let comparePatterns: ((port: MessagePort) => void) | undefined;
 
 /**
  * Starts the worker from a blob. If a page has a Content-Security-Policy with `worker-src`, the policy must allow
- * `blob:`. Otherwise the page must pass the option `worker`.
+ * `blob:`. Otherwise the page must pass the option `worker`. If `script-src` forbids `blob:`, the worker starts with
+ * all its pieces.
+ *
+ * @param storage - the storage that the application has chosen
  */
-export const makeWorker = async (kind: 'tab' | 'broker'): Promise<() => Worker> => {
-  const program = await loaded('the broker', loadProgram());
-  address ??= URL.createObjectURL(new Blob([program], { type: 'text/javascript' }));
+export const makeWorker = async (
+  kind: 'tab' | 'broker',
+  storage?: StorageKind,
+): Promise<() => Worker> => {
+  const pieces = (downloads ??= new PieceDownloads(program));
+  const isWhole = (isInPieces ??= mayAddCode()).then((it) => !it);
+  const starting = isWhole.then((it) => (it ? pieces.all() : undefined));
+  // The worker decides about the storage. The guess saves a round trip, and only Chromium has `userAgentData`.
+  const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
+  const first = pieces.text(0);
+  for (const piece of piecesOfStorage[likely] ?? []) pieces.text(piece).catch(() => {});
+  const [core, whole] = await Promise.all([first, starting]);
+  const address = (addresses[kind] ??= addressOfProgram([...(whole ?? [core]), starts[kind]]));
   return () => {
-    const worker = new Worker(address!, { name: kind });
+    const worker = new Worker(address, { name: kind });
     worker.addEventListener('message', ({ data, ports: [port] }) => {
+      if (data?.[0] === PIECE_REQUEST)
+        void pieces.answer((data as PieceRequest)[1]).then((it) => port!.postMessage(it));
       if (data === ZSTD_REQUEST) void answer(port!);
       if (data === PATTERNS_REQUEST) (comparePatterns ??= answerWorkers(loadPatternEngine))(port!);
     });

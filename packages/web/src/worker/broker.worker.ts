@@ -5,6 +5,7 @@ import { PeerPorts } from '../cluster/peer-ports.ts';
 import { createBrowserClock } from '../host.ts';
 import { failureOf, statusOf, type BrokerControl, type Failure } from './control.ts';
 import { hostBroker, type BrokerEntryPoints, type HostedBroker } from './host-broker.ts';
+import { preloadWorker } from './preload.ts';
 
 const clock = createBrowserClock();
 let entryPoints: BrokerEntryPoints | undefined;
@@ -44,6 +45,7 @@ const control: BrokerControl = {
   },
   peerEnded: (address) => peers?.ended(address),
   status: async () => host && statusOf(host),
+  preload: preloadWorker,
   ended: () => ended,
   stop: () => outcomeOf((host ?? entryPoints)?.stop() ?? Promise.resolve()),
 };

@@ -66,6 +66,8 @@ export interface BrokerControl {
   /** Reports that the member at this address has ended, because its ports do not. */
   peerEnded(address: string): void;
   status(): Promise<WorkerStatus | undefined>;
+  /** Loads the code that a broker with these options may need later. */
+  preload(options: StartOptions): Promise<void>;
   /** Resolves when the broker has stopped, with the failure if there was one. */
   ended(): Promise<Failure | undefined>;
   stop(): Promise<Failure | undefined>;
@@ -81,6 +83,8 @@ export interface TabControl {
    */
   start(options: StartOptions, epochSeen: number, credentials?: Credentials): void;
   status(): Promise<TabStatus>;
+  /** Loads the code that a broker with these options may need later. */
+  preload(options: StartOptions): Promise<void>;
   close(): Promise<void>;
 }
 

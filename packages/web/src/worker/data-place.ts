@@ -1,6 +1,6 @@
 /** Decides where a broker stores its data in the browser: in the origin private file system (OPFS) or in IndexedDB. */
-import { hasIndexedDbVolume } from '@odradek/storage/indexeddb';
-import { canTakeOverOpfs, hasOpfs, hasOpfsVolume } from '@odradek/storage/opfs';
+import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
+import { canTakeOverOpfs, hasOpfs, hasOpfsVolume } from '@odradek/storage/find-opfs';
 
 export type StorageKind = 'opfs' | 'indexeddb';
 

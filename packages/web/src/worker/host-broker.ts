@@ -15,8 +15,6 @@ import {
   type VolumeError,
 } from '@odradek/ports';
 import { createWebCryptography } from '@odradek/ports/cryptography';
-import { openOpfsVolume } from '@odradek/storage/opfs';
-import { openIndexedDbVolume } from '@odradek/storage/indexeddb';
 import { createLazyCompression } from '../compression.ts';
 import { createBrowserCrc32c } from '../crc32c.ts';
 import type { Credentials } from '../credentials/token-source.ts';
@@ -26,7 +24,6 @@ import { LateMirror } from '../mirror/late-mirror.ts';
 import { isWantedBy } from '../mirror/selection.ts';
 import type { MirrorOptions } from '../mirror/selection.ts';
 import { placeOfData, type StorageKind } from './data-place.ts';
-import { ClusterUnreachableError, createServersDial } from './dial-servers.ts';
 import { HOSTED_ENDPOINT } from './endpoint.ts';
 import {
   HostConfigError,
@@ -37,6 +34,7 @@ import {
   toEntries,
 } from './host-config.ts';
 import { EPOCH_FILE, nextEpoch, type HostEpoch } from './host-epoch.ts';
+import { loaded } from './loaded.ts';
 import { StorageWatch } from './storage-watch.ts';
 
 export { HostConfigError } from './host-config.ts';
@@ -166,8 +164,9 @@ const SERVERS_TIMEOUT_MS = 10_000;
  */
 export async function hostBroker(options: HostBrokerOptions): Promise<HostedBroker> {
   const voters = options.dialPeer === undefined ? options.config?.[VOTERS_KEY] : undefined;
-  const servers =
-    voters === undefined ? undefined : createServersDial(options.secure, options.credentials);
+  const member =
+    voters === undefined ? undefined : await loaded('a cluster', import('./dial-servers.ts'));
+  const servers = member?.createServersDial(options.secure, options.credentials);
   if (options.mirror !== undefined && (servers ?? options.dialPeer) !== undefined)
     throw new HostConfigError('a member of a cluster cannot have `mirror`');
   const entries = toEntries({
@@ -218,7 +217,7 @@ export async function hostBroker(options: HostBrokerOptions): Promise<HostedBrok
     await broker?.stop().catch(() => {});
     await volume.close().catch(() => {});
     throw isGivenUp
-      ? new ClusterUnreachableError(voters!, SERVERS_TIMEOUT_MS, servers?.tokenProblem)
+      ? new member!.ClusterUnreachableError(voters!, SERVERS_TIMEOUT_MS, servers?.tokenProblem)
       : error;
   } finally {
     clock.clearTimeout(timeout);
@@ -305,7 +304,8 @@ async function openVolume({
     ...(lockWaitMs !== undefined && { lockWaitMs }),
     ...(takeOver !== undefined && { takeOver }),
   };
-  return place.storage === 'opfs'
-    ? openOpfsVolume(options)
-    : openIndexedDbVolume({ ...options, durability });
+  if (place.storage === 'opfs')
+    return (await loaded('OPFS', import('@odradek/storage/opfs'))).openOpfsVolume(options);
+  const indexedDb = await loaded('IndexedDB', import('@odradek/storage/indexeddb'));
+  return indexedDb.openIndexedDbVolume({ ...options, durability });
 }

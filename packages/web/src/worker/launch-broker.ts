@@ -6,6 +6,7 @@ import { connectPort, type MessagePortLike } from '@odradek/transport/message-po
 import { proxy, transfer, wrap } from 'comlink';
 import type { DeliverPort } from '../cluster/peer-ports.ts';
 import type { Credentials } from '../credentials/token-source.ts';
+import { IdlePreload } from '../idle-preload.ts';
 import type { BrokerControl, Failure, MemberOptions, WorkerStatus } from './control.ts';
 import { HostedBrokerError, errorOf } from './failure.ts';
 import { OpenConnections } from './open-connections.ts';
@@ -45,11 +46,13 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
   const control = wrap<BrokerControl>(worker);
   const clients = new OpenConnections<string>();
   let isOver = false;
+  let preload: IdlePreload | undefined;
   let resolveOver!: () => void;
   const over = new Promise<void>((resolve) => (resolveOver = resolve));
   const terminate = (): void => {
     if (isOver) return;
     isOver = true;
+    preload?.close();
     worker.terminate();
     // Some browsers would leave the connections to a terminated worker open.
     clients.end(() => true);
@@ -72,9 +75,11 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
     );
     const gone = over.then(() => ({ name: 'Error', message: 'the worker was ended' }));
     const failure = await Promise.race([beginning, broken, gone]);
-    if (failure === undefined) return;
-    terminate();
-    throw errorOf(failure);
+    if (failure !== undefined) {
+      terminate();
+      throw errorOf(failure);
+    }
+    if (!isOver) preload = new IdlePreload({ clock, load: () => control.preload(start) });
   };
   const started = begin();
   const ended = Promise.race([

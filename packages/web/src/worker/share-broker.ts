@@ -8,6 +8,7 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import { proxy, wrap, type Remote } from 'comlink';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
+import { IdlePreload } from '../idle-preload.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { OwnWishes } from '../mirror/wishes.ts';
 import { LeaderDial } from '../tabs/leader-dial.ts';
@@ -54,6 +55,11 @@ export interface SharedBroker {
   want(selection: MirrorSelection): () => void;
   /** Returns the status of this tab's worker. */
   status(): Promise<TabStatus>;
+  /**
+   * Loads the rest of the worker's code now, so that all features of the broker work offline. The page also does this
+   * by itself when it is idle. Rejects if the code cannot be loaded.
+   */
+  preload(): Promise<void>;
   /** Ends the worker of this tab. If it led, another tab leads. */
   close(): Promise<void>;
 }
@@ -81,6 +87,24 @@ const UNANSWERED_MAX = 5;
  * ```
  */
 export function shareBroker(options: ShareBrokerOptions): SharedBroker {
+  const shared = shareWithoutPreload(options);
+  const { close } = shared;
+  const hasLeader = new Promise<void>((resolve) => void shared.subscribe(resolve));
+  const preload = new IdlePreload({
+    clock: shared.clientHost.clock,
+    load: shared.preload,
+    whenQuiet: () => hasLeader,
+  });
+  return Object.assign(shared, {
+    close() {
+      preload.close();
+      return close();
+    },
+  });
+}
+
+/** For a caller that knows better when the page is idle, and calls `preload` then. */
+export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
   const { worker: makeWorker = defaultWorker, credentials, ...start } = options;
   if (!('locks' in navigator))
     throw new HostedBrokerError(
@@ -90,6 +114,7 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
   const clientHost = createBrowserClientHost(secure === undefined ? {} : { secure });
   const wishes = new OwnWishes(options.name, start.mirror);
   const leader = new LeaderDial({ name: options.name, clock: clientHost.clock });
+  let isPreloadWanted = false;
   const begin = (): Running => {
     const worker = makeWorker();
     const control = wrap<TabControl>(worker);
@@ -114,7 +139,22 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
         (error: unknown) => reportBroken(String(error)),
       );
     const begun = Promise.race([started, broken]).then(() => hasBegun);
-    return { worker, control, broken, begun };
+    let reportEnded!: () => void;
+    const ended = new Promise<void>((resolve) => (reportEnded = resolve));
+    const end = (): void => {
+      worker.terminate();
+      reportEnded();
+    };
+    const preload = (): Promise<void> =>
+      Promise.race([
+        control.preload(start),
+        Promise.race([ended, broken]).then(() => {
+          throw new HostedBrokerError('the worker has ended before it had loaded its code');
+        }),
+      ]);
+    // A worker that replaces another one starts without its code. A feature that misses it reports that.
+    if (isPreloadWanted) started.then(preload).catch(() => {});
+    return { worker, control, broken, begun, preload, end };
   };
   let running = begin();
   let reportHung: (() => void) | undefined;
@@ -128,14 +168,14 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
     },
     replace() {
       // The browser does not give the files of a worker to another one as long as the worker exists.
-      running.worker.terminate();
+      running.end();
       if (reportHung === undefined) running = begin();
       else reportHung();
     },
   });
   const unwatchCache = watchPageCache({
     // A suspended worker keeps its locks and its files. No other tab could delete these files when the user signs out.
-    stored: () => running.worker.terminate(),
+    stored: () => running.end(),
     restored() {
       wishes.publish();
       leader.rejoin();
@@ -163,6 +203,10 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
       const { begun, control, broken } = running;
       return Promise.race([begun.then(() => control.status()), broken]);
     },
+    preload() {
+      isPreloadWanted = true;
+      return running.preload();
+    },
     async close() {
       unwatchCache();
       leader.close();
@@ -171,7 +215,7 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
       const hung = new Promise<void>((resolve) => (reportHung = resolve));
       await Promise.race([running.control.close(), running.broken, hung]);
       watched.end();
-      running.worker.terminate();
+      running.end();
     },
   };
 }
@@ -183,6 +227,8 @@ interface Running {
   readonly broken: Promise<TabStatus>;
   /** Resolves with false if the worker is broken. */
   readonly begun: Promise<boolean>;
+  preload(): Promise<void>;
+  end(): void;
 }
 
 interface Watched {

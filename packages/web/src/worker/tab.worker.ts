@@ -11,6 +11,7 @@ import { Leadership } from '../tabs/leadership.ts';
 import type { LedHost } from '../tabs/leadership.ts';
 import { failureOf, statusOf, type StartOptions, type TabControl } from './control.ts';
 import { hostBroker, type HostedBroker } from './host-broker.ts';
+import { preloadWorker } from './preload.ts';
 
 let leadership: Leadership | undefined;
 let host: HostedBroker | undefined;
@@ -96,6 +97,7 @@ const control: TabControl = {
       ...(broker && { broker: { ...broker, problems: [...broker.problems, ...unmet] } }),
     };
   },
+  preload: preloadWorker,
   close: async () => leadership?.close(),
 };
 

@@ -1,0 +1,57 @@
+/** The page's side of a worker whose code arrives in pieces. */
+import { ConnectionLost } from '@odradek/client/errors';
+import { loaded } from '../bus/loaded.ts';
+import type { PieceAnswer } from './messages.ts';
+
+/** The worker's code, as the build of the package has cut it. */
+export interface WorkerProgram {
+  /** A hash of all pieces. Pieces refer to each other by position, so those of two builds do not fit together. */
+  readonly build: string;
+  /** Each function imports an ordinary module. The first piece is the one with which a worker starts. */
+  readonly pieces: readonly (() => Promise<{ readonly default: Piece }>)[];
+}
+
+export type Piece = readonly [build: string, text: string];
+
+export class PieceDownloads {
+  readonly #program: WorkerProgram;
+  /** Kept for the workers that the page starts later, perhaps offline. */
+  readonly #texts = new Map<number, Promise<string>>();
+
+  constructor(program: WorkerProgram) {
+    this.#program = program;
+  }
+
+  /** Rejects with `ConnectionLost` if the piece cannot be downloaded. The next call tries again. */
+  text(piece: number): Promise<string> {
+    const text =
+      this.#texts.get(piece) ??
+      this.#download(piece).catch((error: unknown) => {
+        this.#texts.delete(piece);
+        throw error;
+      });
+    this.#texts.set(piece, text);
+    return text;
+  }
+
+  all(): Promise<readonly string[]> {
+    return Promise.all(this.#program.pieces.map((_, piece) => this.text(piece)));
+  }
+
+  answer(piece: number): Promise<PieceAnswer> {
+    return this.text(piece).then(
+      (text) => ({ text }),
+      (error: Error) => ({ error: error.message }),
+    );
+  }
+
+  async #download(piece: number): Promise<string> {
+    const [build, text] = (await loaded('the broker', this.#program.pieces[piece]!())).default;
+    // Some bundlers give a file the same name in each version of an application.
+    if (build !== this.#program.build)
+      throw new ConnectionLost(
+        'the server has the code for the broker in another version than this page: reload the page',
+      );
+    return text;
+  }
+}

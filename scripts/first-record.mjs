@@ -1,0 +1,46 @@
+// Prints what a page downloads until the first record of `openBus` is stored, and the time to that record on a slow
+// link. The page is bundled by esbuild from the installed package. Run `npm run build` first.
+//
+//   --folder DIR    a folder that contains node_modules/odradek (default: the result of `npm run build`)
+//   --runs N        the number of visits (default: 5)
+//   --policy TEXT   the Content-Security-Policy of the page
+//   --files         also lists the downloads
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { chromium } from 'playwright-core';
+import { shownKiB } from './bundle-size/sizes.mjs';
+import { firstRecordSite, measureFirstRecord } from './first-record/measure.mjs';
+import { findChromium } from './setup/programs.mjs';
+import { root } from './tree.mjs';
+
+const LINK = { bitsPerSecond: 1_600_000, latencyMs: 150 };
+
+const { values } = parseArgs({
+  options: {
+    folder: { type: 'string', default: join(root, '.cache/reader') },
+    runs: { type: 'string', default: '5' },
+    policy: { type: 'string', default: '' },
+    files: { type: 'boolean', default: false },
+  },
+});
+if (!/^[1-9]\d*$/.test(values.runs)) throw new RangeError('--runs must be a positive integer');
+const files = await firstRecordSite(resolve(values.folder));
+const browser = await chromium.launch({
+  executablePath: findChromium(),
+  args: ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
+});
+const visits = [];
+try {
+  while (visits.length < Number(values.runs))
+    visits.push(await measureFirstRecord(browser, files, { link: LINK, policy: values.policy }));
+} finally {
+  await browser.close();
+}
+const { bytes, requests } = visits.toSorted((a, b) => b.bytes - a.bytes)[0];
+const times = visits.map(({ ms }) => Math.round(ms)).sort((a, b) => a - b);
+const lines = [
+  ...(values.files ? requests.map((each) => `${shownKiB(each.bytes)} ${each.path}`) : []),
+  `until the first record: ${shownKiB(bytes)} KiB gzip in ${requests.length} files`,
+  `at ${LINK.bitsPerSecond / 1e6} Mbit/s and ${LINK.latencyMs} ms latency: median ${times[times.length >> 1]} ms (${times.join(', ')})`,
+];
+process.stdout.write(`${lines.join('\n')}\n`);
