@@ -32,14 +32,16 @@ export async function bundleSite(folder, source) {
 
 /**
  * Serves the files on loopback. `site.requests` lists every request as `{ path, bytes }`. While `site.isReachable` is
- * false, the server breaks the connection of each request. `site.policy` is the Content-Security-Policy.
+ * false, the server breaks the connection of each request for a file. `site.policy` is the Content-Security-Policy.
+ * `onRequest` gets each path before the answer is sent.
  */
-export async function serveSite(files) {
+export async function serveSite(files, onRequest = () => {}) {
   const site = { origin: '', requests: [], isReachable: true, policy: '' };
   const server = createServer(({ url }, response) => {
     const body = files.get(url);
-    if (!site.isReachable) return void response.destroy();
+    if (body !== undefined && !site.isReachable) return void response.destroy();
     site.requests.push({ path: url, bytes: body?.length ?? 0 });
+    onRequest(url);
     if (body === undefined) return void response.writeHead(204).end();
     response.writeHead(200, {
       'content-type': url === '/' ? 'text/html' : 'text/javascript',

@@ -1,0 +1,16 @@
+export type SiteFiles = ReadonlyMap<string, Uint8Array>;
+
+export interface SiteRequest {
+  readonly path: string;
+  readonly bytes: number;
+}
+
+export interface Site extends AsyncDisposable {
+  readonly origin: string;
+  readonly requests: readonly SiteRequest[];
+  isReachable: boolean;
+  policy: string;
+}
+
+export function bundleSite(folder: string, source: string): Promise<SiteFiles>;
+export function serveSite(files: SiteFiles, onRequest?: (path: string) => void): Promise<Site>;

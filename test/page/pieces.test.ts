@@ -1,0 +1,125 @@
+/**
+ * Tests how a page gets the code of the built package: little of it until the first record, and the rest when the page
+ * is idle. The page is offline when the web server refuses its files, which no cache holds.
+ */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
+import { chromium, type Browser, type Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { bundleSite, serveSite } from '../../scripts/first-record/site.mjs';
+import type { Site, SiteFiles } from '../../scripts/first-record/site.mjs';
+import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { Firefox } from '../support/firefox/firefox.ts';
+import { patientPage } from '../support/patient-context.ts';
+import { needsLinux } from '../support/systems.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
+import { openWebKit } from '../support/webkit.ts';
+
+const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
+const STRICT = "default-src 'none'; script-src 'self'; worker-src blob:; connect-src 'self' ws:";
+const WITH_BLOBS = STRICT.replace("script-src 'self'", "script-src 'self' blob:");
+const EVERYTHING = {
+  group: 'one',
+  queue: 'one',
+  committed: 'two',
+  made: true,
+  node: 0,
+  isCopied: false,
+  hasMirrorCode: true,
+  unsent: 1,
+  isErased: true,
+};
+
+let browser: Browser;
+let files: SiteFiles;
+beforeAll(async () => {
+  files = await bundleSite(INSTALLED, readFileSync(new URL('pieces-app.js', import.meta.url), 'utf8'));
+  browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
+});
+afterAll(() => browser.close());
+
+async function visit(site: Site): Promise<Page & AsyncDisposable> {
+  const page = await patientPage(browser);
+  await page.goto(site.origin);
+  return page;
+}
+
+const missing = ({ requests }: Site, paths: readonly string[]): readonly string[] =>
+  paths.filter((path) => !requests.some((each) => each.path === path));
+const piecesOfWorker = (): readonly string[] =>
+  [...files].flatMap(([path, body]) => (gunzipSync(body).includes('odradekModules.define') ? path : []));
+
+it('downloads the rest by itself, also after a failure, and then has every feature offline', async () => {
+  await using asked = Object.assign(await serveSite(files), { policy: WITH_BLOBS });
+  await using asking = await visit(asked);
+  await asking.evaluate('app.open()');
+  await asking.evaluate('app.preload()');
+  const needed = asked.requests.map(({ path }) => path);
+
+  await using site = Object.assign(await serveSite(files), { policy: WITH_BLOBS });
+  await using page = await patientPage(browser);
+  // The page is not idle before the test says so.
+  await page.addInitScript('globalThis.requestIdleCallback = (run) => (globalThis.beIdle = run)');
+  await page.goto(site.origin);
+  await page.evaluate('app.open()');
+  site.isReachable = false;
+  await expect(page.evaluate('app.preload()')).rejects.toThrow('cannot be loaded: check the network');
+  expect(missing(site, needed)).not.toEqual([]);
+
+  site.isReachable = true;
+  await until(() => page.evaluate<boolean>("'beIdle' in globalThis"));
+  await page.evaluate('beIdle()');
+  await until(() => missing(site, needed).length === 0);
+  site.isReachable = false;
+  expect(await page.evaluate('app.useEverything()')).toEqual(EVERYTHING);
+});
+
+it('gives a piece to a dedicated broker when it needs it', async () => {
+  await using site = await serveSite(files);
+  await using page = await patientPage(browser);
+  await page.addInitScript('globalThis.requestIdleCallback = () => {}');
+  await page.goto(site.origin);
+  await page.evaluate('app.startBroker()');
+  const before = missing(site, piecesOfWorker()).length;
+  expect(await page.evaluate('app.sendCompressed()')).toBe(0);
+  expect(missing(site, piecesOfWorker()).length).toBeLessThan(before);
+});
+
+it('starts the worker with all its pieces if the policy forbids scripts from blobs', async () => {
+  await using site = Object.assign(await serveSite(files), { policy: STRICT });
+  await using page = await visit(site);
+  await page.evaluate('app.open()');
+  expect(missing(site, piecesOfWorker())).toEqual([]);
+  expect(await page.evaluate('app.useEverything()')).toEqual(EVERYTHING);
+});
+
+const OTHER_BROWSERS: Readonly<Record<string, (url: string) => Promise<AsyncDisposable>>> = {
+  async Firefox(url) {
+    const profile = await temporaryFolder();
+    const firefox = await Firefox.start(profile.path);
+    await firefox.open(url);
+    return { [Symbol.asyncDispose]: () => firefox.kill().then(() => profile[Symbol.asyncDispose]()) };
+  },
+  WebKit(url) {
+    needsLinux('WebKitGTK');
+    return openWebKit(url);
+  },
+};
+
+if (process.env['TEST_BROWSERS'] === 'all')
+  for (const [name, open] of Object.entries(OTHER_BROWSERS))
+    it.each([WITH_BLOBS, STRICT])(`has every feature offline in ${name}, under %s`, async (policy) => {
+      let result: unknown;
+      await using site: Site = await serveSite(files, (path) => {
+        if (path === '/offline') site.isReachable = false;
+        if (path.startsWith('/result?')) result = JSON.parse(decodeURIComponent(path.slice(8)));
+      });
+      site.policy = policy;
+      await using _ = await open(`${site.origin}/#alone`);
+      await until(() => result !== undefined);
+      expect(result).toEqual(EVERYTHING);
+      // Only a member of a cluster needs some of the pieces.
+      if (policy === WITH_BLOBS) expect(missing(site, piecesOfWorker())).not.toEqual([]);
+    });
