@@ -17,7 +17,10 @@ export function errorCodesAsNumbers() {
     name: 'error-codes-as-numbers',
     transform(code, id) {
       if (!id.includes('/packages/') || !code.includes('ErrorCode')) return null;
-      const folded = code.replaceAll(/(?<!typeof )\bErrorCode\.([A-Z_0-9]+)\b/g, (all, name) => codes.get(name) ?? all);
+      const folded = code.replaceAll(
+        /(?<!typeof )\bErrorCode\.([A-Z_0-9]+)\b/g,
+        (all, name) => codes.get(name) ?? all,
+      );
       if (id !== ERROR_CODES) return { code: folded, moduleType: 'ts' };
       if (!folded.includes(names)) throw new Error(`${id}: expected ${names} in this file`);
       const inOrder = `${JSON.stringify([...codes.keys()].join(' '))}.split(' ') as ErrorName[]`;

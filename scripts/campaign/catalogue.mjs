@@ -123,7 +123,7 @@ export const CAMPAIGNS = [
     what: 'pages in Chromium, Firefox and WebKit, with OPFS and with IndexedDB',
     test: [
       ...['packages/storage/', 'packages/transport/', 'packages/web/', 'test/browser/'],
-      ...['browser-failures', 'frozen-tab', 'shared-list'].map(inFolder('test/page')),
+      ...['browser-failures', 'frozen-tab', 'pieces', 'shared-list'].map(inFolder('test/page')),
     ],
     project: ['browser', 'firefox', 'webkit', 'system'],
     variables: { TEST_BROWSERS: 'all' },

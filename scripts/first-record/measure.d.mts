@@ -6,4 +6,8 @@ export function firstRecordSite(folder: string): Promise<SiteFiles>;
 export function measureFirstRecord(
   browser: Browser,
   files: SiteFiles,
-): Promise<{ readonly bytes: number; readonly requests: readonly SiteRequest[]; readonly ms: number }>;
+): Promise<{
+  readonly bytes: number;
+  readonly requests: readonly SiteRequest[];
+  readonly ms: number;
+}>;

@@ -4,7 +4,8 @@ import { createServer } from 'node:http';
 import { basename } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-const PAGE = '<!doctype html><link rel="icon" href="data:,"><script type="module" src="/app.js"></script>';
+const PAGE =
+  '<!doctype html><link rel="icon" href="data:,"><script type="module" src="/app.js"></script>';
 
 /** Resolves to the files by their paths. `folder` contains node_modules/odradek. */
 export async function bundleSite(folder, source) {

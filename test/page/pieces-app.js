@@ -23,7 +23,9 @@ const app = {
   },
   /** The broker needs its codecs to check a compressed batch. */
   async sendCompressed() {
-    const client = await broker.connect({ producer: { mayCreateTopics: true, compression: 'gzip' } });
+    const client = await broker.connect({
+      producer: { mayCreateTopics: true, compression: 'gzip' },
+    });
     const { offset } = await client.send('words', { value: 'word '.repeat(100) });
     await client.close();
     return offset;
@@ -35,7 +37,11 @@ const app = {
     const transactions = new Transactions(bus.cluster, { id: 'writer', mayCreateTopics: true });
     await transactions.run((transaction) => transaction.send('totals', { value: 'two' }));
     const committed = await first(bus.consume('totals', { from, isolation: 'read_committed' }));
-    await bus.admin.createTopic({ name: 'made', partitions: 2, config: { 'retention.ms': '5000' } });
+    await bus.admin.createTopic({
+      name: 'made',
+      partitions: 2,
+      config: { 'retention.ms': '5000' },
+    });
     const made = (await bus.admin.listTopics()).some(({ name }) => name === 'made');
     const tree = await bus.coordination();
     await tree.create('/node', { value: 'three' });

@@ -35,7 +35,10 @@ const EVERYTHING = {
 let browser: Browser;
 let files: SiteFiles;
 beforeAll(async () => {
-  files = await bundleSite(INSTALLED, readFileSync(new URL('pieces-app.js', import.meta.url), 'utf8'));
+  files = await bundleSite(
+    INSTALLED,
+    readFileSync(new URL('pieces-app.js', import.meta.url), 'utf8'),
+  );
   browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 });
 afterAll(() => browser.close());
@@ -49,7 +52,9 @@ async function visit(site: Site): Promise<Page & AsyncDisposable> {
 const missing = ({ requests }: Site, paths: readonly string[]): readonly string[] =>
   paths.filter((path) => !requests.some((each) => each.path === path));
 const piecesOfWorker = (): readonly string[] =>
-  [...files].flatMap(([path, body]) => (gunzipSync(body).includes('odradekModules.define') ? path : []));
+  [...files].flatMap(([path, body]) =>
+    gunzipSync(body).includes('odradekModules.define') ? path : [],
+  );
 
 it('downloads the rest by itself, also after a failure, and then has every feature offline', async () => {
   await using asked = Object.assign(await serveSite(files), { policy: WITH_BLOBS });
@@ -65,7 +70,9 @@ it('downloads the rest by itself, also after a failure, and then has every featu
   await page.goto(site.origin);
   await page.evaluate('app.open()');
   site.isReachable = false;
-  await expect(page.evaluate('app.preload()')).rejects.toThrow('cannot be loaded: check the network');
+  await expect(page.evaluate('app.preload()')).rejects.toThrow(
+    'cannot be loaded: check the network',
+  );
   expect(missing(site, needed)).not.toEqual([]);
 
   site.isReachable = true;
@@ -100,7 +107,9 @@ const OTHER_BROWSERS: Readonly<Record<string, (url: string) => Promise<AsyncDisp
     const profile = await temporaryFolder();
     const firefox = await Firefox.start(profile.path);
     await firefox.open(url);
-    return { [Symbol.asyncDispose]: () => firefox.kill().then(() => profile[Symbol.asyncDispose]()) };
+    return {
+      [Symbol.asyncDispose]: () => firefox.kill().then(() => profile[Symbol.asyncDispose]()),
+    };
   },
   WebKit(url) {
     needsLinux('WebKitGTK');
@@ -110,16 +119,19 @@ const OTHER_BROWSERS: Readonly<Record<string, (url: string) => Promise<AsyncDisp
 
 if (process.env['TEST_BROWSERS'] === 'all')
   for (const [name, open] of Object.entries(OTHER_BROWSERS))
-    it.each([WITH_BLOBS, STRICT])(`has every feature offline in ${name}, under %s`, async (policy) => {
-      let result: unknown;
-      await using site: Site = await serveSite(files, (path) => {
-        if (path === '/offline') site.isReachable = false;
-        if (path.startsWith('/result?')) result = JSON.parse(decodeURIComponent(path.slice(8)));
-      });
-      site.policy = policy;
-      await using _ = await open(`${site.origin}/#alone`);
-      await until(() => result !== undefined);
-      expect(result).toEqual(EVERYTHING);
-      // Only a member of a cluster needs some of the pieces.
-      if (policy === WITH_BLOBS) expect(missing(site, piecesOfWorker())).not.toEqual([]);
-    });
+    it.each([WITH_BLOBS, STRICT])(
+      `has every feature offline in ${name}, under %s`,
+      async (policy) => {
+        let result: unknown;
+        await using site: Site = await serveSite(files, (path) => {
+          if (path === '/offline') site.isReachable = false;
+          if (path.startsWith('/result?')) result = JSON.parse(decodeURIComponent(path.slice(8)));
+        });
+        site.policy = policy;
+        await using _ = await open(`${site.origin}/#alone`);
+        await until(() => result !== undefined);
+        expect(result).toEqual(EVERYTHING);
+        // Only a member of a cluster needs some of the pieces.
+        if (policy === WITH_BLOBS) expect(missing(site, piecesOfWorker())).not.toEqual([]);
+      },
+    );

@@ -9,6 +9,8 @@ export interface IdlePreloadOptions {
   whenQuiet?(): Promise<unknown>;
 }
 
+declare function requestIdleCallback(run: () => void, options: { timeout: number }): void;
+
 /** An application usually begins its first work within this time. */
 const FIRST_WORK_MS = 200;
 /** A page that is never quiet or idle must get the code, too. */

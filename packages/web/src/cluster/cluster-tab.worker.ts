@@ -138,6 +138,8 @@ const control: TabControl = {
       }),
     };
   },
+  // The brokers run in workers of their own, which load their code when they have started.
+  async preload() {},
   close: async () => leadership?.close(),
 };
 

@@ -3,7 +3,10 @@
  * generated when the package `odradek` is built (scripts/package/page.mjs).
  */
 declare module 'odradek:worker-program' {
-  export const program: import('../pieces/piece-downloads.ts').WorkerProgram;
+  export const program: {
+    readonly build: string;
+    readonly pieces: readonly (() => Promise<{ readonly default: readonly [string, string] }>)[];
+  };
   /** The last line of a worker's program, which starts this kind of worker. */
   export const starts: Readonly<Record<'tab' | 'broker', string>>;
   /** The pieces that a broker needs to open its data. */

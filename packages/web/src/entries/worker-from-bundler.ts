@@ -9,5 +9,7 @@ import type { StorageKind } from '../worker/data-place.ts';
  * Returns undefined, so that the caller creates the worker with `new Worker(new URL(...))`, an expression that bundlers
  * recognise.
  */
-export const makeWorker = async (_kind: 'tab' | 'broker', _storage?: StorageKind): Promise<(() => Worker) | undefined> =>
-  undefined;
+export const makeWorker = async (
+  _kind: 'tab' | 'broker',
+  _storage?: StorageKind,
+): Promise<(() => Worker) | undefined> => undefined;

@@ -5,7 +5,7 @@
  */
 import type { ClientHost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
-import { proxy, wrap, type Remote } from 'comlink';
+import { proxy } from 'comlink';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { IdlePreload } from '../idle-preload.ts';
@@ -13,9 +13,10 @@ import type { MirrorSelection } from '../mirror/selection.ts';
 import { OwnWishes } from '../mirror/wishes.ts';
 import { LeaderDial } from '../tabs/leader-dial.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
-import type { StartOptions, TabControl, TabStatus } from './control.ts';
+import type { StartOptions, TabStatus } from './control.ts';
 import { HOSTED_ENDPOINT, dialHostedOr } from './endpoint.ts';
 import { HostedBrokerError } from './failure.ts';
+import { runWorker, type RunningWorker } from './running-worker.ts';
 
 export interface ShareBrokerOptions extends Omit<StartOptions, 'lockWaitMs' | 'takeOver'> {
   /** Creates a worker that runs `@odradek/web/tab-worker`, for applications whose bundler does not create it. */
@@ -115,46 +116,14 @@ export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
   const wishes = new OwnWishes(options.name, start.mirror);
   const leader = new LeaderDial({ name: options.name, clock: clientHost.clock });
   let isPreloadWanted = false;
-  const begin = (): Running => {
-    const worker = makeWorker();
-    const control = wrap<TabControl>(worker);
-    let hasBegun = false;
-    let reportBroken!: (why: string) => void;
-    const broken = new Promise<TabStatus>((resolve) => {
-      reportBroken = (why) => {
-        const message = `the worker cannot run: ${why}`;
-        resolve({ role: 'broken', failure: { name: 'Error', message } });
-      };
-    });
-    worker.addEventListener('error', ({ message }) => {
-      // An uncaught error that is thrown later has not ended the worker.
-      if (!hasBegun) reportBroken(message ?? 'its program cannot be fetched');
-    });
+  const begin = (): RunningWorker => {
     // The page may learn of a leader while the program of the worker loads. So it passes the epoch only afterwards.
-    const started = control
-      .ping()
-      .then(() => control.start(start, leader.highestEpoch, credentials && proxy(credentials)))
-      .then(
-        () => (hasBegun = true),
-        (error: unknown) => reportBroken(String(error)),
-      );
-    const begun = Promise.race([started, broken]).then(() => hasBegun);
-    let reportEnded!: () => void;
-    const ended = new Promise<void>((resolve) => (reportEnded = resolve));
-    const end = (): void => {
-      worker.terminate();
-      reportEnded();
-    };
-    const preload = (): Promise<void> =>
-      Promise.race([
-        control.preload(start),
-        Promise.race([ended, broken]).then(() => {
-          throw new HostedBrokerError('the worker has ended before it had loaded its code');
-        }),
-      ]);
+    const begun = runWorker(makeWorker(), (control) =>
+      control.start(start, leader.highestEpoch, credentials && proxy(credentials)),
+    );
     // A worker that replaces another one starts without its code. A feature that misses it reports that.
-    if (isPreloadWanted) started.then(preload).catch(() => {});
-    return { worker, control, broken, begun, preload, end };
+    if (isPreloadWanted) begun.preload(start).catch(() => {});
+    return begun;
   };
   let running = begin();
   let reportHung: (() => void) | undefined;
@@ -205,7 +174,7 @@ export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
     },
     preload() {
       isPreloadWanted = true;
-      return running.preload();
+      return running.preload(start);
     },
     async close() {
       unwatchCache();
@@ -218,17 +187,6 @@ export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
       running.end();
     },
   };
-}
-
-interface Running {
-  readonly worker: Worker;
-  readonly control: Remote<TabControl>;
-  /** Resolves if the program of the worker cannot be loaded, or has failed immediately. */
-  readonly broken: Promise<TabStatus>;
-  /** Resolves with false if the worker is broken. */
-  readonly begun: Promise<boolean>;
-  preload(): Promise<void>;
-  end(): void;
 }
 
 interface Watched {
