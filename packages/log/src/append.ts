@@ -55,6 +55,7 @@ export function appendAsLeader(
   records: Uint8Array,
   options: AppendAsLeaderOptions,
 ): AppendOutcome {
+  checkLeaderEpoch(log, options.leaderEpoch);
   const closed = storageRefusal(log);
   if (closed !== undefined) return closed;
   const { config } = log;
@@ -131,7 +132,7 @@ export function appendAsLeader(
     setLeaderEpoch(staged, options.leaderEpoch);
     if (isLogAppendTime) setLogAppendTime(staged, nowMs, log.ports.crc32c);
     else setMaxTimestamp(staged, maxTimestampMs, log.ports.crc32c);
-    commit(log, chunk, staged, marker);
+    if (!commit(log, chunk, staged, marker)) return storageRefusal(log)!;
   }
   return range(
     'appended',
@@ -174,9 +175,16 @@ export function appendAsFollower(log: LogState, records: Uint8Array): AppendOutc
   const nowMs = log.ports.clock.wallTimeMs();
   for (const { batch, marker, maxTimestampMs } of admitted) {
     const chunk = stage(log, batch, batch.baseOffset, batch.lastOffset, maxTimestampMs, nowMs);
-    commit(log, chunk, new BatchView(chunk.bytes, chunk.used - batch.sizeBytes), marker);
+    const staged = new BatchView(chunk.bytes, chunk.used - batch.sizeBytes);
+    if (!commit(log, chunk, staged, marker)) return storageRefusal(log)!;
   }
   return range('appended', log, first, offset(log.logEndOffset - 1), -1);
+}
+
+/** Stored epochs are not compared: no checksum covers them, and they may come from another cluster. */
+function checkLeaderEpoch(log: LogState, epoch: LeaderEpoch): void {
+  if (epoch >= log.appendedEpoch) log.appendedEpoch = epoch;
+  else log.writer.violate(`the leader appends in epoch ${epoch} after epoch ${log.appendedEpoch}`);
 }
 
 function admit(

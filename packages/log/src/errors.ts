@@ -53,9 +53,17 @@ export class LogClosedError extends Error {
   }
 }
 
-/** A failed assertion is a bug in this package or in its caller. */
-export function assert(condition: unknown, message: string): asserts condition {
-  if (condition !== true && !condition) throw new Error(`invariant broken: ${message}`);
+/** A rule that protects the records was broken. That is a bug in this package or in its caller. */
+export class BrokenInvariantError extends Error {
+  override readonly name = 'BrokenInvariantError';
+  constructor(rule: string) {
+    super(`invariant broken: ${rule}. This is a bug in Odradek: report it, and restart the broker`);
+  }
+}
+
+/** For rules that protect no records. The others fail the log with `Writer.violate`. */
+export function assert(condition: boolean, rule: string): asserts condition {
+  if (!condition) throw new BrokenInvariantError(rule);
 }
 
 export const asError = (error: unknown): Error =>

@@ -10,7 +10,12 @@ export {
 } from './checkpoints.ts';
 export type { OffsetCheckpoint } from './checkpoints.ts';
 export type { CompactionNeed, CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
-export { InconsistentTopicIdError, LogClosedError, LogCorruptError } from './errors.ts';
+export {
+  BrokenInvariantError,
+  InconsistentTopicIdError,
+  LogClosedError,
+  LogCorruptError,
+} from './errors.ts';
 export type { LogEnd } from './errors.ts';
 export { UNDEFINED_EPOCH_END } from './leader-epochs.ts';
 export type { EpochEnd, EpochStart } from './leader-epochs.ts';

@@ -82,6 +82,8 @@ export interface LogState extends LogContents {
   /** Runs retention, compaction and truncation one at a time. */
   readonly maintenance: Serial;
   highWatermark: Offset;
+  /** The epoch of the last append as a leader since the log was opened, or -1. */
+  appendedEpoch: number;
   /** The revision of the leader epochs that is in leader-epoch-checkpoint. */
   savedEpochsRevision: number;
   pendingSeals: number;

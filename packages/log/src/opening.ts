@@ -104,6 +104,7 @@ export function startParts(
     maintenance: new Serial(),
     deletions: new DelayedDeletion(clock, background),
     highWatermark: logStartOffset,
+    appendedEpoch: -1,
     savedEpochsRevision: 0,
     pendingSeals: 0,
     onSealed: () => listener().onSealed(),

@@ -182,6 +182,11 @@ export class PartitionLog {
     return this.#log.phase === 'closed' ? undefined : this.#log.writer.failure;
   }
 
+  /** Fails the log with a BrokenInvariantError. `rule` says what is wrong. */
+  violate(rule: string): void {
+    this.#log.writer.violate(rule);
+  }
+
   /** -1 if the log has no epochs. */
   get latestEpoch(): LeaderEpoch {
     return this.#log.epochs.latestEpoch ?? leaderEpoch(-1);

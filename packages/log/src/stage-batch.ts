@@ -5,7 +5,6 @@
  */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';
-import { assert } from './errors.ts';
 import { activeSegment } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import { roll, saveLeaderEpochsInBackground } from './sealing.ts';
@@ -26,16 +25,25 @@ export function stage(
   return log.tail.stage(segment, batch.slice());
 }
 
-/** Updates the state of the log and queues the batch for the disk. The batch must have its final content. */
+/**
+ * Updates the state of the log and queues the batch for the disk. The batch must have its final content. Returns false
+ * if it does not continue the log, which has then failed.
+ */
 export function commit(
   log: LogState,
   chunk: TailChunk,
   batch: BatchView,
   marker: EndTxnMarker | undefined,
-): void {
+): boolean {
   const { segment } = chunk;
   const position = chunk.position + batch.start;
-  assert(position === segment.sizeBytes, 'a staged batch must directly follow the last one');
+  const { baseOffset, nextOffset } = batch;
+  if (position !== segment.sizeBytes || baseOffset < log.logEndOffset || nextOffset <= baseOffset) {
+    log.writer.violate(
+      `the batch with offsets ${baseOffset} to ${nextOffset - 1} at byte ${position} does not follow the log's end at offset ${log.logEndOffset} and byte ${segment.sizeBytes}`,
+    );
+    return false;
+  }
   const epoch = batch.leaderEpoch;
   if (epoch >= 0 && epoch !== log.epochs.latestEpoch) {
     log.epochs.assign(epoch, batch.baseOffset);
@@ -46,9 +54,9 @@ export function commit(
     const completed = log.producers.apply(batch, marker);
     if (completed?.isAborted === true) segment.aborted!.push(log.producers.abortedEntry(completed));
   }
-  const { nextOffset } = batch;
   log.producers.endOffset = nextOffset;
   log.logEndOffset = nextOffset;
   log.ports.observer?.appended(batch.baseOffset, nextOffset, batch.slice());
   log.writer.write(chunk, batch.start, batch.start + batch.sizeBytes, nextOffset);
+  return true;
 }

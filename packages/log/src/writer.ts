@@ -5,7 +5,7 @@
  */
 import type { Offset } from '@odradek/protocol';
 import type { Clock, FullVolumeRetry, TimerHandle } from '@odradek/ports';
-import { asError } from './errors.ts';
+import { BrokenInvariantError, asError } from './errors.ts';
 import { UNSYNCED_BYTES_MAX, WRITE_GROUP_BYTES_MAX } from './limits.ts';
 import { NEVER } from './log-config.ts';
 import type { LogConfig } from './log-config.ts';
@@ -113,6 +113,10 @@ export class Writer {
 
   /** The log was truncated or restarted at `endOffset`. The queue must be empty. */
   restartAt(endOffset: Offset): void {
+    if (this.pendingBytes > 0) {
+      this.violate('the log is truncated while appends wait for the disk');
+      throw this.#failure;
+    }
     this.flushedOffset = endOffset;
     this.writtenOffset = endOffset;
     this.syncedOffset = endOffset;
@@ -133,6 +137,11 @@ export class Writer {
     if (this.#failure !== undefined) return;
     this.abandon(error);
     this.#options.onFailed(error);
+  }
+
+  /** Fails the log because a rule was broken. It does not throw, so no caller can catch the error and continue. */
+  violate(rule: string): void {
+    this.fail(new BrokenInvariantError(rule));
   }
 
   /** Like `fail`, but does not notify the owner, because the owner itself has requested the stop. */
@@ -302,6 +311,9 @@ export class Writer {
 
   #acknowledge(upTo: Offset, writtenBytes: number): void {
     if (this.#failure !== undefined || upTo <= this.flushedOffset) return;
+    const safe = this.#options.config().flushMessages <= 1 ? this.syncedOffset : this.writtenOffset;
+    if (upTo > safe)
+      return this.violate(`offset ${upTo} is acknowledged, but the log is flushed only to ${safe}`);
     this.#settle(writtenBytes - this.#acknowledgedBytes);
     this.#acknowledgedBytes = writtenBytes;
     this.flushedOffset = upTo;

@@ -5,6 +5,7 @@
 import type { PartitionLog } from '@odradek/log';
 import { ErrorCode, type LeaderEpoch, type NodeId } from '@odradek/protocol';
 import type { PartitionAssignment } from './assignment.ts';
+import { moveHighWatermark } from './invariants.ts';
 import { assignmentOf, leadershipOf, type ReplicaState } from './replica-state.ts';
 
 export const advanceHighWatermark = (replica: ReplicaState): void => {
@@ -12,8 +13,7 @@ export const advanceHighWatermark = (replica: ReplicaState): void => {
   const leadership = leadershipOf(replica);
   if (leadership === undefined || log === undefined) return;
   const next = leadership.nextHighWatermark();
-  if (next <= log.highWatermark) return;
-  log.setHighWatermark(next);
+  if (next <= log.highWatermark || !moveHighWatermark(replica, log, next)) return;
   reportHighWatermark(replica, log);
   const isEnough = leadership.isr.committed.length >= leadership.minIsr;
   committed.reached(next, isEnough ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND);

@@ -13,6 +13,7 @@ import {
   type Offset,
 } from '@odradek/protocol';
 import { reportHighWatermark } from './committing.ts';
+import { moveHighWatermark } from './invariants.ts';
 import { hasTooManyPendingBytes } from './mirroring.ts';
 import type { EpochEnd } from './reading.ts';
 import type { ReplicaState } from './replica-state.ts';
@@ -84,7 +85,7 @@ export const appendFetched = (
   // The high watermark of a mirror advances with the flush.
   if (mirror === undefined && fetched.highWatermark > log.highWatermark) {
     const before = log.highWatermark;
-    log.setHighWatermark(offset(Math.min(fetched.highWatermark, log.logEndOffset)));
+    moveHighWatermark(replica, log, offset(Math.min(fetched.highWatermark, log.logEndOffset)));
     if (log.highWatermark > before) {
       reportHighWatermark(replica, log);
       replica.watchers.notify();

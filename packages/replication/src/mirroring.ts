@@ -4,6 +4,7 @@
  * serves clients like a leader.
  */
 import type { PartitionLog } from '@odradek/log';
+import { moveHighWatermark } from './invariants.ts';
 import type { MirrorState, ReplicaState } from './replica-state.ts';
 
 /** How the broker removes old records of a mirror. Whoever copies the records decides it. */
@@ -49,10 +50,10 @@ export const hasTooManyPendingBytes = (log: PartitionLog): boolean =>
  * mirror waits for no other replica. But it waits for its own disk. Otherwise a group could commit the offset of a
  * record that is lost in a crash.
  */
-export const commitFlushed = ({ log, watchers }: ReplicaState): void => {
+export const commitFlushed = (replica: ReplicaState): void => {
+  const { log, watchers } = replica;
   if (log === undefined || log.flushedOffset <= log.highWatermark) return;
-  log.setHighWatermark(log.flushedOffset);
-  watchers.notify();
+  if (moveHighWatermark(replica, log, log.flushedOffset)) watchers.notify();
 };
 
 export const readOnlyMessage = (topic: string): string =>

@@ -28,6 +28,7 @@ import {
   type Truncation,
 } from './following.ts';
 import { isFollowerIdle, type RepeatedFetch } from './idle-follower.ts';
+import { mayEnterEpoch, whileTruncating } from './invariants.ts';
 import { Leadership } from './leadership.ts';
 import { commitFlushed, holdReads, truncated, type MirrorCleaning } from './mirroring.ts';
 import { preferredReadReplica } from './read-replica.ts';
@@ -87,6 +88,7 @@ export class PartitionReplica {
       mirror: isMirror ? { sourceEnd: this.sourceEnd, areReadsHeld: false } : undefined,
       role: { kind: 'loading' },
       log: undefined,
+      highWatermarkFloor: 0,
       flushed: new Acknowledgements(),
       committed: new Acknowledgements(),
       watchers: new Watchers(),
@@ -170,6 +172,7 @@ export class PartitionReplica {
   attach(log: PartitionLog): void {
     const state = this.#state;
     state.log = log;
+    state.highWatermarkFloor = 0;
     log.onFlushed = (flushedOffset) => {
       state.flushed.reached(flushedOffset);
       if (state.role.kind === 'leader') advanceHighWatermark(state);
@@ -187,6 +190,7 @@ export class PartitionReplica {
   lead(assignment: PartitionAssignment): void {
     const state = this.#state;
     const { log, watchers } = state;
+    if (!mayEnterEpoch(state, assignment)) return;
     // Mirrors never lead, so the topic is an ordinary one now.
     state.mirror = undefined;
     if (log === undefined)
@@ -227,6 +231,7 @@ export class PartitionReplica {
   follow(assignment: PartitionAssignment): void {
     const state = this.#state;
     const { role, log } = state;
+    if (!mayEnterEpoch(state, assignment)) return;
     const isSameEpoch =
       role.kind === 'follower' && role.assignment.leaderEpoch === assignment.leaderEpoch;
     this.leadership?.end();
@@ -344,8 +349,11 @@ export class PartitionReplica {
   /** Resolves when the truncation is durable. */
   async truncate(truncation: Truncation): Promise<void> {
     const log = this.#openLog('is truncated');
-    if (truncation.kind === 'cut') await log.truncateTo(truncation.endOffset);
-    else await log.truncateFullyAndStartAt(truncation.startOffset);
+    await whileTruncating(this.#state, log, () =>
+      truncation.kind === 'cut'
+        ? log.truncateTo(truncation.endOffset)
+        : log.truncateFullyAndStartAt(truncation.startOffset),
+    );
     if (this.#state.mirror !== undefined) truncated(this.#state.mirror);
   }
 

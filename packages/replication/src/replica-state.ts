@@ -36,6 +36,8 @@ export interface ReplicaState {
   role: Role;
   /** Undefined until the log is open. */
   log: PartitionLog | undefined;
+  /** The high watermark of this log must not fall below this offset. Undefined during a truncation. */
+  highWatermarkFloor: number | undefined;
   /** Callbacks that wait for a flush of this log: of produce requests with acks=1, and of a follower's next fetch. */
   readonly flushed: Acknowledgements;
   /** Produce requests with acks=all. */

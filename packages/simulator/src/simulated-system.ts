@@ -110,6 +110,7 @@ export class SimulatedSystem {
       time,
       probe: { observer: rules },
       onStart: () => rules.nodeStarted(nodeId),
+      onBrokenInvariant: (message) => this.history.violate('broken-invariant', message),
     });
   }
 

@@ -44,7 +44,14 @@ export class FakeLog {
     return offset(Math.min(this.highWatermark, this.unstableFrom ?? this.highWatermark));
   }
 
+  failure: Error | undefined;
+
   completed(): void {}
+
+  violate(rule: string): void {
+    this.failure = new Error(rule);
+    this.onFailed(this.failure);
+  }
 
   setHighWatermark(highWatermark: Offset): void {
     this.highWatermark = highWatermark;

@@ -45,6 +45,7 @@ export type Rule =
   | 'lost-message'
   | 'delivered-too-often'
   | 'not-live'
+  | 'broken-invariant'
   | 'unhandled-error';
 
 export interface Violation {

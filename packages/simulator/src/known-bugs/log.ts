@@ -17,6 +17,7 @@ export const LOG_BUGS: readonly KnownBug[] = [
         replace: `if (flushMessages <= 1) this.#acknowledge(this.writtenOffset, this.#writtenBytes);
           if (flushMessages <= 1) return`,
       },
+      { file: WRITER, find: 'if (upTo > safe)', replace: 'if (false)' },
     ],
   },
   {

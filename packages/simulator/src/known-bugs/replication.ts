@@ -89,6 +89,11 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
         find: 'mirror === undefined ? log.flushedOffset < log.logEndOffset',
         replace: 'mirror === undefined ? false',
       },
+      {
+        file: 'packages/replication/src/invariants.ts',
+        find: 'next > flushedOffset',
+        replace: 'false',
+      },
     ],
   },
   {

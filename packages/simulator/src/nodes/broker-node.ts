@@ -37,6 +37,8 @@ export interface BrokerNodeOptions {
   readonly isTab?: boolean;
   /** Called when the broker is about to start. */
   readonly onStart: () => void;
+  /** An assertion of a log or a replica has failed. A restart would hide that. */
+  readonly onBrokenInvariant: (message: string) => void;
 }
 
 export const KAFKA_PORT = 9092;
@@ -106,7 +108,7 @@ export class BrokerNode {
       volume: this.disk.mount(process),
       clock: new VirtualClock(scheduler, process, this.time),
       random: new SeededRandom(seed, run),
-      logger: traceLogger(trace, process, this.machine),
+      logger: traceLogger(this.#options, process),
       crc32c: crc32cJs,
       compression: noCompression,
       loadPatternEngine: async () => createPatternEngine(),
@@ -209,10 +211,17 @@ export class BrokerNode {
   }
 }
 
-const traceLogger = (trace: Trace, process: Process, source: string): Logger => {
+const traceLogger = (
+  { trace, machine, onBrokenInvariant }: BrokerNodeOptions,
+  process: Process,
+): Logger => {
   const log = (level: string) => (message: string, fields?: LogFields) => {
     // An ended process logs nothing, though its code may still run until its next event.
-    if (process.isAlive) trace.add(source, `${level} ${message}${fieldsText(fields)}`);
+    if (!process.isAlive) return;
+    trace.add(machine, `${level} ${message}${fieldsText(fields)}`);
+    const error = fields?.['error'];
+    if (error instanceof Error && error.name === 'BrokenInvariantError')
+      onBrokenInvariant(`${machine}, ${String(fields?.['folder'])}: ${error.message}`);
   };
   const logger: Logger = {
     debug() {},
