@@ -5,16 +5,18 @@
  */
 import type { ClientHost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
-import { proxy, wrap, type Remote } from 'comlink';
+import { proxy } from 'comlink';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
+import { IdlePreload } from '../idle-preload.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { OwnWishes } from '../mirror/wishes.ts';
 import { LeaderDial } from '../tabs/leader-dial.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
-import type { StartOptions, TabControl, TabStatus } from './control.ts';
+import type { StartOptions, TabStatus } from './control.ts';
 import { HOSTED_ENDPOINT, dialHostedOr } from './endpoint.ts';
 import { HostedBrokerError } from './failure.ts';
+import { runWorker, type RunningWorker } from './running-worker.ts';
 
 export interface ShareBrokerOptions extends Omit<StartOptions, 'lockWaitMs' | 'takeOver'> {
   /** Creates a worker that runs `@odradek/web/tab-worker`, for applications whose bundler does not create it. */
@@ -54,6 +56,11 @@ export interface SharedBroker {
   want(selection: MirrorSelection): () => void;
   /** Returns the status of this tab's worker. */
   status(): Promise<TabStatus>;
+  /**
+   * Loads the rest of the worker's code now, so that all features of the broker work offline. The page also does this
+   * by itself when it is idle. Rejects if the code cannot be loaded.
+   */
+  preload(): Promise<void>;
   /** Ends the worker of this tab. If it led, another tab leads. */
   close(): Promise<void>;
 }
@@ -81,6 +88,24 @@ const UNANSWERED_MAX = 5;
  * ```
  */
 export function shareBroker(options: ShareBrokerOptions): SharedBroker {
+  const shared = shareWithoutPreload(options);
+  const { close } = shared;
+  const hasLeader = new Promise<void>((resolve) => void shared.subscribe(resolve));
+  const preload = new IdlePreload({
+    clock: shared.clientHost.clock,
+    load: shared.preload,
+    whenQuiet: () => hasLeader,
+  });
+  return Object.assign(shared, {
+    close() {
+      preload.close();
+      return close();
+    },
+  });
+}
+
+/** For a caller that knows better when the page is idle, and calls `preload` then. */
+export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
   const { worker: makeWorker = defaultWorker, credentials, ...start } = options;
   if (!('locks' in navigator))
     throw new HostedBrokerError(
@@ -90,31 +115,15 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
   const clientHost = createBrowserClientHost(secure === undefined ? {} : { secure });
   const wishes = new OwnWishes(options.name, start.mirror);
   const leader = new LeaderDial({ name: options.name, clock: clientHost.clock });
-  const begin = (): Running => {
-    const worker = makeWorker();
-    const control = wrap<TabControl>(worker);
-    let hasBegun = false;
-    let reportBroken!: (why: string) => void;
-    const broken = new Promise<TabStatus>((resolve) => {
-      reportBroken = (why) => {
-        const message = `the worker cannot run: ${why}`;
-        resolve({ role: 'broken', failure: { name: 'Error', message } });
-      };
-    });
-    worker.addEventListener('error', ({ message }) => {
-      // An uncaught error that is thrown later has not ended the worker.
-      if (!hasBegun) reportBroken(message ?? 'its program cannot be fetched');
-    });
+  let isPreloadWanted = false;
+  const begin = (): RunningWorker => {
     // The page may learn of a leader while the program of the worker loads. So it passes the epoch only afterwards.
-    const started = control
-      .ping()
-      .then(() => control.start(start, leader.highestEpoch, credentials && proxy(credentials)))
-      .then(
-        () => (hasBegun = true),
-        (error: unknown) => reportBroken(String(error)),
-      );
-    const begun = Promise.race([started, broken]).then(() => hasBegun);
-    return { worker, control, broken, begun };
+    const begun = runWorker(makeWorker(), (control) =>
+      control.start(start, leader.highestEpoch, credentials && proxy(credentials)),
+    );
+    // A worker that replaces another one starts without its code. A feature that misses it reports that.
+    if (isPreloadWanted) begun.preload(start).catch(() => {});
+    return begun;
   };
   let running = begin();
   let reportHung: (() => void) | undefined;
@@ -128,14 +137,14 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
     },
     replace() {
       // The browser does not give the files of a worker to another one as long as the worker exists.
-      running.worker.terminate();
+      running.end();
       if (reportHung === undefined) running = begin();
       else reportHung();
     },
   });
   const unwatchCache = watchPageCache({
     // A suspended worker keeps its locks and its files. No other tab could delete these files when the user signs out.
-    stored: () => running.worker.terminate(),
+    stored: () => running.end(),
     restored() {
       wishes.publish();
       leader.rejoin();
@@ -163,6 +172,10 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
       const { begun, control, broken } = running;
       return Promise.race([begun.then(() => control.status()), broken]);
     },
+    preload() {
+      isPreloadWanted = true;
+      return running.preload(start);
+    },
     async close() {
       unwatchCache();
       leader.close();
@@ -171,18 +184,9 @@ export function shareBroker(options: ShareBrokerOptions): SharedBroker {
       const hung = new Promise<void>((resolve) => (reportHung = resolve));
       await Promise.race([running.control.close(), running.broken, hung]);
       watched.end();
-      running.worker.terminate();
+      running.end();
     },
   };
-}
-
-interface Running {
-  readonly worker: Worker;
-  readonly control: Remote<TabControl>;
-  /** Resolves if the program of the worker cannot be loaded, or has failed immediately. */
-  readonly broken: Promise<TabStatus>;
-  /** Resolves with false if the worker is broken. */
-  readonly begun: Promise<boolean>;
 }
 
 interface Watched {
