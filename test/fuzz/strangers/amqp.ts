@@ -1,4 +1,5 @@
 /** Small inputs of AMQP that ask for much memory or work. */
+import { setTimeout } from 'node:timers/promises';
 import { composite } from '../../../packages/amqp/src/v1/frames.ts';
 import { Section } from '../../../packages/amqp/src/v1/sections.ts';
 import {
@@ -158,6 +159,8 @@ export const LONG_AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
     );
     await stranger.receives('links of this connection need more than');
     await stranger.closeAmqp1();
+    // The readers close after their connection, and that time belongs to this scenario.
+    await setTimeout(1_500);
   },
   async 'a message in frames of one byte'(ports) {
     const part = frame(transfer(0, 0, true), Uint8Array.of(0));

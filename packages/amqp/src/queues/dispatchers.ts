@@ -50,6 +50,7 @@ export class Dispatchers {
   readonly #turns = new InTurn();
   readonly #closing = new Set<Promise<void>>();
   #readerCount = 0;
+  #openCount = 0;
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -83,7 +84,9 @@ export class Dispatchers {
   /** Readers with the same `sharedName` share the messages. Without this name, a reader gets all messages. */
   ofTopic(lease: Lease, topic: string, start: Start, sharedName?: string): Promise<Dispatcher> {
     const name = `/${sharedName ?? ++this.#readerCount}`;
-    return this.#open(lease, topic, name, 0, async ({ client }) => ({
+    // A connection that ends may have a thousand readers. They close a millisecond apart, so that others are served.
+    const lingerMs = sharedName === undefined ? this.#openCount : 0;
+    return this.#open(lease, topic, name, lingerMs, async ({ client }) => ({
       feed: await TopicFeed.from(client, topic, start),
       policy: NO_POLICY,
     }));
@@ -179,6 +182,7 @@ export class Dispatchers {
       const dispatcher = new Dispatcher({ ...opened, rights, clock, work, lingerMs, onClosing });
       const entry: Entry = { name, userName, dispatcher };
       this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(entry));
+      this.#openCount += 1;
       return dispatcher;
     });
   }
@@ -186,6 +190,7 @@ export class Dispatchers {
   #remove(topic: string, entry: Entry): void {
     const entries = this.#byTopic.get(topic);
     entries?.delete(entry);
+    this.#openCount -= 1;
     if (entries?.size === 0) this.#byTopic.delete(topic);
   }
 }
