@@ -1,7 +1,7 @@
 // Tests that the rules in .oxlintrc.json allow the same imports as the table in docs/architecture.md. For every pair of
 // packages, the test lints a file in which one package imports the other.
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -69,6 +69,17 @@ const coordinatorFolders = {
 };
 const coordinatorTargets = [...Object.keys(coordinatorFolders), 'all-kinds'];
 
+/** Every folder of the broker belongs to the core, unless it is named here. */
+const coreFolders = readdirSync(join(root, 'packages/broker/src')).filter(
+  (name) => !name.endsWith('.ts') && !['parts', 'gateway', 'testing'].includes(name),
+);
+const partFiles = {
+  catalog: 'catalog',
+  keys: 'keys',
+  index: 'groups/index',
+  inner: 'groups/services',
+};
+
 let folder;
 let violations;
 
@@ -109,6 +120,13 @@ beforeAll(() => {
     plant('coordinator', `${from}/log`, importing('@odradek/log'));
     plant('coordinator', `${from}/node`, importing('node:fs'));
   }
+  for (const from of [...coreFolders, 'gateway'])
+    for (const [name, path] of Object.entries(partFiles))
+      plant(
+        'broker',
+        `${from}/${name}`,
+        `import type { X } from '../parts/${path}.ts';\nexport type Y = X;\n`,
+      );
   violations = lint();
 });
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -191,3 +209,10 @@ it.each(Object.entries(coordinatorFolders))(
     );
   },
 );
+
+it("the broker's core imports only the keys of the parts, and a gateway no inner file of a part", () => {
+  const allowedIn = (from) =>
+    Object.keys(partFiles).filter((name) => isAllowed('broker', `${from}/${name}`));
+  for (const from of coreFolders) expect([from, ...allowedIn(from)]).toEqual([from, 'keys']);
+  expect(allowedIn('gateway')).toEqual(['catalog', 'keys', 'index']);
+});

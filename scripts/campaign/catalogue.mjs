@@ -149,7 +149,7 @@ export const CAMPAIGNS = [
     what: 'unit tests with random cases: log, replication, quorum, coordinator, codecs, protocol',
     test: [
       ...['coordinator', 'compression', 'log', 'protocol', 'quorum'].map((it) => `packages/${it}/`),
-      'packages/broker/src/controller/small-cluster.test.ts',
+      'packages/broker/src/parts/cluster/controller/small-cluster.test.ts',
     ],
     project: 'unit',
     rounds: 100,

@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 /** Each of these files takes many seconds. */
 const SLOW_TESTS = [
   // These tests simulate whole clusters.
-  'packages/broker/src/controller/{damage,small-cluster}.test.ts',
+  'packages/broker/src/parts/cluster/controller/{damage,small-cluster}.test.ts',
   'packages/quorum/src/member/known-bugs.test.ts',
   'packages/simulator/src/{known-bugs,simulation}.test.ts',
   // These tests wait for other processes.
@@ -24,10 +24,12 @@ const NEARBY_TESTS = [
   'packages/broker/src/controller/controller.test.ts',
   'packages/broker/src/parts/tree/coordination.test.ts',
   'packages/broker/src/fetch/fetch-sessions.test.ts',
-  'packages/broker/src/handlers/{01-fetch,78-share-fetch,advertised,lookups}.test.ts',
-  'packages/broker/src/lifecycle.test.ts',
+  'packages/broker/src/handlers/{01-fetch,lookups}.test.ts',
+  'packages/broker/src/parts/advertised.test.ts',
+  'packages/broker/src/parts/share-groups/handlers/78-share-fetch.test.ts',
+  'packages/broker/src/lifecycle/lifecycle.test.ts',
   'packages/broker/src/mirror/mirror.test.ts',
-  'packages/broker/src/quotas/throttling.test.ts',
+  'packages/broker/src/parts/quotas/throttling.test.ts',
   'packages/broker/src/replicas/shortages.test.ts',
   'packages/coordinator/src/consumer-groups/*.property.test.ts',
   'packages/coordinator/src/share-groups/partitions/*.property.test.ts',

@@ -6,11 +6,11 @@ import {
   txnOffsetCommitResponse,
 } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { api } from '../testing/api.ts';
-import { batchOf, valuesIn } from '../testing/records.ts';
-import { createTopic, produce } from '../testing/stories.ts';
-import { startTestBroker, type TestClient } from '../testing/test-broker.ts';
-import { settle } from '../testing/turns.ts';
+import { api } from '../../../testing/api.ts';
+import { batchOf, valuesIn } from '../../../testing/records.ts';
+import { createTopic, produce } from '../../../testing/stories.ts';
+import { startTestBroker, type TestClient } from '../../../testing/test-broker.ts';
+import { settle } from '../../../testing/turns.ts';
 
 interface Producer {
   readonly producerId: number;

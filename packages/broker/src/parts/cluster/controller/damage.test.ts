@@ -3,8 +3,8 @@
  * replica must recover.
  */
 import { describe, expect, it } from 'vitest';
-import { SmallCluster } from '../testing/small-cluster/small-cluster.ts';
-import type { SimBroker } from '../testing/small-cluster/sim-broker.ts';
+import { SmallCluster } from '../../../testing/small-cluster/small-cluster.ts';
+import type { SimBroker } from '../../../testing/small-cluster/sim-broker.ts';
 
 /** For busy machines. */
 const TIMEOUT_MS = 60_000;

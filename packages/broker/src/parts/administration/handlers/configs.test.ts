@@ -1,10 +1,10 @@
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { api } from '../testing/api.ts';
-import { batchOf } from '../testing/records.ts';
-import { createTopic, fetchFrom, produce } from '../testing/stories.ts';
-import { startTestBroker, type TestClient } from '../testing/test-broker.ts';
-import { settle } from '../testing/turns.ts';
+import { api } from '../../../testing/api.ts';
+import { batchOf } from '../../../testing/records.ts';
+import { createTopic, fetchFrom, produce } from '../../../testing/stories.ts';
+import { startTestBroker, type TestClient } from '../../../testing/test-broker.ts';
+import { settle } from '../../../testing/turns.ts';
 
 const TOPIC = 2;
 const BROKER = 4;

@@ -16,9 +16,9 @@ import {
   uuidToBase64,
 } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { api } from '../testing/api.ts';
-import { createTopic, produce } from '../testing/stories.ts';
-import { startTestBroker, type TestClient } from '../testing/test-broker.ts';
+import { api } from '../../../testing/api.ts';
+import { createTopic, produce } from '../../../testing/stories.ts';
+import { startTestBroker, type TestClient } from '../../../testing/test-broker.ts';
 
 const HEARTBEAT = { request: shareGroupHeartbeatRequest, response: shareGroupHeartbeatResponse };
 const DESCRIBE = { request: shareGroupDescribeRequest, response: shareGroupDescribeResponse };

@@ -5,9 +5,9 @@
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../testing/test-broker.ts';
-import { applyOps, imageOf } from '../testing/image-of.ts';
-import { decideCreateTopic, type TopicDefaults } from './create-topics.ts';
+import { seededRandom } from '../../../testing/test-broker.ts';
+import { applyOps, imageOf } from '../../../testing/image-of.ts';
+import { decideCreateTopic, type TopicDefaults } from '../../../controller/create-topics.ts';
 
 const DEFAULTS: TopicDefaults = {
   numPartitions: 6,

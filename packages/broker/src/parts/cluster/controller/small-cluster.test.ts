@@ -4,9 +4,12 @@
  * to fail.
  */
 import { describe, expect, it } from 'vitest';
-import { loadWithKnownBugs } from '../../../../scripts/known-bugs.mjs';
-import type * as SmallClusterModule from '../testing/small-cluster/small-cluster.ts';
-import { SmallCluster, type SmallClusterOptions } from '../testing/small-cluster/small-cluster.ts';
+import { loadWithKnownBugs } from '../../../../../../scripts/known-bugs.mjs';
+import type * as SmallClusterModule from '../../../testing/small-cluster/small-cluster.ts';
+import {
+  SmallCluster,
+  type SmallClusterOptions,
+} from '../../../testing/small-cluster/small-cluster.ts';
 
 const FAULTS_MS = 6_000;
 /** For busy machines. */

@@ -11,11 +11,16 @@ import {
 } from '@odradek/protocol';
 import { ManualClock } from '@odradek/ports/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { api } from '../testing/api.ts';
-import { batchOf, valuesIn } from '../testing/records.ts';
-import { createTopic } from '../testing/stories.ts';
-import { join, startTestBroker, type TestBroker, type TestClient } from '../testing/test-broker.ts';
-import { settle } from '../testing/turns.ts';
+import { api } from '../../testing/api.ts';
+import { batchOf, valuesIn } from '../../testing/records.ts';
+import { createTopic } from '../../testing/stories.ts';
+import {
+  join,
+  startTestBroker,
+  type TestBroker,
+  type TestClient,
+} from '../../testing/test-broker.ts';
+import { settle } from '../../testing/turns.ts';
 
 const ALTER = { request: alterClientQuotasRequest, response: alterClientQuotasResponse };
 const DESCRIBE = { request: describeClientQuotasRequest, response: describeClientQuotasResponse };

@@ -4,21 +4,21 @@
  */
 import { ErrorCode, nodeId, offset, type Uuid } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { applyOps, imageOf, policyOf, WORDS } from '../testing/image-of.ts';
+import { applyOps, imageOf, policyOf, WORDS } from '../../../testing/image-of.ts';
 import { ManualClock } from '@odradek/ports/testing';
-import { BrokerHeartbeats } from '../parts/cluster/controller/broker-heartbeats.ts';
+import { BrokerHeartbeats } from './broker-heartbeats.ts';
 import {
   decideHeartbeat,
   decideUnregister,
   fenceBroker,
   type Heartbeat,
-} from '../parts/cluster/controller/broker-lifecycle.ts';
-import { decideElections } from '../parts/cluster/controller/elect-leaders.ts';
+} from './broker-lifecycle.ts';
+import { decideElections } from './elect-leaders.ts';
+import { decideReassignments, listReassignments } from './reassignments.ts';
 import {
-  decideReassignments,
-  listReassignments,
-} from '../parts/cluster/controller/reassignments.ts';
-import { decideClusterRegistration, type ClusterRegistration } from './register-broker.ts';
+  decideClusterRegistration,
+  type ClusterRegistration,
+} from '../../../controller/register-broker.ts';
 
 const ONE = nodeId(1);
 const TWO = nodeId(2);

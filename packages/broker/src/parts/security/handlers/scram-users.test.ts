@@ -7,7 +7,7 @@ import {
   describeUserScramCredentialsResponse,
 } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startTestBroker, type TestBroker, type TestClient } from '../testing/test-broker.ts';
+import { startTestBroker, type TestBroker, type TestClient } from '../../../testing/test-broker.ts';
 
 const ALTER = {
   request: alterUserScramCredentialsRequest,

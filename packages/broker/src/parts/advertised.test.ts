@@ -8,7 +8,7 @@ import { api } from '../testing/api.ts';
 import { batchOf } from '../testing/records.ts';
 import { createTopic, joinGroup, produce } from '../testing/stories.ts';
 import { startTestBroker, type TestClient } from '../testing/test-broker.ts';
-import { handlers } from '../parts/handlers.ts';
+import { handlers } from './handlers.ts';
 
 const { NONE } = ErrorCode;
 

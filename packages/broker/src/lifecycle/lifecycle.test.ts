@@ -3,17 +3,17 @@ import { VolumeError } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import { MemoryDisk, type MemoryOperation } from '@odradek/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { api } from './testing/api.ts';
-import { collectingLogger } from './testing/collecting-logger.ts';
+import { api } from '../testing/api.ts';
+import { collectingLogger } from '../testing/collecting-logger.ts';
 import { ManualClock } from '@odradek/ports/testing';
-import { createTopic, fetchFrom, joinGroup, produce } from './testing/stories.ts';
+import { createTopic, fetchFrom, joinGroup, produce } from '../testing/stories.ts';
 import {
   LISTENERS,
   prepareTestBroker,
   seededRandom,
   startTestBroker,
-} from './testing/test-broker.ts';
-import { settle, until } from './testing/turns.ts';
+} from '../testing/test-broker.ts';
+import { settle, until } from '../testing/turns.ts';
 
 const WORDS = 'words-0/';
 const METADATA = '__cluster_metadata-0/';
