@@ -72,7 +72,7 @@ function recordOf(suite) {
 
 /**
  * Returns a list with the exported state machine, or an empty list if the export is something else. A state machine is
- * an XState machine or a table (packages/client/src/lifecycle.ts).
+ * an XState machine or a table (packages/client/src/machines/lifecycle.ts).
  */
 function machinesIn(exported) {
   if (exported?.root?.machine !== undefined) return [exported];

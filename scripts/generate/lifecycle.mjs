@@ -1,6 +1,6 @@
 /**
  * Prepares the state machines of the client for statechart.mjs, which draws diagrams of XState machines. The client
- * describes its state machines as tables (packages/client/src/lifecycle.ts). `machineOf` converts such a table to the
+ * describes its state machines as tables (packages/client/src/machines/lifecycle.ts). `machineOf` converts such a table to the
  * structure of an XState machine.
  */
 export function machineOf({ id, initial, states }) {

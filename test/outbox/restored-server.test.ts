@@ -6,7 +6,7 @@ import { ConnectionLost, Producer, readTopic } from '@odradek/client';
 import { ErrorCode, batchesIn, buildBatch, crc32cJs, utf8Decode } from '@odradek/protocol';
 import type { Body, produceRequest } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { produceApi } from '../../packages/client/src/api.ts';
+import { produceApi } from '../../packages/client/src/cluster/api.ts';
 import { text } from './outbox-setup.ts';
 import { VirtualSetup } from './virtual-setup.ts';
 import type { Imitation } from './virtual-setup.ts';

@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createNodeWorld } from '../../packages/cli/src/node-world.ts';
+import { createNodeWorld } from '../../packages/cli/src/host/node-world.ts';
 import { run as odradek } from '../../packages/cli/src/run.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { kafkaToCompare } from '../support/java.ts';

@@ -2,7 +2,7 @@
  * The entry point of the `odradek` command. Each subcommand loads only the code that it needs, so subcommands that act
  * as clients do not load the broker's code.
  */
-import { createNodeWorld } from './node-world.ts';
+import { createNodeWorld } from './host/node-world.ts';
 import { run } from './run.ts';
 import { version } from './version.ts';
 

@@ -1,31 +1,31 @@
 /**
- * Builds the command-line parser of `odradek` with the npm package `commander`. The subcommands are declared in
- * commands/, and each one's implementation is loaded only when it runs.
+ * Builds the command-line parser of `odradek` with the npm package `commander`. Each subcommand has a folder in
+ * commands/. Its definition.ts declares it, and its implementation is loaded only when it runs.
  */
 import { Command } from 'commander';
 import type { OutputConfiguration } from 'commander';
 import type { Action, AddCommands } from './commands/add-commands.ts';
-import { addAclCommands } from './commands/acl.ts';
-import { addAmqpCommand } from './commands/amqp.ts';
-import { addBackupCommand, addRestoreCommand } from './commands/backup.ts';
-import { addBenchCommands } from './commands/bench.ts';
-import { addClusterCommand } from './commands/cluster.ts';
-import { addCompletionCommands } from './commands/completion.ts';
-import { addConfigCommands } from './commands/config.ts';
-import { addDoctorCommand } from './commands/doctor.ts';
-import { addGatewayCommand } from './commands/gateway.ts';
-import { addGroupCommands } from './commands/group.ts';
-import { addLinkCommands } from './commands/link.ts';
-import { addMoveCommand } from './commands/move.ts';
-import { addProduceCommand } from './commands/produce.ts';
-import { addQuotaCommands } from './commands/quota.ts';
-import { addTailCommand } from './commands/tail.ts';
-import { addTopCommand } from './commands/top.ts';
-import { addTopicCommands } from './commands/topic.ts';
-import { addTreeCommands } from './commands/tree.ts';
-import { addUpCommand } from './commands/up.ts';
-import { addUserCommands } from './commands/user.ts';
-import type { World } from './world.ts';
+import { addAclCommands } from './commands/acl/definition.ts';
+import { addAmqpCommand } from './commands/amqp/definition.ts';
+import { addBackupCommand, addRestoreCommand } from './commands/backup/definition.ts';
+import { addBenchCommands } from './commands/bench/definition.ts';
+import { addClusterCommand } from './commands/cluster/definition.ts';
+import { addCompletionCommands } from './commands/completion/definition.ts';
+import { addConfigCommands } from './commands/config/definition.ts';
+import { addDoctorCommand } from './commands/doctor/definition.ts';
+import { addGatewayCommand } from './commands/gateway/definition.ts';
+import { addGroupCommands } from './commands/group/definition.ts';
+import { addLinkCommands } from './commands/link/definition.ts';
+import { addMoveCommand } from './commands/move/definition.ts';
+import { addProduceCommand } from './commands/produce/definition.ts';
+import { addQuotaCommands } from './commands/quota/definition.ts';
+import { addTailCommand } from './commands/tail/definition.ts';
+import { addTopCommand } from './commands/top/definition.ts';
+import { addTopicCommands } from './commands/topic/definition.ts';
+import { addTreeCommands } from './commands/tree/definition.ts';
+import { addUpCommand } from './commands/up/definition.ts';
+import { addUserCommands } from './commands/user/definition.ts';
+import type { World } from './host/world.ts';
 
 const HELP = `
 Examples:

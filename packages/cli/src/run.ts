@@ -11,8 +11,8 @@ import {
   Interrupted,
   OutputClosed,
   UsageError,
-} from './world.ts';
-import type { World } from './world.ts';
+} from './host/world.ts';
+import type { World } from './host/world.ts';
 
 /** The hidden command that completion scripts call (completion.ts). */
 const COMPLETE = 'complete';
@@ -22,7 +22,9 @@ export async function run(args: readonly string[], outside: World): Promise<numb
   const [first = ''] = args;
   try {
     if (first === COMPLETE)
-      return await (await import('./completion.ts')).complete(world, args.slice(1));
+      return await (
+        await import('./commands/completion/completion.ts')
+      ).complete(world, args.slice(1));
     if (first === '-v') return await runCommand(['--version'], world);
     // commander's `help` accepts only one command name.
     if (first === 'help' && args.length > 2)

@@ -17,21 +17,26 @@ export type {
   OngoingReassignment,
   Reassignment,
 } from './admin/replicas.ts';
-export type { GivenUp, GivenUpCounts, GivenUpMessages, GivenUpReason } from './admin/given-up.ts';
-export type { ShareGroupOffset } from './admin/share-groups.ts';
+export type {
+  GivenUp,
+  GivenUpCounts,
+  GivenUpMessages,
+  GivenUpReason,
+} from './queue/admin/given-up.ts';
+export type { ShareGroupOffset } from './queue/admin/share-groups.ts';
 export type { TopicDifference } from './admin/topic-differences.ts';
 export type { PartitionOffset } from './admin/offsets.ts';
 export type { NewTopic } from './admin/topics.ts';
-export { BrokerConnection } from './broker-connection.ts';
-export { Cluster } from './cluster.ts';
+export { BrokerConnection } from './cluster/broker-connection.ts';
+export { Cluster } from './cluster/cluster.ts';
 export type {
   ClusterOptions,
   MetadataQuery,
   PartitionLeader,
   PartitionMetadata,
   TopicMetadata,
-} from './cluster.ts';
-export type { ClusterContext, ClusterState } from './cluster.machine.ts';
+} from './cluster/cluster.ts';
+export type { ClusterContext, ClusterState } from './cluster/cluster.machine.ts';
 export {
   AuthenticationFailed,
   BrokerError,
@@ -54,24 +59,24 @@ export {
   RequestTimedOut,
   SchemaMismatch,
   UnsupportedApi,
-} from './errors.ts';
+} from './errors/errors.ts';
 export type { ClientHost } from './host.ts';
-export { listOffsets } from './list-offsets.ts';
+export { listOffsets } from './cluster/list-offsets.ts';
 export { murmur2, partitionOfKey } from './producer/murmur2.ts';
 export type { Partitioner, PartitionerInput } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';
 export type { ProducerOptions, ProducerRecord } from './producer/producer-options.ts';
 export type { Delivery, RecordMetadata } from './producer/sinks.ts';
-export { readRanges, readTopic } from './reader.ts';
+export { readRanges, readTopic } from './reader/reader.ts';
 export type {
   OffsetRange,
   ReadOptions,
   ReadRangesOptions,
   ReadRecord,
   StartingPoint,
-} from './read-options.ts';
-export { RETRY_DEFAULT } from './retry.ts';
-export type { RetryPolicy, WaitOptions } from './retry.ts';
+} from './reader/read-options.ts';
+export { RETRY_DEFAULT } from './errors/retry.ts';
+export type { RetryPolicy, WaitOptions } from './errors/retry.ts';
 export type { LoginTiming, SaslOptions } from './sasl/options.ts';
 export type { Assignment, Assignor, Member, ToldPast } from './consumer/assignors/assignor.ts';
 export type {
@@ -93,7 +98,7 @@ export type { Consumption, ConsumptionOptions, MessageBatch } from './bus/consum
 export type { Message } from './bus/message.ts';
 export { toRecord } from './bus/outgoing.ts';
 export type { OutgoingMessage } from './bus/outgoing.ts';
-export type { Queue, QueueOptions } from './bus/queue.ts';
+export type { Queue, QueueOptions } from './queue/bus-queue.ts';
 export type { StandardSchema } from './bus/schema.ts';
 export { serdes } from './bus/serde.ts';
 export type { Serde, SerdeName } from './bus/serde.ts';

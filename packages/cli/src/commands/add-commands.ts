@@ -3,7 +3,7 @@
  * of that function.
  */
 import type { Command } from 'commander';
-import type { World } from '../world.ts';
+import type { World } from '../host/world.ts';
 
 /** Runs the work of a command and keeps its exit code. */
 export type Action = (work: () => Promise<number>) => Promise<void>;

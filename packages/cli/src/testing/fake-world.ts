@@ -3,9 +3,9 @@
  * implements a fake `World` for tests. Input, output and files are in memory, and a test can send signals.
  */
 import type { ClientHost } from '@odradek/client';
-import { SharedInput } from '../shared-input.ts';
-import { guarded } from '../terminal.ts';
-import type { Child, Link, Output, World } from '../world.ts';
+import { SharedInput } from '../host/shared-input.ts';
+import { guarded } from '../output/terminal.ts';
+import type { Child, Link, Output, World } from '../host/world.ts';
 
 export interface FakeWorld extends World {
   readonly out: () => string;

@@ -10,8 +10,8 @@ import {
   describeAclsRequest,
   describeAclsResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
+import { api } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { asController, check } from './asking.ts';
 
 /** Kafka's numbers. */

@@ -56,7 +56,7 @@ import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
+import { api } from '../cluster/api.ts';
 
 export const createTopicsApi = /*@__PURE__*/ api(createTopicsRequest, createTopicsResponse);
 export const deleteTopicsApi = /*@__PURE__*/ api(deleteTopicsRequest, deleteTopicsResponse, 5);

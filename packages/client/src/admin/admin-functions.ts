@@ -13,7 +13,7 @@ export {
   listGroups,
   setGroupOffsets,
 } from './groups.ts';
-export { listGivenUp } from './given-up.ts';
+export { listGivenUp } from '../queue/admin/given-up.ts';
 export { addVoter, describeQuorum, removeVoter } from './quorum.ts';
 export {
   alterReassignments,
@@ -25,7 +25,7 @@ export {
   deleteShareGroupOffsets,
   listShareGroupOffsets,
   setShareGroupOffsets,
-} from './share-groups.ts';
+} from '../queue/admin/share-groups.ts';
 export { topicDifferences } from './topic-differences.ts';
 export {
   createPartitions,

@@ -2,12 +2,12 @@
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Uuid } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';
-import type { Cluster, TopicMetadata } from '../cluster.ts';
+import type { Cluster, TopicMetadata } from '../cluster/cluster.ts';
 import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordinator.ts';
 import type { StartingAt } from '../consumer/partition-state.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { ensureTopic } from '../described-topics.ts';
-import { abortable, throwIfAborted } from '../retry.ts';
+import { ensureTopic } from '../cluster/described-topics.ts';
+import { abortable, throwIfAborted } from '../errors/retry.ts';
 import type { ActiveProducer, ClusterInfo, LogDir } from './cluster-info.ts';
 import type { ConfigChange, ConfigEntry, ConfigResource } from './configs.ts';
 import type { GroupDescription } from './group-description.ts';
@@ -23,8 +23,8 @@ import type {
   OngoingReassignment,
   Reassignment,
 } from './replicas.ts';
-import type { GivenUp } from './given-up.ts';
-import type { ShareGroupOffset } from './share-groups.ts';
+import type { GivenUp } from '../queue/admin/given-up.ts';
+import type { ShareGroupOffset } from '../queue/admin/share-groups.ts';
 import type { TopicDifference } from './topic-differences.ts';
 import type { NewTopic } from './topics.ts';
 

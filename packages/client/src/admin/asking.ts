@@ -1,10 +1,10 @@
 /** Contains the timeout, the error handling and the retries that all admin requests share. */
 import { ErrorCode } from '@odradek/protocol';
 import { genericMessageOf } from '@odradek/protocol/error-messages';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError } from '../errors.ts';
-import type { ErrorPlace } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError } from '../errors/errors.ts';
+import type { ErrorPlace } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 
 /** How long a broker may work on a request, in milliseconds. */
 export const ADMIN_TIMEOUT_MS = 30_000;

@@ -1,8 +1,8 @@
 /** Describes the brokers of a cluster, their log directories, and the producers that write to partitions. */
 import { describeClusterApi, describeLogDirsApi, describeProducersApi } from './admin-api.ts';
-import type { Cluster } from '../cluster.ts';
-import { UnsupportedApi } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { UnsupportedApi } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import { groupByTopic } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { check } from './asking.ts';

@@ -4,9 +4,9 @@ import {
   incrementalAlterConfigsApi,
   listConfigResourcesApi,
 } from './admin-api.ts';
-import type { Api } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { withRetries } from '../retry.ts';
+import type { Api } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { withRetries } from '../errors/retry.ts';
 import { check, missing } from './asking.ts';
 
 /** What has a configuration: `{ topic: 'orders' }`, `{ broker: 1 }` or `{ group: 'billing' }`. */

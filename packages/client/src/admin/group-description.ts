@@ -1,12 +1,12 @@
 /** Describes a group of any type, with its members and their partitions. */
 import { ErrorCode, MalformedFrame } from '@odradek/protocol';
 import type { ConsumerGroupDescribeResponse, ShareGroupDescribeResponse } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { decodeAssignment } from '../consumer/consumer-protocol.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, UnsupportedApi } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import { BrokerError, UnsupportedApi } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import { consumerGroupDescribeApi, describeGroupsApi, shareGroupDescribeApi } from './admin-api.ts';
 
 /**

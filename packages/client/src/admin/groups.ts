@@ -4,18 +4,18 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { deleteGroupsApi, listGroupsApi, offsetDeleteApi } from './admin-api.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordinator.ts';
 import { comparePartitions, groupByTopic, keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import { BrokerError } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import { check } from './asking.ts';
 import { describeGroup } from './group-description.ts';
 import type { GroupType } from './group-description.ts';
 import type { PartitionOffset } from './offsets.ts';
-import { listShareGroupOffsets } from './share-groups.ts';
+import { listShareGroupOffsets } from '../queue/admin/share-groups.ts';
 
 /** A group in a list. */
 export interface GroupListing {

@@ -4,8 +4,8 @@
  */
 import { loadAdminFunctions } from '#admin';
 import type { AbortSignalLike } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
-import { withRetries } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { withRetries } from '../errors/retry.ts';
 import type { AdminFunctions } from './at-once.ts';
 
 export type { AdminFunctions } from './at-once.ts';

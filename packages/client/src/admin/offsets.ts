@@ -2,12 +2,12 @@
  * Looks up offsets for the admin client: the first offset of a partition, its end offset, or the offset of the first
  * record at or after a given time.
  */
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
 import type { StartingAt } from '../consumer/partition-state.ts';
 import { comparePartitions, partitionKey } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { withRetries } from '../retry.ts';
+import { withRetries } from '../errors/retry.ts';
 
 /** An offset in a partition. */
 export interface PartitionOffset extends TopicPartition {

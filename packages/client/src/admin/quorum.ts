@@ -1,7 +1,7 @@
 /** Admin operations on the metadata quorum: describing its state, and adding and removing voters. */
 import type { Uuid } from '@odradek/protocol';
-import { UnsupportedApi } from '../errors.ts';
-import type { Cluster } from '../cluster.ts';
+import { UnsupportedApi } from '../errors/errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { addRaftVoterApi, describeQuorumApi, removeRaftVoterApi } from './admin-api.ts';
 import { ADMIN_TIMEOUT_MS, asController, check } from './asking.ts';
 

@@ -5,8 +5,8 @@ import {
   describeClientQuotasRequest,
   describeClientQuotasResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
+import { api } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { asController, check } from './asking.ts';
 
 /** What a quota is for. Null is the default for all names that have no quota of their own. */

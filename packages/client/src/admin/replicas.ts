@@ -1,6 +1,6 @@
 /** Moves partitions to other brokers, elects partition leaders, and removes brokers from the cluster. */
 import { ErrorCode } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { comparePartitions } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import {

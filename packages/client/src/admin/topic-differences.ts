@@ -1,7 +1,7 @@
 /** Compares the settings of an existing topic with those that the application has declared with `topic()`. */
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import { configsOf } from '../bus/topic-settings.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { describeConfig } from './configs.ts';
 
 /** A setting whose value in an existing topic differs from the value that you gave to `topic()`. */

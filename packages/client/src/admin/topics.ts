@@ -6,9 +6,9 @@ import {
   deleteRecordsApi,
   deleteTopicsApi,
 } from './admin-api.ts';
-import type { Cluster, TopicMetadata } from '../cluster.ts';
-import { BrokerError } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import type { Cluster, TopicMetadata } from '../cluster/cluster.ts';
+import { BrokerError } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import { comparePartitions, groupByTopic, partitionKey } from '../consumer/topic-partition.ts';
 import { ADMIN_TIMEOUT_MS, asController, check, missing } from './asking.ts';
 import type { PartitionOffset } from './offsets.ts';

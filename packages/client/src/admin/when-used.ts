@@ -2,7 +2,7 @@
  * Loads the code behind the `Admin` client lazily, when a web page first calls one of its methods. Outside the browser,
  * at-once.ts is used instead: the `#admin` entry in package.json selects one of the two files.
  */
-import { ConnectionLost } from '../errors.ts';
+import { ConnectionLost } from '../errors/errors.ts';
 import type { LoadAdminFunctions } from './at-once.ts';
 
 /** Rejects with a retriable error, because the page may be offline. */

@@ -1,6 +1,6 @@
 /** One loop over messages, or one transaction, as `Bus.close` sees it: how many of its handlers are running. */
 import type { AbortSignalLike } from '@odradek/ports';
-import { AbortSource } from '../abort-source.ts';
+import { AbortSource } from '../support/abort-source.ts';
 import type { Caller } from './callers.ts';
 
 export interface ActivityOptions {

@@ -1,8 +1,8 @@
 /** Keeps a consumer without a group on all partitions of its topic, when the topic is deleted and created again. */
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Consumer } from '../consumer/consumer.ts';
-import { isRetriable } from '../errors.ts';
-import { pause } from '../retry.ts';
+import { isRetriable } from '../errors/errors.ts';
+import { pause } from '../errors/retry.ts';
 
 /** Tries until the cluster answers. Other errors end the consumer's own requests too, which reports them. */
 export async function assignAgain(

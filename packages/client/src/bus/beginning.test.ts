@@ -1,7 +1,7 @@
 /** Tests `from: { last }` on a compacted log, in which many offsets have no record. */
 import { BatchView, crc32cJs, filterBatch } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { Bus } from './bus.ts';
 

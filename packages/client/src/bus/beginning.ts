@@ -3,17 +3,17 @@
  * because a page that uses only the consumer should not have to load it.
  */
 import { ErrorCode } from '@odradek/protocol/core';
-import { fetchApi } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { prepareCodecs } from '../codecs.ts';
+import { fetchApi } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { prepareCodecs } from '../records/codecs.ts';
 import type { ConsumerOptions, ResetPolicy } from '../consumer/consumer-options.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import { Fetched } from '../consumer/fetched.ts';
 import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, NoOffset, check } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import { BrokerError, NoOffset, check } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 
 /** An offset, or the last records of a partition. */
 type CountedStart = number | { readonly last: number };

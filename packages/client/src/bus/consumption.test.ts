@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { Bus } from './bus.ts';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { KeyedQueues } from './keyed-queues.ts';
 
 afterEach(() => vi.restoreAllMocks());

@@ -5,7 +5,7 @@
 import type { AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
-import { ClientClosed, SchemaMismatch } from '../errors.ts';
+import { ClientClosed, SchemaMismatch } from '../errors/errors.ts';
 import type { Activity } from './activity.ts';
 import { callers, type Caller } from './callers.ts';
 import { KeyedQueues } from './keyed-queues.ts';

@@ -1,7 +1,7 @@
 /** A received record, with its key and value decoded. */
 import type { ConsumerRecord } from '../consumer/fetched.ts';
-import { asCreated } from '../created-at.ts';
-import { SchemaMismatch, asError } from '../errors.ts';
+import { asCreated } from '../records/created-at.ts';
+import { SchemaMismatch, asError } from '../errors/errors.ts';
 import type { Topic } from './topic.ts';
 
 /** A message that a consumer has received. */

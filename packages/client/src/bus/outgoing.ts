@@ -4,7 +4,7 @@
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
-import { SchemaMismatch } from '../errors.ts';
+import { SchemaMismatch } from '../errors/errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { topic as describeTopic } from './topic.ts';
 import type { Topic } from './topic.ts';

@@ -1,8 +1,8 @@
 /** Knows which handlers of the application are running over a cluster, so that `Bus.close` can wait for them. */
 import type { AbortSignalLike, TimerHandle } from '@odradek/ports';
-import { AbortSource } from '../abort-source.ts';
-import type { Cluster } from '../cluster.ts';
-import { HandlersAbandoned } from '../errors.ts';
+import { AbortSource } from '../support/abort-source.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { HandlersAbandoned } from '../errors/errors.ts';
 import { Activity } from './activity.ts';
 import { callers, whenAwaited } from './callers.ts';
 

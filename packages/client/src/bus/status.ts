@@ -3,8 +3,8 @@
  * and consumers. `BusStatus` provides `subscribe` and `getSnapshot`, the two functions that React, Svelte and XState
  * expect from an external store.
  */
-import type { Cluster } from '../cluster.ts';
-import type { ClusterState } from '../cluster.machine.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { ClusterState } from '../cluster/cluster.machine.ts';
 import type { MembershipActor } from '../consumer/group-membership.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import type { Producer } from '../producer/producer.ts';

@@ -2,7 +2,7 @@
  * Defines the settings with which the client creates a missing topic: its retention and its number of partitions. An
  * application specifies them when it declares the topic with `topic()` (topic.ts).
  */
-import type { TopicMetadata } from '../leaders-seen.ts';
+import type { TopicMetadata } from '../cluster/leaders-seen.ts';
 
 /**
  * Which records a new topic keeps:

@@ -1,8 +1,8 @@
 /** Tests how a consumer in a group commits offsets, and how it gets and loses partitions. */
 import { describe, expect, it } from 'vitest';
 import { ErrorCode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
-import { BrokerError, CommitFailed } from '../errors.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, CommitFailed } from '../errors/errors.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { settingsOf } from './consumer-options.ts';
 import type { ConsumerOptions } from './consumer-options.ts';

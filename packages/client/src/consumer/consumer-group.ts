@@ -5,7 +5,7 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
-import { BrokerError, ClientError, CommitFailed, isRetriable } from '../errors.ts';
+import { BrokerError, ClientError, CommitFailed, isRetriable } from '../errors/errors.ts';
 import { GroupMember } from '../membership/group-member.ts';
 import { assignorOf } from './assignors/by-name.ts';
 import { GroupCoordinator, NO_MEMBER } from './group-coordinator.ts';

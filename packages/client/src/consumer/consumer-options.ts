@@ -1,5 +1,5 @@
 /** The options of a consumer. Most defaults are those of Kafka's Java client. */
-import { withDefaults } from '../with-defaults.ts';
+import { withDefaults } from '../support/with-defaults.ts';
 import type { Assignor } from './assignors/assignor.ts';
 import type { StartingAt } from './partition-state.ts';
 import type { TopicPartition } from './topic-partition.ts';

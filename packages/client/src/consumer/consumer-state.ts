@@ -5,8 +5,8 @@
  * `PartitionState.isAssigned` after each `await`.
  */
 import type { TimerHandle } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed, asError } from '../errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed, asError } from '../errors/errors.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
 import { PartitionState } from './partition-state.ts';
 import { keyOf, partitionKey, toTopicPartition } from './topic-partition.ts';

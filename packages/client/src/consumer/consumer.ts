@@ -6,10 +6,10 @@
 import { loadConsumerGroup } from '#consumer-group';
 import { asyncDispose, type AbortSignalLike, type TimerHandle } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError } from '../errors.ts';
-import { abortable, throwIfAborted, withRetries } from '../retry.ts';
-import type { WaitOptions } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError } from '../errors/errors.ts';
+import { abortable, throwIfAborted, withRetries } from '../errors/retry.ts';
+import type { WaitOptions } from '../errors/retry.ts';
 import { settingsOf } from './consumer-options.ts';
 import type { ConsumerOptions } from './consumer-options.ts';
 import type { ConsumerRecord } from './fetched.ts';

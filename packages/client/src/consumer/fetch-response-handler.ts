@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';
-import { BrokerError, ProtocolViolation } from '../errors.ts';
+import { BrokerError, ProtocolViolation } from '../errors/errors.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
 import { Fetched } from './fetched.ts';
 import type { ConsumerState } from './consumer-state.ts';

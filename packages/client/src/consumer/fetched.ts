@@ -4,7 +4,7 @@
  */
 import { batchesIn, isCrcValid, parseEndTxnMarker, recordsIn } from '@odradek/protocol/core';
 import type { BatchView, RecordHeader } from '@odradek/protocol';
-import { ProtocolViolation } from '../errors.ts';
+import { ProtocolViolation } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 
 /** A received record. Key and value are views of the fetched bytes: copy them if you keep them for long. */

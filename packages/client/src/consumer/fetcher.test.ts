@@ -7,8 +7,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
-import { CodecUnavailable } from '../errors.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import { CodecUnavailable } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import { Producer } from '../producer/producer.ts';
 import type { ProducerOptions } from '../producer/producer-options.ts';

@@ -5,12 +5,12 @@
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { FetchResponse } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import { fetchApi } from '../api.ts';
-import type { PartitionLeader } from '../cluster.ts';
-import { prepareCodecs } from '../codecs.ts';
-import { CodecUnavailable, check, isRetriable } from '../errors.ts';
-import { backoffMs, pause } from '../retry.ts';
+import { addTo } from '../support/add-to.ts';
+import { fetchApi } from '../cluster/api.ts';
+import type { PartitionLeader } from '../cluster/cluster.ts';
+import { prepareCodecs } from '../records/codecs.ts';
+import { CodecUnavailable, check, isRetriable } from '../errors/errors.ts';
+import { backoffMs, pause } from '../errors/retry.ts';
 import { FetchResponseHandler } from './fetch-response-handler.ts';
 import type { RequestedPartition } from './fetch-response-handler.ts';
 import { nextFetch } from './fetch-request.ts';

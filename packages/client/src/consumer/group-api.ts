@@ -20,7 +20,7 @@ import {
   offsetFetchRequest,
   offsetFetchResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
+import { api } from '../cluster/api.ts';
 
 export const findCoordinatorApi = /*@__PURE__*/ api(
   findCoordinatorRequest,

@@ -4,10 +4,10 @@
  * has moved.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { Api } from '../api.ts';
-import type { AskOptions, Cluster } from '../cluster.ts';
-import { BrokerError, ClientError, CommitFailed, check } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import type { Api } from '../cluster/api.ts';
+import type { AskOptions, Cluster } from '../cluster/cluster.ts';
+import { BrokerError, ClientError, CommitFailed, check } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import { findCoordinatorApi, offsetCommitApi, offsetFetchApi } from './group-api.ts';
 import { groupByTopic, partitionKey } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';

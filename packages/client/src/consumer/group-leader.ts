@@ -4,7 +4,7 @@
  */
 import { MalformedFrame } from '@odradek/protocol';
 import type { JoinGroupResponse } from '@odradek/protocol';
-import { ProtocolViolation } from '../errors.ts';
+import { ProtocolViolation } from '../errors/errors.ts';
 import type { Assignor, Member } from './assignors/assignor.ts';
 import { decodeSubscription, encodeAssignment } from './consumer-protocol.ts';
 import type { Subscription } from './consumer-protocol.ts';

@@ -13,7 +13,7 @@ import {
   offsetCommitResponse,
 } from '@odradek/protocol';
 import type { Body } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { topicIdOf } from '../testing/fake-group.ts';
 import type { ConsumerOptions } from './consumer-options.ts';

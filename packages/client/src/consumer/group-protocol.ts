@@ -1,9 +1,9 @@
 /** Chooses the group protocol of a consumer: the classic protocol or the consumer protocol (KIP-848). */
 import { ErrorCode } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, apiVersionsApi } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError, UnsupportedApi } from '../errors.ts';
-import { withRetries } from '../retry.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, UnsupportedApi } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
 
 /** The feature of clusters that have the new protocol (KIP-848). */

@@ -3,7 +3,7 @@
  * Imports of `#consumer-group` resolve to this file in browsers, and to group-at-once.ts everywhere else (see
  * package.json).
  */
-import { ConnectionLost } from '../errors.ts';
+import { ConnectionLost } from '../errors/errors.ts';
 import type { LoadConsumerGroup } from './group-at-once.ts';
 
 /** Rejects with a retriable error, because the page may be offline. */

@@ -7,7 +7,7 @@
  * cannot solve.
  */
 import { assign, fromPromise, sendParent } from 'xstate';
-import { setup } from '../machine.ts';
+import { setup } from '../machines/machine.ts';
 import type { FailureKind } from './membership-failure.ts';
 
 export interface HeartbeatInput {

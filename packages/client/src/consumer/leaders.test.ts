@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { ErrorCode, utf8Decode, utf8Encode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { Producer } from '../producer/producer.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import type { ConsumerOptions } from './consumer-options.ts';

@@ -3,7 +3,7 @@
  * next, such as rejoin the group or look up the coordinator again.
  */
 import { ErrorCode } from '@odradek/protocol';
-import { BrokerError, ConnectionLost, isRetriable } from '../errors.ts';
+import { BrokerError, ConnectionLost, isRetriable } from '../errors/errors.ts';
 
 export type FailureKind =
   /** The group rebalances, or has assigned a member id: join again with the member id. */

@@ -7,8 +7,8 @@
  * membership.ts sends the requests, and tells the consumer which partitions are assigned or revoked.
  */
 import { assign, fromPromise } from 'xstate';
-import { asError } from '../errors.ts';
-import { setup } from '../machine.ts';
+import { asError } from '../errors/errors.ts';
+import { setup } from '../machines/machine.ts';
 import { heartbeatMachine } from './heartbeat.machine.ts';
 import type { HeartbeatInput, HeartbeatRefused, Refusal } from './heartbeat.machine.ts';
 

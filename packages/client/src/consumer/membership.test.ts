@@ -1,7 +1,7 @@
 /** Tests the membership of a consumer in a group with the classic protocol. */
 import { describe, expect, it } from 'vitest';
 import { ErrorCode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { assignorOf } from './assignors/by-name.ts';
 import type { AssignorName } from './consumer-options.ts';

@@ -3,10 +3,10 @@
  * for a timestamp. They also find the end offset of a leader epoch (KIP-320).
  */
 import { ErrorCode } from '@odradek/protocol/core';
-import { addTo } from '../add-to.ts';
-import { listOffsetsApi, offsetForLeaderEpochApi } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError, ClientError, check } from '../errors.ts';
+import { addTo } from '../support/add-to.ts';
+import { listOffsetsApi, offsetForLeaderEpochApi } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, ClientError, check } from '../errors/errors.ts';
 import type { StartingAt } from './partition-state.ts';
 import { groupByTopic, keyOf, partitionKey } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';

@@ -4,8 +4,14 @@
  * partition gets a new leader, this module checks that the position is still in that leader's log (KIP-320).
  */
 import { ErrorCode } from '@odradek/protocol/core';
-import { BrokerError, LogTruncated, NoOffset, UnsupportedApi, isRetriable } from '../errors.ts';
-import { backoffMs, pause } from '../retry.ts';
+import {
+  BrokerError,
+  LogTruncated,
+  NoOffset,
+  UnsupportedApi,
+  isRetriable,
+} from '../errors/errors.ts';
+import { backoffMs, pause } from '../errors/retry.ts';
 import type { ResetPolicy } from './consumer-options.ts';
 import type { CommittedOffset } from './group-coordinator.ts';
 import type { ConsumerGroup } from './consumer-group.ts';

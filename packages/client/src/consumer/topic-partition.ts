@@ -2,7 +2,7 @@
  * Defines `TopicPartition`, which identifies a partition by its topic and its number. The functions in this file
  * compare partitions for sorting, group them by topic, and create keys for maps.
  */
-import { addTo } from '../add-to.ts';
+import { addTo } from '../support/add-to.ts';
 
 /** A partition of a topic. */
 export interface TopicPartition {

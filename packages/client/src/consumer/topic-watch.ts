@@ -3,10 +3,10 @@
  * whose leader is unknown.
  */
 import { ErrorCode } from '@odradek/protocol/core';
-import { BrokerError, isRetriable } from '../errors.ts';
-import { LeaderSearch } from '../leader-search.ts';
-import type { TopicMetadata } from '../leaders-seen.ts';
-import { withRetries } from '../retry.ts';
+import { BrokerError, isRetriable } from '../errors/errors.ts';
+import { LeaderSearch } from '../cluster/leader-search.ts';
+import type { TopicMetadata } from '../cluster/leaders-seen.ts';
+import { withRetries } from '../errors/retry.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { TopicPartition } from './topic-partition.ts';
 

@@ -16,7 +16,7 @@ import {
   writeTreeRequest,
   writeTreeResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
+import { api } from '../cluster/api.ts';
 
 export const openTreeSessionApi = /*@__PURE__*/ api(
   openTreeSessionRequest,

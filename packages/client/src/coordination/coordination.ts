@@ -3,7 +3,7 @@
  * sessions. On top of this tree, the client implements locks, leader elections, group membership and counters.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type {
   CoordinationOptions,
   Counter,

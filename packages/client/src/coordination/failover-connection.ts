@@ -3,10 +3,15 @@
  * the same tree, so the client can connect to any broker. If a broker does not answer or cannot serve the tree, the
  * client tries the next broker.
  */
-import type { Api } from '../api.ts';
-import type { BrokerConnection } from '../broker-connection.ts';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed, ConnectionLost, NoBrokerReachable, RequestTimedOut } from '../errors.ts';
+import type { Api } from '../cluster/api.ts';
+import type { BrokerConnection } from '../cluster/broker-connection.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import {
+  ClientClosed,
+  ConnectionLost,
+  NoBrokerReachable,
+  RequestTimedOut,
+} from '../errors/errors.ts';
 
 /** An open connection and the id of its broker. */
 export interface ConnectedBroker {

@@ -8,7 +8,7 @@
  * later renewal succeeds.
  */
 import { assign, fromPromise } from 'xstate';
-import { setup } from '../machine.ts';
+import { setup } from '../machines/machine.ts';
 
 /**
  * The time during which the client may rely on its session. A lease begins when the client sends a successful renewal,

@@ -9,9 +9,9 @@ import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import { createActor, fromPromise } from 'xstate';
 import type { ActorRefFrom } from 'xstate';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed } from '../errors.ts';
-import { abortable, backoffMs, withRetries } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed } from '../errors/errors.ts';
+import { abortable, backoffMs, withRetries } from '../errors/retry.ts';
 import {
   closeTreeSessionApi,
   openTreeSessionApi,

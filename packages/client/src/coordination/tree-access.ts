@@ -4,8 +4,8 @@
  * recipes/, which implements locks, leader elections, group membership and counters.
  */
 import type { AbortSignalLike, Random } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed } from '../errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed } from '../errors/errors.ts';
 import type { TreeClient, TreeWriter } from './recipes/tree-client.ts';
 import { Session } from './session.ts';
 import type { SessionHandle, SessionOptions } from './session.ts';

@@ -1,7 +1,7 @@
 /** Defines the client's errors for operations on the coordination tree, Odradek's ZooKeeper-like store. */
 import { TreeResult } from '@odradek/protocol';
-import { ClientError } from '../errors.ts';
-import type { ClientErrorOptions } from '../errors.ts';
+import { ClientError } from '../errors/errors.ts';
+import type { ClientErrorOptions } from '../errors/errors.ts';
 
 export type TreeErrorCode = Exclude<keyof typeof TreeResult, 'ok'>;
 

@@ -16,9 +16,9 @@ import {
   type WatchTreeResponse,
   type WriteTreeResponse,
 } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError, isRetriable } from '../errors.ts';
-import { abortable, withRetries } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, isRetriable } from '../errors/errors.ts';
+import { abortable, withRetries } from '../errors/retry.ts';
 import { readTreeApi, watchTreeApi, writeTreeApi } from './coordination-api.ts';
 import { FailoverConnection } from './failover-connection.ts';
 import type { ConnectedBroker } from './failover-connection.ts';

@@ -5,7 +5,7 @@
 import { ErrorCode, TreeChangeKind } from '@odradek/protocol';
 import type { WatchTreeRequest, WatchTreeResponse } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { BrokerError } from '../errors.ts';
+import { BrokerError } from '../errors/errors.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { Watcher } from './watcher.ts';
 

@@ -7,8 +7,8 @@
 import { ErrorCode, TreeChangeKind, TreeWatchScope } from '@odradek/protocol';
 import type { WatchTreeResponse } from '@odradek/protocol';
 import type { ClientHost } from '../host.ts';
-import { asError, BrokerError, isRetriable } from '../errors.ts';
-import { backoffMs, pause } from '../retry.ts';
+import { asError, BrokerError, isRetriable } from '../errors/errors.ts';
+import { backoffMs, pause } from '../errors/retry.ts';
 import { parentOf, ROOT } from './tree-path.ts';
 import type { TreeChange, TreeWatch } from './tree-types.ts';
 import type { TreeWire } from './tree-wire.ts';

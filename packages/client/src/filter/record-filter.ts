@@ -1,6 +1,6 @@
 /** Filters records by key, value, headers and JSON fields. `odradek tail` and the web console use this filter. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
-import type { ReadRecord } from '../read-options.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
 import { parseExactly } from './exact-json.ts';
 import { jsonCondition } from './json-condition.ts';
 import { regularExpression } from './regular-expression.ts';

@@ -2,7 +2,7 @@
 import { Admin as Administrator } from '../admin/admin.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import { groupByTopic, partitionKey } from '../consumer/topic-partition.ts';
-import { BrokerError } from '../errors.ts';
+import { BrokerError } from '../errors/errors.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from './constants.ts';
 import { protocolError } from './error-mapping.ts';
 import { KafkaJSDeleteGroupsError, KafkaJSNonRetriableError } from './errors.ts';

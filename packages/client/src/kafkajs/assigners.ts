@@ -7,7 +7,7 @@ import { Reader, Writer } from '@odradek/protocol';
 import type { Assignor } from '../consumer/assignors/assignor.ts';
 import { withoutUserData } from '../consumer/assignors/assignor.ts';
 import { joined } from '../consumer/assignors/sticky.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { compareText } from '../consumer/topic-partition.ts';
 import type {
   Assigner,

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import * as own from '../errors.ts';
+import * as own from '../errors/errors.ts';
 import { afterRetries, isRebalancing, toKafkaJS, typeOf } from './error-mapping.ts';
 import * as errors from './errors.ts';
 import { planRetries } from './retry-plan.ts';

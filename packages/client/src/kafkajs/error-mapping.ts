@@ -15,7 +15,7 @@ import {
   RecordTooLarge,
   RequestTimedOut,
   UnsupportedApi,
-} from '../errors.ts';
+} from '../errors/errors.ts';
 import {
   KafkaJSAggregateError,
   KafkaJSConnectionError,

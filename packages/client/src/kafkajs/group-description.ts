@@ -1,9 +1,9 @@
 /** Returns the description of a group in KafkaJS's format. In this format, the metadata of each member is raw bytes. */
 import { ErrorCode } from '@odradek/protocol';
 import { describeGroupsApi } from '../admin/admin-api.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
-import { withRetries } from '../retry.ts';
+import { withRetries } from '../errors/retry.ts';
 import type { ConsumerGroupState, GroupDescription } from './types.ts';
 
 export const describeGroup = <B extends Uint8Array>(

@@ -5,7 +5,7 @@
  */
 import type { Clock, Connection, ConnectionHandler, Dial } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';
-import { formatEndpoint } from '../errors.ts';
+import { formatEndpoint } from '../errors/errors.ts';
 import type { RequestPayload } from './types.ts';
 
 export interface NetworkListener {

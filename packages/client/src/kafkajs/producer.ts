@@ -3,7 +3,7 @@
  * accepts `acks` and `compression` with each call, but Odradek's class takes them in its constructor. This module
  * therefore creates a separate `Accumulator` whenever a call uses a new combination of these two options.
  */
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { Producer as Accumulator } from '../producer/producer.ts';
 import type { ProducerRecord as OutgoingRecord } from '../producer/producer-options.ts';
 import type { Delivery } from '../producer/sinks.ts';

@@ -2,7 +2,7 @@
  * Converts KafkaJS's `retry` options to the retry policy of Odradek's own client. KafkaJS limits the number of
  * attempts, whereas Odradek's client limits their total time, so the number of retries is converted to a timeout.
  */
-import type { RetryPolicy } from '../retry.ts';
+import type { RetryPolicy } from '../errors/retry.ts';
 import type { RetryOptions } from './types.ts';
 
 export interface RetryPlan {

@@ -2,7 +2,7 @@
  * The options of a `ConsumerRun` (consumer-run.ts), the object that drives a KafkaJS consumer from its start until it
  * stops or crashes.
  */
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { ConsumerOptions } from '../consumer/consumer-options.ts';
 import type { Emitter } from './events.ts';
 import type { KafkaJSHost } from './host.ts';

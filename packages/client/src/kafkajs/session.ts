@@ -5,10 +5,10 @@
 import type { Dial, Endpoint } from '@odradek/ports';
 import { ApiKey } from '@odradek/protocol';
 import { parseBrokers } from '../bus/bus.ts';
-import { Cluster } from '../cluster.ts';
-import { formatEndpoint } from '../errors.ts';
-import { withRetries } from '../retry.ts';
-import { AbortSource } from '../abort-source.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import { formatEndpoint } from '../errors/errors.ts';
+import { withRetries } from '../errors/retry.ts';
+import { AbortSource } from '../support/abort-source.ts';
 import { KafkaJSConnectionError, KafkaJSNonRetriableError } from './errors.ts';
 import { afterCall, afterRetries } from './error-mapping.ts';
 import type { Emitter } from './events.ts';

@@ -3,7 +3,7 @@
  * the socket interface that KafkaJS expects from its `socketFactory` option.
  */
 import type { Connection } from '@odradek/ports';
-import { AbortSource } from '../abort-source.ts';
+import { AbortSource } from '../support/abort-source.ts';
 
 export type SocketEvent = 'connect' | 'data' | 'drain' | 'end' | 'error' | 'timeout' | 'close';
 

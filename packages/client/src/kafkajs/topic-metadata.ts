@@ -2,7 +2,7 @@
  * Caches the partition metadata of each topic in KafkaJS's format. The option `metadataMaxAge` determines when a cache
  * entry expires.
  */
-import type { Cluster, TopicMetadata } from '../cluster.ts';
+import type { Cluster, TopicMetadata } from '../cluster/cluster.ts';
 import type { PartitionMetadata } from './types.ts';
 
 interface Known {

@@ -2,7 +2,7 @@
  * Implements KafkaJS's transaction API on top of Odradek's own client. A producer can have only one open transaction,
  * which the application must commit or abort before it begins the next.
  */
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { ProducerRecord as OutgoingRecord } from '../producer/producer-options.ts';
 import type { Delivery } from '../producer/sinks.ts';
 import { Transactions } from '../transactions/transactions.ts';

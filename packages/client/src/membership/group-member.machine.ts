@@ -13,8 +13,8 @@ import type {
   Refusal,
 } from '../consumer/heartbeat.machine.ts';
 import type { MembershipTag } from '../consumer/membership.machine.ts';
-import { asError } from '../errors.ts';
-import { setup } from '../machine.ts';
+import { asError } from '../errors/errors.ts';
+import { setup } from '../machines/machine.ts';
 
 export interface GroupMemberContext {
   readonly heartbeat: HeartbeatInput;

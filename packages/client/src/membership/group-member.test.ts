@@ -4,11 +4,11 @@
  */
 import { describe, expect, it } from 'vitest';
 import { ErrorCode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { ConnectionLost } from '../errors.ts';
+import { ConnectionLost } from '../errors/errors.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { FakeGroup, topicIdOf } from '../testing/fake-group.ts';
 import { GroupMember } from './group-member.ts';

@@ -6,7 +6,7 @@
  * - the source and target offsets of the records, so that offsets can be translated later (offset-index.ts)
  */
 import type { AbortSignalLike } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import type { PolledBatch } from '../consumer/consumer.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';

@@ -4,11 +4,11 @@
  * continue at the target where it left off at the source.
  */
 import { listGroups, setGroupOffsets } from '../admin/groups.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { CommitFailed } from '../errors.ts';
+import { CommitFailed } from '../errors/errors.ts';
 import type { OffsetIndex } from './offset-index.ts';
 
 /** How many groups are copied at the same time. */

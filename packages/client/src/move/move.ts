@@ -5,10 +5,10 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { OutcomeUnknown, ProducerFenced, asError } from '../errors.ts';
-import { backoffMs, pause, throwIfAborted } from '../retry.ts';
+import { OutcomeUnknown, ProducerFenced, asError } from '../errors/errors.ts';
+import { backoffMs, pause, throwIfAborted } from '../errors/retry.ts';
 import { mayRetryTransaction } from '../transactions/transactional-id.ts';
 import { Copier } from './copier.ts';
 import { GroupOffsets } from './group-offsets.ts';

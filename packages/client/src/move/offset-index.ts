@@ -8,12 +8,12 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { listOffsets } from '../list-offsets.ts';
-import { readRanges } from '../reader.ts';
+import { listOffsets } from '../cluster/list-offsets.ts';
+import { readRanges } from '../reader/reader.ts';
 import { targetOffsetOf } from './copied-range.ts';
 import type { CopiedRange } from './copied-range.ts';
 

@@ -11,15 +11,15 @@
 import { describeConfigsApi, describeGroupsApi } from '../admin/admin-api.ts';
 import { alterConfig, describeConfig } from '../admin/configs.ts';
 import { describeGroup } from '../admin/group-description.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { decodeAssignment, decodeSubscription } from '../consumer/consumer-protocol.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import { endsOfEpochs } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { ErrorCode } from '@odradek/protocol';
-import { BrokerError } from '../errors.ts';
-import { pause, withRetries } from '../retry.ts';
+import { BrokerError } from '../errors/errors.ts';
+import { pause, withRetries } from '../errors/retry.ts';
 import { MoveRefused } from './move-refused.ts';
 
 const PAUSED = 'odradek.paused';

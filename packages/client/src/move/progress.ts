@@ -5,14 +5,14 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { listPartitionOffsets } from '../admin/offsets.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { CommittedOffset } from '../consumer/group-coordinator.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { ClientError } from '../errors.ts';
-import { abortable } from '../retry.ts';
+import { ClientError } from '../errors/errors.ts';
+import { abortable } from '../errors/retry.ts';
 import { endOf } from './copied-range.ts';
 import { MoveRefused } from './move-refused.ts';
 import type { OffsetIndex } from './offset-index.ts';

@@ -5,7 +5,7 @@
  * producer ids from 0 upwards.
  */
 import { describeProducers } from '../admin/cluster-info.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 
 export async function sharedProducerIds(

@@ -6,11 +6,11 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { Admin } from '../admin/admin.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { asError } from '../errors.ts';
-import { pause } from '../retry.ts';
+import { asError } from '../errors/errors.ts';
+import { pause } from '../errors/retry.ts';
 import type { GroupOffsets } from './group-offsets.ts';
 import { MoveRefused } from './move-refused.ts';
 import { isReading, logEnds, setPaused } from './paused-topics.ts';

@@ -6,8 +6,8 @@
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';
 import type { ConfigChange } from '../admin/configs.ts';
-import type { TopicMetadata } from '../cluster.ts';
-import { BrokerError } from '../errors.ts';
+import type { TopicMetadata } from '../cluster/cluster.ts';
+import { BrokerError } from '../errors/errors.ts';
 import { MoveRefused } from './move-refused.ts';
 
 type Configs = Readonly<Record<string, string>>;

@@ -2,12 +2,12 @@
  * An outbox keeps records on a local broker until they have been delivered to a remote broker (the server). A `Backlog`
  * counts how many records are still pending, how many have been sent, and how many the server has refused.
  */
-import { AbortSource } from '../abort-source.ts';
-import type { Cluster } from '../cluster.ts';
-import { listOffsets } from '../list-offsets.ts';
-import { readTopic } from '../reader.ts';
-import type { ReadRecord } from '../read-options.ts';
-import { pause } from '../retry.ts';
+import { AbortSource } from '../support/abort-source.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { listOffsets } from '../cluster/list-offsets.ts';
+import { readTopic } from '../reader/reader.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
+import { pause } from '../errors/retry.ts';
 import { toEntry } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';
 import { Fates, fatesIn } from './fates.ts';

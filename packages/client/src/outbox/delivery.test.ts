@@ -4,7 +4,7 @@
  */
 import { crc32cJs } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { BrokerError, ConnectionLost } from '../errors.ts';
+import { BrokerError, ConnectionLost } from '../errors/errors.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { Delivery } from './delivery.ts';
 import type { OutboxEntry } from './entry.ts';

@@ -7,7 +7,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode, buildBatch } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, ClientClosed, asError } from '../errors.ts';
+import { BrokerError, ClientClosed, asError } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { OutboxEntry } from './entry.ts';
 import type { JournalEvent, Plan, PlannedBatch, RefusedEntry, SenderIdentity } from './ledger.ts';

@@ -1,6 +1,6 @@
 import { utf8Encode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import type { ReadRecord } from '../read-options.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
 import { toEntry, toLocalRecord } from './entry.ts';
 
 const stored = (record: Partial<ReadRecord>): ReadRecord =>

@@ -7,9 +7,9 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';
 import { checkSettings } from '../bus/topic-settings.ts';
 import type { TopicSettings } from '../bus/topic-settings.ts';
-import { ProtocolViolation } from '../errors.ts';
+import { ProtocolViolation } from '../errors/errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
-import type { ReadRecord } from '../read-options.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
 
 export interface OutboxEntry {
   readonly localOffset: number;

@@ -5,12 +5,12 @@
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { AbortSignalLike } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
-import { ClientError } from '../errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientError } from '../errors/errors.ts';
 import type { Producer } from '../producer/producer.ts';
-import { listOffsets } from '../list-offsets.ts';
-import { readTopic } from '../reader.ts';
-import type { ReadRecord } from '../read-options.ts';
+import { listOffsets } from '../cluster/list-offsets.ts';
+import { readTopic } from '../reader/reader.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
 import { EMPTY_LEDGER, upgraded } from './ledger.ts';
 import { pack, unpack } from './packed-offsets.ts';
 import type { JournalEvent, Ledger } from './ledger.ts';

@@ -1,6 +1,11 @@
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { AuthenticationFailed, BrokerError, ConnectionLost, DeliveryTimedOut } from '../errors.ts';
+import {
+  AuthenticationFailed,
+  BrokerError,
+  ConnectionLost,
+  DeliveryTimedOut,
+} from '../errors/errors.ts';
 import { needsIntervention } from './outbox-sender.ts';
 import { OtherCluster } from './planner.ts';
 

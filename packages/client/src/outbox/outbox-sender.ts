@@ -6,13 +6,18 @@ import { asyncDispose, sharingStates } from '@odradek/ports';
 import { createActor, fromPromise } from 'xstate';
 import type { Actor } from 'xstate';
 import { deleteRecords } from '../admin/topics.ts';
-import { AbortSource } from '../abort-source.ts';
-import type { Cluster } from '../cluster.ts';
-import { AuthenticationFailed, BrokerError, DeliveryTimedOut, isRetriable } from '../errors.ts';
+import { AbortSource } from '../support/abort-source.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import {
+  AuthenticationFailed,
+  BrokerError,
+  DeliveryTimedOut,
+  isRetriable,
+} from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
-import { readTopic } from '../reader.ts';
-import { backoffMs } from '../retry.ts';
-import type { RetryPolicy } from '../retry.ts';
+import { readTopic } from '../reader/reader.ts';
+import { backoffMs } from '../errors/retry.ts';
+import type { RetryPolicy } from '../errors/retry.ts';
 import { Delivery } from './delivery.ts';
 import { toEntry } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';

@@ -5,13 +5,13 @@
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import type { TopicSettings } from '../bus/topic-settings.ts';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed, ClientError } from '../errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed, ClientError } from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
-import { readTopic } from '../reader.ts';
-import { abortable } from '../retry.ts';
-import type { WaitOptions } from '../retry.ts';
+import { readTopic } from '../reader/reader.ts';
+import { abortable } from '../errors/retry.ts';
+import type { WaitOptions } from '../errors/retry.ts';
 import { Backlog } from './backlog.ts';
 import type { BacklogListener, BacklogSnapshot } from './backlog.ts';
 import { toLocalRecord } from './entry.ts';

@@ -9,7 +9,7 @@
 import type { Random } from '@odradek/ports';
 import { crc32cJs, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';
-import { asCreated } from '../created-at.ts';
+import { asCreated } from '../records/created-at.ts';
 import type { Identity } from '../producer/producer.machine.ts';
 
 /** The numbers begin between this and its double, which leaves room for a billion records before they wrap to 0. */

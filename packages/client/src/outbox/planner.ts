@@ -7,7 +7,7 @@
 import { ErrorCode, errorName } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, ClientError, isRetriable } from '../errors.ts';
+import { BrokerError, ClientError, isRetriable } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { Delivery } from './delivery.ts';
 import type { OutboxEntry } from './entry.ts';

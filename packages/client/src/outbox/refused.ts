@@ -6,7 +6,7 @@
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
-import type { ReadRecord } from '../read-options.ts';
+import type { ReadRecord } from '../reader/read-options.ts';
 import { toEntry, toLocalRecord } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';
 import type { RefusedEntry } from './ledger.ts';

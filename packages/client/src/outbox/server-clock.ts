@@ -4,7 +4,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { RecordInput } from '@odradek/protocol';
-import { createdHeader } from '../created-at.ts';
+import { createdHeader } from '../records/created-at.ts';
 import { Stopwatch } from './stopwatch.ts';
 
 const ASK_AGAIN_MS = 10 * 60_000;

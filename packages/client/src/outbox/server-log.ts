@@ -1,13 +1,13 @@
 /** Reads the server's log for an outbox's sender, which looks for its own batches there. Nothing is retried here. */
 import { ErrorCode, batchesIn, recordsIn } from '@odradek/protocol';
 import type { BatchView, RecordInput } from '@odradek/protocol';
-import { fetchApi } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { prepareCodec } from '../codecs.ts';
+import { fetchApi } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { prepareCodec } from '../records/codecs.ts';
 import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, check } from '../errors.ts';
+import { BrokerError, check } from '../errors/errors.ts';
 import { hasSameContent, hasSameTime, markOf } from './own-batch.ts';
 import type { BatchNumbers, StoredRecord } from './own-batch.ts';
 

@@ -1,6 +1,6 @@
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { ensureOutboxTopics, outboxTopics } from './topics.ts';
 

@@ -6,8 +6,8 @@
 import { ErrorCode } from '@odradek/protocol';
 import { createTopics } from '../admin/topics.ts';
 import type { NewTopic } from '../admin/topics.ts';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError } from '../errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError } from '../errors/errors.ts';
 
 /** The names of an outbox's topics. */
 export interface OutboxTopics {

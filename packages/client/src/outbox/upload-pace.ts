@@ -3,7 +3,7 @@
  * byte, so requests on a slow or unsteady link must be small. A single record cannot be divided, so its request gets
  * the time that its size needs.
  */
-import { RequestTimedOut } from '../errors.ts';
+import { RequestTimedOut } from '../errors/errors.ts';
 import type { PlanLimits } from './plan.ts';
 
 const REQUEST_BYTES_MIN = 8 * 1024;

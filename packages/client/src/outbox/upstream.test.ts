@@ -4,8 +4,8 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
-import { Cluster } from '../cluster.ts';
-import { ConnectionLost } from '../errors.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import { ConnectionLost } from '../errors/errors.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { Upstream } from './upstream.ts';
 

@@ -9,14 +9,20 @@ import {
   errorName,
 } from '@odradek/protocol';
 import type { MetadataResponse } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, api, apiVersionsApi, initProducerIdApi, produceApi } from '../api.ts';
+import {
+  CLIENT_SOFTWARE,
+  api,
+  apiVersionsApi,
+  initProducerIdApi,
+  produceApi,
+} from '../cluster/api.ts';
 import type { TopicSettings } from '../bus/topic-settings.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { noteSettings } from '../described-topics.ts';
-import { BrokerError, UnsupportedApi, asError, check, isRetriable } from '../errors.ts';
+import { noteSettings } from '../cluster/described-topics.ts';
+import { BrokerError, UnsupportedApi, asError, check, isRetriable } from '../errors/errors.ts';
 import type { Identity } from '../producer/producer.machine.ts';
-import { pause } from '../retry.ts';
+import { pause } from '../errors/retry.ts';
 import { UploadPace } from './upload-pace.ts';
 
 export interface TopicSeen {

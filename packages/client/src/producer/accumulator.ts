@@ -5,10 +5,10 @@
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { RecordInput } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
-import { prepareCodec } from '../codecs.ts';
-import { BrokerError, BufferFull, RecordTooLarge, asError } from '../errors.ts';
-import { topicWith } from '../new-partition.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { prepareCodec } from '../records/codecs.ts';
+import { BrokerError, BufferFull, RecordTooLarge, asError } from '../errors/errors.ts';
+import { topicWith } from '../cluster/new-partition.ts';
 import { renewAfterSleep } from './deadlines.ts';
 import type { Wait } from './deadlines.ts';
 import { NEVER, PartitionQueue } from './partition-queue.ts';

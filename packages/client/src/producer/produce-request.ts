@@ -1,8 +1,8 @@
 /** Encodes the producer's record batches, and builds Produce requests from them. */
 import { buildBatch } from '@odradek/protocol/core';
 import type { CompressionName, Input, produceRequest } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import { SchemaMismatch, asError } from '../errors.ts';
+import { addTo } from '../support/add-to.ts';
+import { SchemaMismatch, asError } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { Batch, PartitionQueue } from './partition-queue.ts';
 

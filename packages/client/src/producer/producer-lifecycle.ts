@@ -3,11 +3,11 @@
  * The state machine in producer.machine.ts decides when to request an id, and this file sends the request.
  */
 import type { TimerHandle } from '@odradek/ports';
-import { initProducerIdApi } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed, UnsupportedApi, asError, check, isRetriable } from '../errors.ts';
-import { Lifecycle } from '../lifecycle.ts';
-import { backoffMs } from '../retry.ts';
+import { initProducerIdApi } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed, UnsupportedApi, asError, check, isRetriable } from '../errors/errors.ts';
+import { Lifecycle } from '../machines/lifecycle.ts';
+import { backoffMs } from '../errors/retry.ts';
 import { producerMachine } from './producer.machine.ts';
 import type {
   Identity,

@@ -3,7 +3,7 @@
  * Java client.
  */
 import type { CompressionName, HeaderInput } from '@odradek/protocol';
-import { withDefaults } from '../with-defaults.ts';
+import { withDefaults } from '../support/with-defaults.ts';
 import type { Partitioner } from './partitioner.ts';
 
 /** A record to send. */

@@ -9,7 +9,7 @@
  *
  * Any fatal error, not just fencing, puts the producer in the state `fenced`, where it can no longer send.
  */
-import type { Machine } from '../lifecycle.ts';
+import type { Machine } from '../machines/lifecycle.ts';
 
 /** Identifies a producer in its batches. */
 export interface Identity {

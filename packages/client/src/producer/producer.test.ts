@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import fc from 'fast-check';
 import { BatchView, ErrorCode, recordsIn, utf8Decode, utf8Encode } from '@odradek/protocol';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import {
   AuthenticationFailed,
   BufferFull,
@@ -9,7 +9,7 @@ import {
   DeliveryTimedOut,
   ProducerFenced,
   RecordTooLarge,
-} from '../errors.ts';
+} from '../errors/errors.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { Producer } from './producer.ts';
 import type { ProducerOptions } from './producer-options.ts';

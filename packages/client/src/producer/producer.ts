@@ -3,10 +3,10 @@
  * records, sender.ts sends the batches, and producer-lifecycle.ts requests the producer id.
  */
 import { asyncDispose, type TimerHandle } from '@odradek/ports';
-import type { Cluster } from '../cluster.ts';
-import { ClientClosed, DeliveryTimedOut } from '../errors.ts';
-import { abandoned, abortable } from '../retry.ts';
-import type { WaitOptions } from '../retry.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClientClosed, DeliveryTimedOut } from '../errors/errors.ts';
+import { abandoned, abortable } from '../errors/retry.ts';
+import type { WaitOptions } from '../errors/retry.ts';
 import { Accumulator } from './accumulator.ts';
 import { NEVER } from './partition-queue.ts';
 import type { Batch, PartitionQueue } from './partition-queue.ts';

@@ -4,10 +4,10 @@
  */
 import { ErrorCode } from '@odradek/protocol/core';
 import type { ProduceResponse } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import { produceApi } from '../api.ts';
-import type { BrokerConnection } from '../broker-connection.ts';
-import type { Cluster } from '../cluster.ts';
+import { addTo } from '../support/add-to.ts';
+import { produceApi } from '../cluster/api.ts';
+import type { BrokerConnection } from '../cluster/broker-connection.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import {
   AuthenticationFailed,
   BrokerError,
@@ -15,10 +15,10 @@ import {
   RequestTimedOut,
   asError,
   isRetriable,
-} from '../errors.ts';
-import { backoffMs } from '../retry.ts';
+} from '../errors/errors.ts';
+import { backoffMs } from '../errors/retry.ts';
 import type { Accumulator } from './accumulator.ts';
-import { LeaderSearch } from '../leader-search.ts';
+import { LeaderSearch } from '../cluster/leader-search.ts';
 import type { Batch, PartitionQueue } from './partition-queue.ts';
 import { bytesOf, produceBody } from './produce-request.ts';
 import type { Taken } from './produce-request.ts';

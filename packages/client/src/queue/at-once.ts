@@ -6,13 +6,13 @@
  * imports the queue code statically, because a dynamic import takes real time and the simulator runs in virtual time.
  */
 import { Admin } from '../admin/admin.ts';
-import type { QueueOptions } from '../bus/queue.ts';
+import type { QueueOptions } from './bus-queue.ts';
 import { runningWorkOf } from '../bus/running-work.ts';
 import type { Topic } from '../bus/topic.ts';
-import type { Cluster } from '../cluster.ts';
-import { prepareCodecs } from '../codecs.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { prepareCodecs } from '../records/codecs.ts';
 import { Fetched } from '../consumer/fetched.ts';
-import { LeaderSearch } from '../leader-search.ts';
+import { LeaderSearch } from '../cluster/leader-search.ts';
 import type { PrefetchPolicy } from './prefetch.ts';
 import { QueueConsumer } from './queue-consumer.ts';
 import { queueSettingsOf, type QueueConsumerOptions } from './queue-options.ts';

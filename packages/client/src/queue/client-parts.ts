@@ -5,9 +5,9 @@
  * The reason is bundling. A web page loads the queue code on demand. If that code imported the shared parts, bundlers
  * would split them into a separate chunk, and even pages without queues would have to download one more file.
  */
-import type { prepareCodecs } from '../codecs.ts';
+import type { prepareCodecs } from '../records/codecs.ts';
 import type { Fetched } from '../consumer/fetched.ts';
-import type { LeaderSearch } from '../leader-search.ts';
+import type { LeaderSearch } from '../cluster/leader-search.ts';
 
 export interface ClientParts {
   readonly Fetched: typeof Fetched;

@@ -3,7 +3,7 @@
  * member holds a lock on these records until it has acknowledged them or the lock expires.
  */
 import { StartRule } from '@odradek/protocol';
-import { ProtocolViolation } from '../errors.ts';
+import { ProtocolViolation } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { ConsumerRecord, Fetched } from '../consumer/fetched.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';

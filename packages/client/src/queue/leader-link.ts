@@ -5,10 +5,10 @@
  */
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
 import type { Input, ShareFetchResponse, Uuid, shareFetchRequest } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError, check, isRetriable } from '../errors.ts';
-import { backoffMs } from '../retry.ts';
+import { addTo } from '../support/add-to.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, check, isRetriable } from '../errors/errors.ts';
+import { backoffMs } from '../errors/retry.ts';
 import { Acknowledgements, halvesOf } from './acknowledgements.ts';
 import type { OutcomeGroup } from './acknowledgements.ts';
 import { Confirmations } from './confirmations.ts';

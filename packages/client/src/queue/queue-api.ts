@@ -10,7 +10,7 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
+import { api } from '../cluster/api.ts';
 
 export const shareGroupHeartbeatApi = /*@__PURE__*/ api(
   shareGroupHeartbeatRequest,

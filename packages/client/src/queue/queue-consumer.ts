@@ -5,11 +5,11 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { AcknowledgeType } from '@odradek/protocol';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { MembershipActor } from '../consumer/group-membership.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { ClientClosed, LockLost, asError } from '../errors.ts';
+import { ClientClosed, LockLost, asError } from '../errors/errors.ts';
 import { GroupMember } from '../membership/group-member.ts';
 import type { ClientParts } from './client-parts.ts';
 import { Deliveries } from './deliveries.ts';

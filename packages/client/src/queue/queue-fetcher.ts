@@ -5,10 +5,10 @@
 import type { TimerHandle } from '@odradek/ports';
 import { AcknowledgeType, ErrorCode, StartRule } from '@odradek/protocol';
 import type { ShareFetchResponse } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import type { Cluster } from '../cluster.ts';
-import { BrokerError, isRetriable } from '../errors.ts';
-import type { LeaderSearch } from '../leader-search.ts';
+import { addTo } from '../support/add-to.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { BrokerError, isRetriable } from '../errors/errors.ts';
+import type { LeaderSearch } from '../cluster/leader-search.ts';
 import type { ClientParts } from './client-parts.ts';
 import type { Deliveries } from './deliveries.ts';
 import { Delivery } from './delivery.ts';

@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest';
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
 import { Bus } from '../bus/bus.ts';
-import type { QueueOptions } from '../bus/queue.ts';
+import type { QueueOptions } from './bus-queue.ts';
 import { topic as describeTopic } from '../bus/topic.ts';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import type { QueueMessage } from './queue-message.ts';
 

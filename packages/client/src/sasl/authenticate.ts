@@ -9,8 +9,8 @@ import {
   saslHandshakeRequest,
   saslHandshakeResponse,
 } from '@odradek/protocol';
-import { api, type Api } from '../api.ts';
-import { AuthenticationFailed } from '../errors.ts';
+import { api, type Api } from '../cluster/api.ts';
+import { AuthenticationFailed } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { SaslOptions } from './options.ts';
 import type { SaslClient } from './sasl-client.ts';

@@ -5,7 +5,7 @@
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { AuthenticationFailed } from '../errors.ts';
+import { AuthenticationFailed } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { AskBroker } from './authenticate.ts';
 import { Login } from './login.ts';

@@ -4,7 +4,7 @@
  * client holds back all other requests until the login is complete.
  */
 import type { TimerHandle } from '@odradek/ports';
-import { ClientError, ConnectionLost, RequestTimedOut, asError } from '../errors.ts';
+import { ClientError, ConnectionLost, RequestTimedOut, asError } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import { authenticate } from './authenticate.ts';
 import type { AskBroker } from './authenticate.ts';

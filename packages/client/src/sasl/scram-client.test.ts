@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { AuthenticationFailed } from '../errors.ts';
+import { AuthenticationFailed } from '../errors/errors.ts';
 import { ScramClient } from './scram-client.ts';
 
 /** The example of RFC 7677. */

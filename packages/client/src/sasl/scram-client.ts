@@ -13,7 +13,7 @@ import {
   parseServerFirst,
   withProof,
 } from '@odradek/protocol/sasl';
-import { AuthenticationFailed } from '../errors.ts';
+import { AuthenticationFailed } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import type { SaslClient } from './sasl-client.ts';
 

@@ -12,8 +12,8 @@ import {
 } from '@odradek/protocol';
 import type { Input } from '@odradek/protocol';
 import { asController, check } from '../admin/asking.ts';
-import { api } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
+import { api } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { cryptographyOf } from './scram-client.ts';
 
 export type ScramMechanismName = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';

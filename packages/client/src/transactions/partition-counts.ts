@@ -1,6 +1,6 @@
 /** Caches the number of partitions of each topic, so that transactions need fewer Metadata requests. */
-import type { Cluster } from '../cluster.ts';
-import { topicWith } from '../new-partition.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { topicWith } from '../cluster/new-partition.ts';
 import { METADATA_AGE_MS } from '../producer/accumulator.ts';
 
 export class PartitionCounts {

@@ -8,14 +8,14 @@ import { decodeMessage } from '../bus/message.ts';
 import type { Message } from '../bus/message.ts';
 import { asTopic } from '../bus/outgoing.ts';
 import type { Topic } from '../bus/topic.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Consumer, PolledBatch } from '../consumer/consumer.ts';
 import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordinator.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { keyOf, toTopicPartition } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { CommitFailed, OutcomeUnknown } from '../errors.ts';
-import { backoffMs, pause } from '../retry.ts';
+import { CommitFailed, OutcomeUnknown } from '../errors/errors.ts';
+import { backoffMs, pause } from '../errors/retry.ts';
 import type { Transaction } from './transaction.ts';
 import { mayRetryTransaction } from './transactional-id.ts';
 

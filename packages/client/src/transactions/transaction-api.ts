@@ -15,7 +15,7 @@ import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
 } from '@odradek/protocol';
-import { api } from '../api.ts';
+import { api } from '../cluster/api.ts';
 
 /** For clusters whose `transaction.version` is at least 2. */
 export const TRANSACTIONS_V2 = {

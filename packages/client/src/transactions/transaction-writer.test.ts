@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { utf8Encode } from '@odradek/protocol';
-import { produceApi } from '../api.ts';
-import { Cluster } from '../cluster.ts';
+import { produceApi } from '../cluster/api.ts';
+import { Cluster } from '../cluster/cluster.ts';
 import { FakeBroker } from '../testing/fake-broker.ts';
 import { PartitionCounts } from './partition-counts.ts';
 import { TransactionWriter } from './transaction-writer.ts';

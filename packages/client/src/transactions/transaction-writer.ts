@@ -4,18 +4,24 @@
  */
 import { ErrorCode, buildBatch } from '@odradek/protocol';
 import type { CompressionName, RecordInput } from '@odradek/protocol';
-import { addTo } from '../add-to.ts';
-import type { Cluster } from '../cluster.ts';
-import { prepareCodec } from '../codecs.ts';
+import { addTo } from '../support/add-to.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { prepareCodec } from '../records/codecs.ts';
 import { partitionKey } from '../consumer/topic-partition.ts';
-import { BrokerError, DeliveryTimedOut, RecordTooLarge, asError, isRetriable } from '../errors.ts';
+import {
+  BrokerError,
+  DeliveryTimedOut,
+  RecordTooLarge,
+  asError,
+  isRetriable,
+} from '../errors/errors.ts';
 import { StickyPartition, defaultPartition } from '../producer/partitioner.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
 import type { Identity } from '../producer/producer.machine.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { sizeOf } from '../producer/record-size.ts';
 import type { RecordMetadata } from '../producer/sinks.ts';
-import { backoffMs, pause } from '../retry.ts';
+import { backoffMs, pause } from '../errors/retry.ts';
 import type { PartitionCounts } from './partition-counts.ts';
 import type { TransactionalId } from './transactional-id.ts';
 

@@ -4,16 +4,16 @@
  * arrives twice does no harm.
  */
 import { ErrorCode } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, apiVersionsApi, initProducerIdApi } from '../api.ts';
-import type { Api } from '../api.ts';
-import type { Cluster } from '../cluster.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi, initProducerIdApi } from '../cluster/api.ts';
+import type { Api } from '../cluster/api.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { findCoordinatorApi } from '../consumer/group-api.ts';
 import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import { groupByTopic } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
-import { BrokerError, DeliveryTimedOut, ProducerFenced, isRetriable } from '../errors.ts';
+import { BrokerError, DeliveryTimedOut, ProducerFenced, isRetriable } from '../errors/errors.ts';
 import type { Identity } from '../producer/producer.machine.ts';
-import { withRetries } from '../retry.ts';
+import { withRetries } from '../errors/retry.ts';
 import {
   TRANSACTIONS_V1,
   TRANSACTIONS_V2,

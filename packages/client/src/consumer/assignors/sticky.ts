@@ -5,7 +5,7 @@
  */
 import { decode, encode } from '@odradek/protocol';
 import { array, int32, message, string } from '@odradek/protocol/schema';
-import { addTo } from '../../add-to.ts';
+import { addTo } from '../../support/add-to.ts';
 import { comparePartitions, groupByTopic, keyOf, partitionKey } from '../topic-partition.ts';
 import type { TopicPartition } from '../topic-partition.ts';
 import { compareMembers, noAssignment } from './assignor.ts';

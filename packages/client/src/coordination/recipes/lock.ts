@@ -5,7 +5,7 @@
  * only one process.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
-import { throwIfAborted } from '../../retry.ts';
+import { throwIfAborted } from '../../errors/retry.ts';
 import { OutcomeUnknown, TreeRefused } from '../tree-errors.ts';
 import { childPath, nameOf } from '../tree-path.ts';
 import {

@@ -4,7 +4,7 @@
  * tree of znodes.
  */
 import type { AbortSignalLike } from '@odradek/ports';
-import { abandoned } from '../../retry.ts';
+import { abandoned } from '../../errors/retry.ts';
 import { OutcomeUnknown, SessionLost, TreeRefused } from '../tree-errors.ts';
 import { parentOf, ROOT } from '../tree-path.ts';
 import type { TreeNode, TreeOp, TreeWatch, Written } from '../tree-types.ts';

@@ -1,0 +1,72 @@
+/** `odradek backup` and `odradek restore` (docs/backup.md). */
+import { ClientClosed } from '@odradek/client';
+import { backUpBroker, damagedLogs, restoreBroker, verifyBackup } from '@odradek/node/backup';
+import type { Manifest } from '@odradek/node/backup';
+import { dataFolder } from '../up/cluster/layout.ts';
+import { interruptible } from '../../host/interruption.ts';
+import { formatBytes, plural, printMessage } from '../../output/messages.ts';
+import { EXIT_FAILURE, EXIT_OK } from '../../host/world.ts';
+import type { World } from '../../host/world.ts';
+
+export interface BackupOptions {
+  readonly dataDir?: string;
+  readonly verify?: boolean;
+}
+
+export interface RestoreOptions {
+  readonly dataDir?: string;
+  readonly replace?: boolean;
+}
+
+export const backup = (world: World, folder: string, options: BackupOptions): Promise<number> =>
+  untilSignal(world, async (signal) => {
+    const made = options.verify
+      ? undefined
+      : await backUpBroker(dataFolder(options, world), folder, signal);
+    const manifest = made?.manifest ?? (await verifyBackup(folder, signal));
+    const damaged = await damagedLogs(folder, manifest, signal);
+    if (made?.warning !== undefined) await printMessage(world, `warning: ${made.warning}`);
+    if (damaged.length > 0) {
+      await printMessage(
+        world,
+        `odradek: ${folder} is a whole copy, but the broker's own logs were damaged (docs/log.md): ${damaged.join(', ')}`,
+      );
+      return EXIT_FAILURE;
+    }
+    const pausedMs = made?.pausedMs;
+    const pause = pausedMs === undefined ? '' : `; the broker paused for ${Math.ceil(pausedMs)} ms`;
+    await printMessage(world, `${folder} is a verified backup: ${describe(manifest)}${pause}`);
+    return EXIT_OK;
+  });
+
+export const restore = (world: World, folder: string, options: RestoreOptions): Promise<number> =>
+  untilSignal(world, async (signal) => {
+    const directory = dataFolder(options, world);
+    const mayReplace = options.replace ?? false;
+    const { manifest, replacedFolder } = await restoreBroker(folder, directory, {
+      mayReplace,
+      signal,
+    });
+    await printMessage(world, `restored ${directory}: ${describe(manifest)}`);
+    if (replacedFolder !== undefined)
+      await printMessage(
+        world,
+        `the earlier files are in ${replacedFolder}: delete that folder when you no longer need them`,
+      );
+    return EXIT_OK;
+  });
+
+const untilSignal = (
+  world: World,
+  work: (signal: AbortSignal) => Promise<number>,
+): Promise<number> =>
+  interruptible(world, (signal) =>
+    work(signal).catch((error: unknown) => {
+      throw signal.aborted && error === signal.reason ? new ClientClosed('interrupted') : error;
+    }),
+  );
+
+function describe({ files, createdAt }: Manifest): string {
+  const bytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  return `${plural(files.length, 'file')}, ${formatBytes(bytes)}, as of ${createdAt}`;
+}
