@@ -25,20 +25,20 @@ export async function pageLibrary() {
   });
 }
 
-function parts({ build, texts, starts, piecesOfStorage }) {
-  const imports = texts.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
+function parts({ build, prelude, packed, starts, piecesOfStorage }) {
+  const imports = packed.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
   return {
     name: 'parts-of-the-package',
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^odradek:/ }, ({ path }) => ({ path, namespace: 'part' }));
       onLoad({ filter: /worker-program$/, namespace: 'part' }, () => ({
         contents: `export const program = { build: '${build}', pieces: [${imports}] };
+          export const prelude = ${JSON.stringify(prelude)};
           export const starts = ${JSON.stringify(starts)};
           export const piecesOfStorage = ${JSON.stringify(piecesOfStorage)};`,
       }));
-      // The pieces are plain text, which a web server can compress better than deflated bytes in base64.
       onLoad({ filter: /worker-piece\/\d+$/, namespace: 'part' }, ({ path }) => ({
-        contents: `export default ${JSON.stringify([build, texts[path.split('/')[1]]])};`,
+        contents: `export default ${JSON.stringify([build, packed[path.split('/')[1]]])};`,
       }));
       // The WebAssembly code is compressed, too. esbuild embeds it as base64, which is a third longer than the bytes.
       onLoad({ filter: /zstd\.wasm$/, namespace: 'part' }, () => ({

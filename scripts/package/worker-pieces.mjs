@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { errorCodesAsNumbers } from '../error-codes-as-numbers.mjs';
 import { root } from '../tree.mjs';
+import { keyDescriptions } from './key-descriptions.mjs';
 import { asFunction } from './module-as-function.mjs';
 
 const web = (path) => join(root, 'packages/web/src', path);
@@ -14,8 +15,8 @@ const STORAGES = ['opfs', 'indexeddb'];
 const OUTPUT = { format: 'esm', minify: true, comments: false };
 
 /**
- * Resolves to `{ build, texts, starts, piecesOfStorage }` (see entries/built.d.ts), and to the `chunks` for reports. A
- * module has the number of its piece. The first piece has several modules: all that a worker needs to start.
+ * Resolves to `{ build, prelude, packed, starts, piecesOfStorage }` (see entries/built.d.ts), with `texts` and `chunks`
+ * for reports. A module has the number of its piece. The first piece has all modules that a worker needs to start.
  */
 export async function workerPieces() {
   const chunks = await workerChunks();
@@ -40,15 +41,13 @@ export async function workerPieces() {
       piecesOf: (file) => piecesOf(named(file)),
       keyOf: (file, name) => keyOf(file === undefined ? chunk : named(file), name),
     })});\n`;
-  const texts = [
-    (await prelude()) + [...first].map(definitionOf).join(''),
-    ...later.map(definitionOf),
-  ];
+  const texts = [[...first].map(definitionOf).join(''), ...later.map(definitionOf)];
   const chunkWith = (path) => chunks.find(({ moduleIds }) => moduleIds.includes(path));
   const mapped = (keys, valueOf) => Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
   return {
     build: createHash('sha256').update(texts.join('')).digest('base64url').slice(0, 10),
-    texts,
+    prelude: await script('pieces/prelude.worker.ts', 'iife'),
+    packed: await packed(texts),
     starts: mapped(
       Object.keys(WORKERS),
       (kind) => `odradekModules.require(${numberOf(chunkWith(WORKERS[kind]))});`,
@@ -56,12 +55,13 @@ export async function workerPieces() {
     piecesOfStorage: mapped(STORAGES, (storage) =>
       piecesOf(chunkWith(join(root, `packages/storage/src/${storage}/index.ts`))),
     ),
+    texts,
     chunks: { first: [...first], later },
   };
 }
 
 async function workerChunks() {
-  const bundle = await bundleOf(WORKERS);
+  const bundle = await bundleOf(WORKERS, [keyDescriptions()]);
   const chunksOf = async (options) =>
     (await bundle.generate({ ...OUTPUT, ...options })).output.filter(
       ({ type }) => type === 'chunk',
@@ -92,24 +92,37 @@ async function workerChunks() {
   }
 }
 
-async function prelude() {
-  const bundle = await bundleOf(web('pieces/prelude.worker.ts'));
+async function packed(texts) {
+  const imported = async (path) =>
+    import(`data:text/javascript,${encodeURIComponent(await script(path, 'esm'))}`);
+  const { pack } = await imported('pieces/packing/pack.ts');
+  const { unpack } = await imported('pieces/packing/unpack.ts');
+  return texts.map((text) => {
+    const bytes = Buffer.from(text);
+    const result = pack(bytes);
+    if (!bytes.equals(unpack(result))) throw new Error('a packed piece does not unpack to its text');
+    return result;
+  });
+}
+
+async function script(path, format) {
+  const bundle = await bundleOf(web(path));
   try {
-    return `${(await bundle.generate({ ...OUTPUT, format: 'iife' })).output[0].code}\n`;
+    return `${(await bundle.generate({ ...OUTPUT, format })).output[0].code}\n`;
   } finally {
     await bundle.close();
   }
 }
 
-const bundleOf = (input) =>
+const bundleOf = (input, plugins = []) =>
   rolldown({
     cwd: root,
     input,
     platform: 'browser',
-    preserveEntrySignatures: false,
+    preserveEntrySignatures: 'allow-extension',
     resolve: { conditionNames: ['package-worker', 'browser', 'module', 'import', 'default'] },
     transform: { target: 'es2022' },
-    plugins: [patternsInPage(), constantExports(), errorCodesAsNumbers()],
+    plugins: [patternsInPage(), constantExports(), errorCodesAsNumbers(), ...plugins],
   });
 
 /** Returns a chunk and the chunks that it imports statically. */

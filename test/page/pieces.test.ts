@@ -18,6 +18,8 @@ import { until } from '../support/until.ts';
 import { openWebKit } from '../support/webkit.ts';
 
 const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
+/** The module of a piece has the hash of the build, and the packed text, which begins with its length. */
+const PIECE = /=\["[\w-]{10}","AA/;
 const STRICT = "default-src 'none'; script-src 'self'; worker-src blob:; connect-src 'self' ws:";
 const WITH_BLOBS = STRICT.replace("script-src 'self'", "script-src 'self' blob:");
 const EVERYTHING = {
@@ -53,7 +55,7 @@ const missing = ({ requests }: Site, paths: readonly string[]): readonly string[
   paths.filter((path) => !requests.some((each) => each.path === path));
 const piecesOfWorker = (): readonly string[] =>
   [...files].flatMap(([path, body]) =>
-    gunzipSync(body).includes('odradekModules.define') ? path : [],
+    PIECE.test(gunzipSync(body).toString()) ? path : [],
   );
 
 it('downloads the rest by itself, also after a failure, and then has every feature offline', async () => {

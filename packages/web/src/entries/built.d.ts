@@ -7,6 +7,8 @@ declare module 'odradek:worker-program' {
     readonly build: string;
     readonly pieces: readonly (() => Promise<{ readonly default: readonly [string, string] }>)[];
   };
+  /** The first lines of a worker's program (pieces/prelude.worker.ts). */
+  export const prelude: string;
   /** The last line of a worker's program, which starts this kind of worker. */
   export const starts: Readonly<Record<'tab' | 'broker', string>>;
   /** The pieces that a broker needs to open its data. */

@@ -5,7 +5,8 @@
 import type { LoadPatternEngine } from '@odradek/broker';
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
 import { ZSTD_REQUEST } from '@odradek/compression/zstd-from-page';
-import { piecesOfStorage, program, starts } from 'odradek:worker-program';
+import { piecesOfStorage, prelude, program, starts } from 'odradek:worker-program';
+import { loaded } from '../bus/loaded.ts';
 import { addressOfProgram, mayAddCode } from '../pieces/may-add-code.ts';
 import { PIECE_REQUEST, type PieceRequest } from '../pieces/messages.ts';
 import { PieceDownloads } from '../pieces/piece-downloads.ts';
@@ -29,14 +30,13 @@ export const makeWorker = async (
   storage?: StorageKind,
 ): Promise<() => Worker> => {
   const pieces = (downloads ??= new PieceDownloads(program));
-  const isWhole = (isInPieces ??= mayAddCode()).then((it) => !it);
-  const starting = isWhole.then((it) => (it ? pieces.all() : undefined));
+  const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : wholeProgram(pieces)));
+  const first = pieces.packed(0);
   // The worker decides about the storage. The guess saves a round trip, and only Chromium has `userAgentData`.
   const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
-  const first = pieces.text(0);
-  for (const piece of piecesOfStorage[likely] ?? []) pieces.text(piece).catch(() => {});
-  const [core, whole] = await Promise.all([first, starting]);
-  const address = (addresses[kind] ??= addressOfProgram([...(whole ?? [core]), starts[kind]]));
+  for (const piece of piecesOfStorage[likely] ?? []) pieces.packed(piece).catch(() => {});
+  const [core, texts = [`odradekRun("${core}");`]] = await Promise.all([first, whole]);
+  const address = (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
   return () => {
     const worker = new Worker(address, { name: kind });
     worker.addEventListener('message', ({ data, ports: [port] }) => {
@@ -48,6 +48,14 @@ export const makeWorker = async (
     return worker;
   };
 };
+
+async function wholeProgram(pieces: PieceDownloads): Promise<readonly Uint8Array<ArrayBuffer>[]> {
+  const [{ unpack }, all] = await Promise.all([
+    loaded('the broker', import('../pieces/packing/unpack.ts')),
+    pieces.all(),
+  ]);
+  return all.map(unpack);
+}
 
 const answer = async (port: MessagePort): Promise<void> =>
   port.postMessage(await zstdWasm().catch(() => undefined));

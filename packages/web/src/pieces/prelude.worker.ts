@@ -1,18 +1,13 @@
 /** The first lines of each worker of the package `odradek`. They let the worker ask its page for pieces of code. */
 import { PIECE_REQUEST, type PieceAnswer, type PieceRequest } from './messages.ts';
+import { unpack } from './packing/unpack.ts';
 import { PieceModules } from './piece-modules.ts';
 
 declare function importScripts(address: string): void;
 
-async function run(piece: number): Promise<void> {
-  const { port1, port2 } = new MessageChannel();
-  globalThis.postMessage([PIECE_REQUEST, piece] satisfies PieceRequest, { transfer: [port2] });
-  const { data } = await new Promise<MessageEvent<PieceAnswer>>((resolve) => {
-    port1.onmessage = resolve;
-  });
-  port1.close();
-  if ('error' in data) throw new Error(data.error);
-  const address = URL.createObjectURL(new Blob([data.text], { type: 'text/javascript' }));
+/** The worker unpacks its pieces itself, so that the page can go on rendering. */
+function run(packed: string): void {
+  const address = URL.createObjectURL(new Blob([unpack(packed)], { type: 'text/javascript' }));
   try {
     importScripts(address);
   } finally {
@@ -20,4 +15,15 @@ async function run(piece: number): Promise<void> {
   }
 }
 
-Object.assign(globalThis, { odradekModules: new PieceModules(run) });
+async function fetchAndRun(piece: number): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  globalThis.postMessage([PIECE_REQUEST, piece] satisfies PieceRequest, { transfer: [port2] });
+  const { data } = await new Promise<MessageEvent<PieceAnswer>>((resolve) => {
+    port1.onmessage = resolve;
+  });
+  port1.close();
+  if ('error' in data) throw new Error(data.error);
+  run(data.packed);
+}
+
+Object.assign(globalThis, { odradekModules: new PieceModules(fetchAndRun), odradekRun: run });
