@@ -23,11 +23,16 @@ export function keyDescriptions() {
       .filter(([path, code]) => path !== DEFINER && /\b(doc|notes):/.test(code))
       .map(([path, code]) => [path, withPositions(code, texts)]),
   );
-  const readers = sources.filter(([path, code]) => 
- code.match(READ) || (path !== DEFINER && path !== DESCRIBER && /\.doc\b/.test(code)));
-  if (readers.length !== 1 || changed.has(readers[0][0]))
-    throw new Error(`one module must read the descriptions of keys: ${readers.map(([path]) => path)}`);
-  const [[reader, code]] = readers;
+  const readers = sources.filter(
+    ([path, code]) =>
+      code.match(READ) || (path !== DEFINER && path !== DESCRIBER && /\.doc\b/.test(code)),
+  );
+  if (readers.length !== 1)
+    throw new Error(
+      `one module must read the descriptions of keys: ${readers.map(([path]) => path)}`,
+    );
+  const [[reader, source]] = readers;
+  const code = changed.get(reader) ?? source;
   changed.set(
     reader,
     `${code.replaceAll(READ, '(DESCRIPTIONS[$&] ?? $&)')}\nconst DESCRIPTIONS = ${JSON.stringify(texts)};`,
@@ -48,10 +53,14 @@ function withPositions(code, texts) {
     Property({ key, value }) {
       if (value.type !== 'Literal' || typeof value.value !== 'string') return;
       if (key.name === 'doc') edits.push({ ...value, text: texts.push(value.value) - 1 });
-      if (key.name === 'notes' && code.includes('/handler.ts')) edits.push({ ...value, text: "''" });
+      if (key.name === 'notes' && code.includes('/handler.ts'))
+        edits.push({ ...value, text: "''" });
     },
   }).visit(parseAst(code, { lang: 'ts' }));
   return edits
     .sort((a, b) => b.start - a.start)
-    .reduce((result, { start, end, text }) => result.slice(0, start) + text + result.slice(end), code);
+    .reduce(
+      (result, { start, end, text }) => result.slice(0, start) + text + result.slice(end),
+      code,
+    );
 }

@@ -12,6 +12,7 @@ import { asFunction } from './module-as-function.mjs';
 const web = (path) => join(root, 'packages/web/src', path);
 const WORKERS = { tab: web('worker/tab.worker.ts'), broker: web('worker/broker.worker.ts') };
 const STORAGES = ['opfs', 'indexeddb'];
+const pathOfStorage = (storage) => join(root, `packages/storage/src/${storage}/index.ts`);
 const OUTPUT = { format: 'esm', minify: true, comments: false };
 
 /**
@@ -52,9 +53,7 @@ export async function workerPieces() {
       Object.keys(WORKERS),
       (kind) => `odradekModules.require(${numberOf(chunkWith(WORKERS[kind]))});`,
     ),
-    piecesOfStorage: mapped(STORAGES, (storage) =>
-      piecesOf(chunkWith(join(root, `packages/storage/src/${storage}/index.ts`))),
-    ),
+    piecesOfStorage: mapped(STORAGES, (storage) => piecesOf(chunkWith(pathOfStorage(storage)))),
     texts,
     chunks: { first: [...first], later },
   };
@@ -75,6 +74,15 @@ async function workerChunks() {
         .flatMap((entry) => closureOf(apart, entry))
         .flatMap(({ moduleIds }) => moduleIds),
     );
+    // So does the code that each kind of storage needs.
+    const [one, other] = STORAGES.map((storage) =>
+      closureOf(
+        apart,
+        apart.find(({ moduleIds }) => moduleIds.includes(pathOfStorage(storage))),
+      ),
+    );
+    for (const chunk of one.filter((each) => other.includes(each)))
+      for (const id of chunk.moduleIds) core.add(id);
     for (const entry of Object.values(WORKERS)) core.delete(entry);
     const groups = [
       { name: 'core', test: (id) => core.has(id), includeDependenciesRecursively: false },
@@ -100,7 +108,8 @@ async function packed(texts) {
   return texts.map((text) => {
     const bytes = Buffer.from(text);
     const result = pack(bytes);
-    if (!bytes.equals(unpack(result))) throw new Error('a packed piece does not unpack to its text');
+    if (!bytes.equals(unpack(result)))
+      throw new Error('a packed piece does not unpack to its text');
     return result;
   });
 }

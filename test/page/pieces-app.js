@@ -43,6 +43,8 @@ const app = {
       config: { 'retention.ms': '5000' },
     });
     const made = (await bus.admin.listTopics()).some(({ name }) => name === 'made');
+    const config = await bus.admin.topicConfig('made');
+    const { documentation } = config.find(({ name }) => name === 'retention.ms');
     const tree = await bus.coordination();
     await tree.create('/node', { value: 'three' });
     const node = (await tree.get('/node')).version;
@@ -52,7 +54,18 @@ const app = {
     await bus.publish('orders', { value: 'four' });
     const unsent = await bus.signOut().catch((error) => error.count);
     const { isErased } = await bus.signOut({ discardUnsent: true });
-    return { group, queue, committed, made, node, isCopied, hasMirrorCode, unsent, isErased };
+    return {
+      group,
+      queue,
+      committed,
+      made,
+      documentation,
+      node,
+      isCopied,
+      hasMirrorCode,
+      unsent,
+      isErased,
+    };
   },
 };
 globalThis.app = app;

@@ -27,6 +27,7 @@ const EVERYTHING = {
   queue: 'one',
   committed: 'two',
   made: true,
+  documentation: expect.stringContaining('milliseconds'),
   node: 0,
   isCopied: false,
   hasMirrorCode: true,
@@ -54,9 +55,7 @@ async function visit(site: Site): Promise<Page & AsyncDisposable> {
 const missing = ({ requests }: Site, paths: readonly string[]): readonly string[] =>
   paths.filter((path) => !requests.some((each) => each.path === path));
 const piecesOfWorker = (): readonly string[] =>
-  [...files].flatMap(([path, body]) =>
-    PIECE.test(gunzipSync(body).toString()) ? path : [],
-  );
+  [...files].flatMap(([path, body]) => (PIECE.test(gunzipSync(body).toString()) ? path : []));
 
 it('downloads the rest by itself, also after a failure, and then has every feature offline', async () => {
   await using asked = Object.assign(await serveSite(files), { policy: WITH_BLOBS });

@@ -9,7 +9,9 @@ export {
   encodePartitionMetadata,
 } from './checkpoints.ts';
 export type { OffsetCheckpoint } from './checkpoints.ts';
-export type { CompactionNeed, CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
+export { preloadCleaner } from '#cleaner';
+export type { CompactionNeed } from './cleaner/compaction-need.ts';
+export type { CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
 export {
   BrokenInvariantError,
   InconsistentTopicIdError,

@@ -7,14 +7,15 @@
  * - opening: opening.ts, recovery.ts, damage.ts, producer-replay.ts; closing.ts closes the log
  * - deleting: retention.ts, truncation.ts, cleaner/
  */
+import { compact } from '#cleaner';
 import { BATCH_HEADER_BYTES, BatchView, leaderEpoch, offset } from '@odradek/protocol';
 import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid } from '@odradek/protocol';
 import type { FullVolumeRetry } from '@odradek/ports';
 import { appendAsFollower, appendAsLeader } from './append.ts';
 import type { AppendAsLeaderOptions } from './append.ts';
 import type { AppendOutcome } from './append-outcome.ts';
-import { compact, compactionNeed } from './cleaner/compaction.ts';
-import type { CompactionNeed, CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
+import { compactionNeed, type CompactionNeed } from './cleaner/compaction-need.ts';
+import type { CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
 import { close, deleteLog } from './closing.ts';
 import type { EpochEnd } from './leader-epochs.ts';
 import { PENDING_BYTES_MAX } from './limits.ts';

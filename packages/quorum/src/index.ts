@@ -41,3 +41,4 @@ export type {
 } from './tree/node.ts';
 export type { OpResult, TreeError, TreeErrorCode, TreeOp } from './tree/operation.ts';
 export { childPath, nameOf, parentOf, ROOT } from './tree/path.ts';
+export { loadPeerParts } from '#peer-parts';

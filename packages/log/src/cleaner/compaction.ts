@@ -14,23 +14,13 @@ import type { LogState } from '../log-state.ts';
 import type { Segment } from '../segment.ts';
 import { cleanableOf } from './cleanable.ts';
 import type { Cleanable } from './cleanable.ts';
+import { stableOffset } from './compaction-need.ts';
 import { KeyOffsets } from './key-offsets.ts';
 import { Interrupted, Throttle } from './throttle.ts';
 import { TransactionFilter } from './transaction-filter.ts';
 import type { Round } from './round.ts';
 import { mapKeys } from './map-keys.ts';
 import { cleanGroup } from './clean-group.ts';
-
-export interface CompactionNeed {
-  /** cleanup.policy contains compact, and the dirty ratio or max.compaction.lag.ms requires a round. */
-  readonly isNeeded: boolean;
-  /**
-   * Cleanable bytes divided by the sum of clean and cleanable bytes. The broker cleans the log with the highest ratio
-   * first.
-   */
-  readonly cleanableRatio: number;
-  readonly cleanableBytes: number;
-}
 
 export interface CompactionOptions {
   /** Memory for the map of keys (log.cleaner.dedupe.buffer.size). */
@@ -59,19 +49,6 @@ const NOTHING: CompactionOutcome = {
   isMapFull: false,
 };
 
-export async function compactionNeed(log: LogState): Promise<CompactionNeed> {
-  if (!isCompacted(log.config)) return { isNeeded: false, cleanableRatio: 0, cleanableBytes: 0 };
-  const { cleanBytes, cleanableBytes, isOverdue } = await cleanableOf(log, stableOffset(log));
-  const totalBytes = cleanBytes + cleanableBytes;
-  const cleanableRatio = totalBytes === 0 ? 0 : cleanableBytes / totalBytes;
-  return {
-    isNeeded:
-      cleanableBytes > 0 && (isOverdue || cleanableRatio > log.config.minCleanableDirtyRatio),
-    cleanableRatio,
-    cleanableBytes,
-  };
-}
-
 /**
  * Runs one round, which returns to the event loop every few milliseconds. An operation that needs the log for itself
  * interrupts the round. Then the segments that are already in place stay compacted, and the rest of the log is
@@ -93,10 +70,6 @@ export function compact(
       return { ...NOTHING, status: 'interrupted' };
     }
   });
-}
-
-function stableOffset({ producers, highWatermark }: LogState): Offset {
-  return offset(Math.min(highWatermark, producers.firstUnstableOffset ?? Infinity));
 }
 
 /**

@@ -4,18 +4,14 @@
  */
 import { fromPromise } from 'xstate';
 import { sharingStates } from '@odradek/ports';
-import { asError } from '../errors.ts';
+import { asError, invariant } from '../errors.ts';
 import { ELECTION_BACKOFF_FACTOR, SNAPSHOT_INTERVAL_BYTES } from '../limits.ts';
 import type { SessionId } from '../tree/node.ts';
 import { Applier } from './applier.ts';
-import { QuorumBootstrap } from './bootstrap.ts';
-import { ElectionHandler } from './election-handler.ts';
 import { ElectionRequests } from './election-requests.ts';
-import { FetchHandler } from './fetch-handler.ts';
-import { FollowerLog } from './follower-log.ts';
-import { FollowerRole } from './follower-role.ts';
 import { LeaderRole } from './leader-role.ts';
 import type { MemberCore } from './member-core.ts';
+import type { PeerParts } from './peer-parts.ts';
 import { quorumMemberMachine } from './quorum-member.machine.ts';
 import { QuorumStateWriter } from './quorum-state-writer.ts';
 import type { SnapshotFiles } from './snapshot-files.ts';
@@ -26,6 +22,8 @@ export interface MemberPartsOptions {
   readonly folder: string;
   readonly snapshots: SnapshotFiles;
   readonly sessionExpired: (id: SessionId) => void;
+  /** Undefined for a lone member in a browser. */
+  readonly PartsForPeers: typeof PeerParts | undefined;
 }
 
 export class MemberParts {
@@ -33,14 +31,14 @@ export class MemberParts {
   readonly applier: Applier;
   readonly electionRequests: ElectionRequests;
   readonly leaderRole: LeaderRole;
-  readonly followerLog: FollowerLog;
-  readonly followerRole: FollowerRole;
   readonly quorumState: QuorumStateWriter;
-  readonly electionHandler: ElectionHandler;
-  readonly fetchHandler: FetchHandler;
   readonly #core: MemberCore;
+  readonly #ofPeers: PeerParts | undefined;
 
-  constructor(core: MemberCore, { folder, snapshots, sessionExpired }: MemberPartsOptions) {
+  constructor(
+    core: MemberCore,
+    { folder, snapshots, sessionExpired, PartsForPeers }: MemberPartsOptions,
+  ) {
     const { options, log, committed, logger } = core;
     this.#core = core;
     this.snapshotter = new Snapshotter({
@@ -75,30 +73,27 @@ export class MemberParts {
       applied,
       sessionExpired,
     });
-    this.followerLog = new FollowerLog(core, {
-      applier: this.applier,
-      snapshots,
-      snapshotter: this.snapshotter,
-      isLeading: () => this.leaderRole.leadership !== undefined,
-    });
-    this.followerRole = new FollowerRole(core, this.followerLog);
-    this.quorumState = new QuorumStateWriter(core, folder, () => this.followerLog.lastChange);
-    this.electionHandler = new ElectionHandler(core, {
-      persisted: () => this.quorumState.written,
-      hasActiveLeader: () => this.#hasActiveLeader(),
-    });
-    this.fetchHandler = new FetchHandler(core, {
-      leaderRole: this.leaderRole,
-      snapshots,
-      replicaFetched: new QuorumBootstrap(core).replicaFetched,
-    });
+    this.quorumState = new QuorumStateWriter(core, folder, () => this.lastChangeOfLog);
+    this.#ofPeers = PartsForPeers && new PartsForPeers(core, this, snapshots);
+  }
+
+  /** Throws for a lone member that has not loaded these parts. No other member can reach it. */
+  get ofPeers(): PeerParts {
+    invariant(this.#ofPeers !== undefined, 'a member without peers has no work for them');
+    return this.#ofPeers;
+  }
+
+  /** The last change that the member has made to its log as a follower. */
+  get lastChangeOfLog(): Promise<void> {
+    return this.#ofPeers?.followerLog.lastChange ?? Promise.resolve();
   }
 
   /** Returns the state machine of the member's role, with the parts as its effects. */
   machine(): typeof quorumMemberMachine {
     const { timeouts, options } = this.#core;
     const { random } = options;
-    const { electionRequests, leaderRole, followerRole, followerLog } = this;
+    const { electionRequests, leaderRole } = this;
+    const followerRole = this.#ofPeers?.followerRole;
     return sharingStates(quorumMemberMachine).provide({
       delays: {
         electionTimeout: () => {
@@ -108,11 +103,11 @@ export class MemberParts {
         electionBackoff: () =>
           random.uint32() % Math.ceil(timeouts.electionMs * ELECTION_BACKOFF_FACTOR),
         fetchTimeout: () => {
-          const leftMs = followerRole.msUntilTimeout;
+          const leftMs = followerRole?.msUntilTimeout ?? 0;
           return leftMs > 0 ? leftMs : timeouts.fetchMs;
         },
       },
-      guards: { hasAnsweredMeanwhile: () => followerRole.msUntilTimeout > 0 },
+      guards: { hasAnsweredMeanwhile: () => (followerRole?.msUntilTimeout ?? 0) > 0 },
       actions: {
         sendPreVoteRequests: (_, { epoch, peers }) =>
           electionRequests.requestPreVotes(epoch, peers),
@@ -121,14 +116,16 @@ export class MemberParts {
         appendLeaderChange: (_, { epoch, granted }) => leaderRole.openEpoch(epoch, granted),
         startLeading: (_, { epoch }) => leaderRole.start(epoch),
         stopLeading: () => leaderRole.stop(),
-        startFetching: (_, { epoch, leaderId }) => followerRole.start(epoch, leaderId),
-        stopFetching: () => followerRole.stop(),
+        startFetching: (_, { epoch, leaderId }) => followerRole?.start(epoch, leaderId),
+        stopFetching: () => followerRole?.stop(),
       },
       actors: {
         persistElection: fromPromise(({ input }) => this.quorumState.write(input)),
         replayCommitted: fromPromise(() => this.#replay()),
-        truncateLog: fromPromise(({ input }) => followerLog.truncate(input.epoch, input.end)),
-        installSnapshot: fromPromise(({ input }) => followerLog.install(input)),
+        truncateLog: fromPromise(({ input }) =>
+          this.ofPeers.followerLog.truncate(input.epoch, input.end),
+        ),
+        installSnapshot: fromPromise(({ input }) => this.ofPeers.followerLog.install(input)),
       },
     });
   }
@@ -139,13 +136,5 @@ export class MemberParts {
     } catch (thrown) {
       throw this.#core.recordFailure(asError(thrown));
     }
-  }
-
-  /** Whether this member leads, or its leader answers its fetches. */
-  #hasActiveLeader(): boolean {
-    if (this.leaderRole.leadership !== undefined) return true;
-    const state = this.#core.actor.getSnapshot();
-    const hasHeard = state.hasTag('follows') && state.context.hasHeardLeader;
-    return hasHeard && !this.followerRole.isFailing;
   }
 }

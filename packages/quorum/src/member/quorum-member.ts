@@ -12,6 +12,7 @@
  *   reading      committed-tree.ts, linearizable-reads.ts, leadership-confirmation.ts
  *   all parts    member-core.ts (shared state), member-parts.ts (connects the parts)
  */
+import { loadPeerParts, peerPartsAtHand } from '#peer-parts';
 import { createActor, type AnyActorRef } from 'xstate';
 import type {
   BeginQuorumEpochRequest,
@@ -33,6 +34,7 @@ import { LinearizableReads } from './linearizable-reads.ts';
 import { MemberCore } from './member-core.ts';
 import { MemberParts } from './member-parts.ts';
 import { MemberProposals } from './member-proposals.ts';
+import type { PeerParts } from './peer-parts.ts';
 import { roleOf } from './quorum-member.machine.ts';
 import {
   METADATA_FOLDER,
@@ -60,7 +62,11 @@ export class QuorumMember {
     const folder = options.folder ?? METADATA_FOLDER;
     const snapshots = new SnapshotFiles({ ...options, folder });
     const recovered = await recover({ ...options, folder, snapshots });
-    const member = new QuorumMember(options, folder, snapshots, recovered);
+    const isAlone =
+      options.peers === undefined &&
+      recovered.voters.latest.every(({ id }) => id === options.nodeId);
+    const PartsForPeers = peerPartsAtHand ?? (isAlone ? undefined : await loadPeerParts());
+    const member = new QuorumMember(options, folder, snapshots, recovered, PartsForPeers);
     await member.#join();
     return member;
   }
@@ -76,6 +82,7 @@ export class QuorumMember {
     folder: string,
     snapshots: SnapshotFiles,
     recovered: Recovered,
+    PartsForPeers: typeof PeerParts | undefined,
   ) {
     const core = new MemberCore(options, recovered);
     this.#core = core;
@@ -83,6 +90,7 @@ export class QuorumMember {
     this.#parts = new MemberParts(core, {
       folder,
       snapshots,
+      PartsForPeers,
       sessionExpired: (id) => this.#proposals.expireSession(id),
     });
     this.#reads = new LinearizableReads(core, this.#parts.leaderRole);
@@ -258,24 +266,24 @@ export class QuorumMember {
   // Requests of the other members
 
   answerVote(request: VoteRequest): Promise<VoteResponse> {
-    return this.#parts.electionHandler.vote(request);
+    return this.#parts.ofPeers.electionHandler.vote(request);
   }
 
   answerBeginQuorumEpoch(request: BeginQuorumEpochRequest): Promise<BeginQuorumEpochResponse> {
-    return this.#parts.electionHandler.beginQuorumEpoch(request);
+    return this.#parts.ofPeers.electionHandler.beginQuorumEpoch(request);
   }
 
   answerEndQuorumEpoch(request: EndQuorumEpochRequest): Promise<EndQuorumEpochResponse> {
-    return this.#parts.electionHandler.endQuorumEpoch(request);
+    return this.#parts.ofPeers.electionHandler.endQuorumEpoch(request);
   }
 
   /** May take as long as the request's `maxWaitMs`. */
   answerFetch(request: FetchRequest): Promise<FetchResponse> {
-    return this.#parts.fetchHandler.fetch(request);
+    return this.#parts.ofPeers.fetchHandler.fetch(request);
   }
 
   answerFetchSnapshot(request: FetchSnapshotRequest): Promise<FetchSnapshotResponse> {
-    return this.#parts.fetchHandler.fetchSnapshot(request);
+    return this.#parts.ofPeers.fetchHandler.fetchSnapshot(request);
   }
 
   /** Answers the proposals so far, then gives up the leadership and stops. */
@@ -286,7 +294,7 @@ export class QuorumMember {
 
   async #close(): Promise<void> {
     const { clock, voters, actor, waiters } = this.#core;
-    const { quorumState, leaderRole, electionRequests, followerLog } = this.#parts;
+    const { quorumState, leaderRole, electionRequests } = this.#parts;
     this.#proposals.close();
     quorumState.stopRetrying();
     const drained = leaderRole.leadership?.drained() ?? Promise.resolve();
@@ -300,7 +308,7 @@ export class QuorumMember {
     waiters.changed();
     await electionRequests.epochEnded();
     await quorumState.written.catch(() => {});
-    await followerLog.lastChange.catch(() => {});
+    await this.#parts.lastChangeOfLog.catch(() => {});
     await this.#parts.applier.idle();
     await this.#parts.snapshotter.idle();
   }

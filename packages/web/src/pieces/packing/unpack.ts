@@ -6,7 +6,8 @@ export function unpack(base64: string): Uint8Array<ArrayBuffer> {
   const packed = atob(base64);
   let position = 0;
   const nextByte = (): number => packed.charCodeAt(position++) || 0;
-  const nextInt = (): number => (nextByte() << 24) | (nextByte() << 16) | (nextByte() << 8) | nextByte();
+  const nextInt = (): number =>
+    (nextByte() << 24) | (nextByte() << 16) | (nextByte() << 8) | nextByte();
   const sorted = new Uint8Array(nextInt());
   const row = nextInt();
   let low = 0;
