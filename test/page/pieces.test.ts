@@ -7,6 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import {
+  FIRST_RECORD_KIB,
+  firstRecordSite,
+  measureFirstRecord,
+} from '../../scripts/first-record/measure.mjs';
 import { bundleSite, serveSite } from '../../scripts/first-record/site.mjs';
 import type { Site, SiteFiles } from '../../scripts/first-record/site.mjs';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
@@ -56,6 +61,12 @@ const missing = ({ requests }: Site, paths: readonly string[]): readonly string[
   paths.filter((path) => !requests.some((each) => each.path === path));
 const piecesOfWorker = (): readonly string[] =>
   [...files].flatMap(([path, body]) => (PIECE.test(gunzipSync(body).toString()) ? path : []));
+
+it(`downloads at most ${FIRST_RECORD_KIB} KiB until the first record is stored`, async () => {
+  const { bytes } = await measureFirstRecord(browser, await firstRecordSite(INSTALLED));
+  expect(bytes / 1024).toBeGreaterThan(0);
+  expect(bytes / 1024).toBeLessThanOrEqual(FIRST_RECORD_KIB);
+});
 
 it('downloads the rest by itself, also after a failure, and then has every feature offline', async () => {
   await using asked = Object.assign(await serveSite(files), { policy: WITH_BLOBS });
