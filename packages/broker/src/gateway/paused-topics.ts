@@ -4,7 +4,7 @@
  * Members of consumer groups get new assignments without the paused topics, so they commit their offsets and stop
  * reading those topics.
  */
-import { withoutTopics } from '@odradek/coordinator';
+import { withoutTopics } from '@odradek/coordinator/consumer-protocol';
 import {
   ApiKey,
   ErrorCode,

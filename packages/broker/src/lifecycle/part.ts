@@ -44,6 +44,8 @@ export interface RunningPart<Own extends object = object> {
   readonly services?: Own;
   readonly actors?: LiveActors;
   metrics?(): readonly MetricFamily[];
+  /** What an operator should know now, as sentences. */
+  problems?(): readonly string[];
   /** A replica of this broker has become the leader, or has stopped being it. */
   roleChanged?(replica: PartitionReplica): void;
   /** Called once the logs are recovered. */

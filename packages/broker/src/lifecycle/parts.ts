@@ -100,7 +100,8 @@ export class Parts implements ApiTable {
   }
 
   problems(): readonly string[] {
-    return [...this.#failures.values()];
+    const running = [...this.#running.values()];
+    return [...this.#failures.values(), ...running.flatMap((it) => it.problems?.() ?? [])];
   }
 
   actors(): LiveActors {

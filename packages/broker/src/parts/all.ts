@@ -14,9 +14,9 @@ import { treePart } from './tree/index.ts';
 export const allParts = {
   security: securityPart,
   quotas: quotasPart,
-  shareGroups: shareGroupsPart,
   groups: groupsPart,
   consumerGroups: consumerGroupsPart,
+  shareGroups: shareGroupsPart,
   transactions: transactionsPart,
   cluster: clusterPart,
   links: linksPart,

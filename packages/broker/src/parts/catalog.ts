@@ -14,9 +14,9 @@ import { tree } from './tree/declaration.ts';
 export const catalog: readonly PartDeclaration[] = [
   security,
   quotas,
-  shareGroups,
   groups,
   consumerGroups,
+  shareGroups,
   transactions,
   cluster,
   links,

@@ -1,4 +1,5 @@
 import type { ClusterServices } from './cluster/services.ts';
+import type { ConsumerGroupServices } from './consumer-groups/services.ts';
 import type { LinkServices } from './links/services.ts';
 import type { ShareServices } from './share-groups/services.ts';
 import type { TransactionServices } from './transactions/services.ts';
@@ -6,6 +7,7 @@ import type { TreeServices } from './tree/services.ts';
 
 /** The services of a broker whose parts all run. */
 export type AllServices = ClusterServices &
+  ConsumerGroupServices &
   LinkServices &
   ShareServices &
   TransactionServices &

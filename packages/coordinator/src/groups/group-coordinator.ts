@@ -70,6 +70,11 @@ export class GroupCoordinator {
     return kind;
   }
 
+  /** Says why groups wait, if the host has failed to add a kind. */
+  problems(): readonly string[] {
+    return this.#shards.problems();
+  }
+
   /** The partition of __consumer_offsets whose leader coordinates the group. */
   partitionFor(groupId: string): number {
     return this.#shards.partitionFor(groupId);

@@ -13,6 +13,8 @@ interface Request {
   /** Undefined while the host is loading. */
   pause: TimerHandle | undefined;
   retryMs: number;
+  /** Why the last attempt failed. */
+  problem?: string;
 }
 
 export class GroupKinds {
@@ -56,6 +58,10 @@ export class GroupKinds {
     void this.#attempt(name, request);
   }
 
+  problems(): readonly string[] {
+    return [...this.#requests.values()].flatMap(({ problem }) => problem ?? []);
+  }
+
   close(): void {
     for (const name of [...this.#requests.keys()]) this.#endRequest(name);
     for (const kind of this) kind.close?.();
@@ -71,10 +77,9 @@ export class GroupKinds {
     } catch (error) {
       if (this.#requests.get(name) !== request) return;
       const { retryMs } = request;
-      logger.error(
-        `could not load the code for ${name} groups; all groups in the same partitions of __consumer_offsets wait for the next attempt`,
-        { retryMs, error },
-      );
+      const message = `could not load the code for ${name} groups; all groups in the same partitions of __consumer_offsets wait for the next attempt`;
+      logger.error(message, { retryMs, error });
+      request.problem = `${message} (${String(error)})`;
       request.retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
       request.pause = clock.setTimeout(() => void this.#attempt(name, request), retryMs);
     }

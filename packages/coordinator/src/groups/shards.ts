@@ -61,6 +61,10 @@ export class Shards extends ShardTable<Shard, GroupRecord> {
     if (this.isClosed) kind.close?.();
   }
 
+  problems(): readonly string[] {
+    return this.#kinds.problems();
+  }
+
   override close(): void {
     super.close();
     this.#kinds.close();

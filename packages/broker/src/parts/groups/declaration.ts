@@ -17,7 +17,6 @@ export const groups: PartDeclaration = {
     [42, 0, 2], // DeleteGroups
     [47, 0, 0], // OffsetDelete
   ],
-  needs: ['shareGroups'],
   isWanted: ({ image }) => image.topics.has(OFFSETS_TOPIC),
   load: async () => (await import('./index.ts')).groupsPart,
 };

@@ -3,7 +3,7 @@ import {
   defaultGroupLimits,
   type ConsumerGroupConfig,
   type GroupConfig,
-} from '@odradek/coordinator';
+} from '@odradek/coordinator/groups';
 import type { GroupSettings } from '../../config/index.ts';
 import { OFFSETS_TOPIC } from '../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../metadata/image.ts';

@@ -1,15 +1,20 @@
-import { GroupCoordinator, type CoordinatorHost } from '@odradek/coordinator';
+import { GroupCoordinator, type GroupHost, type GroupKindName } from '@odradek/coordinator/groups';
 import type { BrokerOptions } from '../../broker-options.ts';
 import type { Part } from '../../lifecycle/part.ts';
 import type { BrokerServices } from '../../services.ts';
 import { groupsHandlers } from './handlers/index.ts';
 import { appendMarker, appendRecords, followLeadership } from '../../replicas/coordinator-log.ts';
 import { OFFSETS_TOPIC } from '../../replicas/internal-topics.ts';
-import type { ShareGroups } from '../share-groups/services.ts';
 import { rememberingGroupConfig } from './group-config.ts';
 import type { Groups } from './services.ts';
 
-export const groupsPart: Part<BrokerServices & ShareGroups, Groups> = {
+/** The parts that add the other kinds of groups to the coordinator. */
+const PARTS: Readonly<Record<GroupKindName, string>> = {
+  consumer: 'consumerGroups',
+  share: 'shareGroups',
+};
+
+export const groupsPart: Part<BrokerServices, Groups> = {
   handlers: groupsHandlers,
   start(services, host) {
     const { settings, logger } = services;
@@ -21,6 +26,7 @@ export const groupsPart: Part<BrokerServices & ShareGroups, Groups> = {
         consumerGroup: () => groups.actors('consumer'),
         shareGroup: () => groups.actors('share'),
       },
+      problems: () => groups.problems(),
       roleChanged(replica) {
         if (replica.topic === OFFSETS_TOPIC)
           followLeadership(groups, replica, settings.broker['offsets.load.buffer.size'], logger);
@@ -36,9 +42,9 @@ export const groupsPart: Part<BrokerServices & ShareGroups, Groups> = {
 };
 
 function coordinatorHost(
-  { image, settings, logger, replicas, shareGroupHost }: BrokerServices & ShareGroups,
+  { image, settings, logger, replicas, apis }: BrokerServices,
   host: BrokerOptions,
-): CoordinatorHost {
+): GroupHost {
   const { clock, random, compression } = host;
   const groupConfig = rememberingGroupConfig(settings, image);
   return {
@@ -56,10 +62,9 @@ function coordinatorHost(
     topicExists: (topic, partition) => image.partition(topic, partition) !== undefined,
     topicName: (topicId) => image.topicsById.get(topicId)?.name,
     topicId: (topic) => image.topics.get(topic)?.topicId,
-    shareGroups: shareGroupHost,
     partitionCount: (topic) => image.topics.get(topic)?.partitions.length ?? 0,
     isPaused: (topic) => settings.topic(topic)['odradek.paused'],
     topicNames: () => image.topics.keys(),
-    loadPatternEngine: host.loadPatternEngine,
+    loadKind: async (kind) => apis.need(PARTS[kind]),
   };
 }

@@ -1,5 +1,5 @@
 import { handlerUsing } from '../../handlers/handler.ts';
-import type { GroupCoordinator } from '@odradek/coordinator';
+import type { GroupCoordinator } from '@odradek/coordinator/groups';
 import type { BrokerServices } from '../../services.ts';
 
 /** What this part adds to the broker's services. */

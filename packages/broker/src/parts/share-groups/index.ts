@@ -1,7 +1,14 @@
-import { ShareStateClient, ShareStateCoordinator, type ShareGroupHost } from '@odradek/coordinator';
+import {
+  addShareGroups,
+  parseSharePartitionKey,
+  ShareStateClient,
+  ShareStateCoordinator,
+  type ShareGroupHost,
+} from '@odradek/coordinator/share-groups';
 import type { BrokerOptions } from '../../broker-options.ts';
 import type { Part } from '../../lifecycle/part.ts';
 import type { BrokerServices } from '../../services.ts';
+import type { GroupServices } from '../groups/services.ts';
 import { shareGroupsHandlers } from './handlers/index.ts';
 import { followLeadership } from '../../replicas/coordinator-log.ts';
 import { SHARE_STATE_TOPIC } from '../../replicas/internal-topics.ts';
@@ -15,7 +22,7 @@ import { shareGroupConfigOf } from './state/share-group-config.ts';
 import { shareStateConfigOf } from './state/state-config.ts';
 import { shareStateLog } from './state/state-log.ts';
 
-export const shareGroupsPart: Part<BrokerServices, ShareGroups> = {
+export const shareGroupsPart: Part<GroupServices, ShareGroups> = {
   handlers: shareGroupsHandlers,
   start(services, host) {
     const { nodeId, image, replicas, settings, clock, logger, sendToPeer } = services;
@@ -37,8 +44,10 @@ export const shareGroupsPart: Part<BrokerServices, ShareGroups> = {
       endOffsets: (partitions) => endOffsets(partitions, { nodeId, image, replicas, sendToPeer }),
     };
     const shares = createShares(services, host, sharePersister);
+    const shareGroups = addShareGroups(services.groups, { shareGroups: shareGroupHost });
+    const groups = Object.assign(services.groups, { shareGroups });
     return {
-      services: { shareStates, sharePersister, shares, shareGroupHost },
+      services: { shareStates, sharePersister, shares, groups, parseSharePartitionKey },
       actors: { sharePartition: () => shares.partitions.actors() },
       metrics: () => queueFamilies(shareStates, image, replicas),
       roleChanged(replica) {

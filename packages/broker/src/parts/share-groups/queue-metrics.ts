@@ -2,7 +2,11 @@
  * The metrics about records that share groups have given up. They come from the stored state, so they survive a
  * restart. Each partition of a group is reported by one broker: its share coordinator.
  */
-import { DeliveryState, archivingCountOf, type ShareStateCoordinator } from '@odradek/coordinator';
+import {
+  DeliveryState,
+  archivingCountOf,
+  type ShareStateCoordinator,
+} from '@odradek/coordinator/share-groups';
 import { GiveUpReason } from '@odradek/protocol';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { ReplicaManager } from '../../replicas/replica-manager.ts';

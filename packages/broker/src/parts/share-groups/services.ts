@@ -1,5 +1,11 @@
 import { handlerUsing } from '../../handlers/handler.ts';
-import type { ShareGroupHost, ShareStateClient, ShareStateCoordinator } from '@odradek/coordinator';
+import type { GroupCoordinator } from '@odradek/coordinator/groups';
+import type {
+  parseSharePartitionKey,
+  ShareGroupRequests,
+  ShareStateClient,
+  ShareStateCoordinator,
+} from '@odradek/coordinator/share-groups';
 import type { GroupServices } from '../groups/services.ts';
 import type { Shares } from './delivery/shares.ts';
 
@@ -11,7 +17,10 @@ export interface ShareGroups {
   readonly sharePersister: ShareStateClient;
   /** The records that the members of share groups have, and their sessions. */
   readonly shares: Shares;
-  readonly shareGroupHost: ShareGroupHost;
+  /** Plugins find the requests of all kinds of groups in `groups`. */
+  readonly groups: GroupCoordinator & { readonly shareGroups: ShareGroupRequests };
+  /** Reads the key with which FindCoordinator names a share partition. */
+  readonly parseSharePartitionKey: typeof parseSharePartitionKey;
 }
 
 export type ShareServices = GroupServices & ShareGroups;

@@ -9,7 +9,7 @@ import type {
   ProducerIdentity,
   TransactionCoordinator,
   TransactionPartition,
-} from '@odradek/coordinator';
+} from '@odradek/coordinator/transactions';
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import { byTopic } from '../../handlers/by-topic.ts';
 import { TRANSACTIONS_TOPIC } from '../../replicas/internal-topics.ts';

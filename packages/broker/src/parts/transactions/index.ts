@@ -1,4 +1,4 @@
-import { TransactionCoordinator } from '@odradek/coordinator';
+import { TransactionCoordinator } from '@odradek/coordinator/transactions';
 import { ErrorCode } from '@odradek/protocol';
 import type { BrokerOptions } from '../../broker-options.ts';
 import type { Part } from '../../lifecycle/part.ts';

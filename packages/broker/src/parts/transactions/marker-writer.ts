@@ -2,12 +2,12 @@
  * Writes the commit or abort marker of a transaction to every partition that took part in it. The leader of each
  * partition appends the marker and responds once the in-sync replicas have it.
  */
+import type { GroupCoordinator } from '@odradek/coordinator/groups';
 import type {
-  GroupCoordinator,
   MarkerOutcome,
   TransactionMarker,
   TransactionPartition,
-} from '@odradek/coordinator';
+} from '@odradek/coordinator/transactions';
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import { appendMarker, type BatchStamp } from '../../replicas/coordinator-log.ts';
 import { byTopic } from '../../handlers/by-topic.ts';

@@ -1,5 +1,5 @@
 import { handlerUsing } from '../../handlers/handler.ts';
-import type { TransactionCoordinator } from '@odradek/coordinator';
+import type { TransactionCoordinator } from '@odradek/coordinator/transactions';
 import type { GroupServices } from '../groups/services.ts';
 import type { TransactionalProducers } from '../../produce/transactional-producers.ts';
 import type { MarkerWriter } from './marker-writer.ts';

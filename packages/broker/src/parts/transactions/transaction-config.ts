@@ -1,5 +1,5 @@
 /** Creates the configuration of the transaction coordinator from the broker's settings. */
-import type { TransactionConfig } from '@odradek/coordinator';
+import type { TransactionConfig } from '@odradek/coordinator/transactions';
 import { TRANSACTIONS_TOPIC } from '../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { Settings } from '../../config/settings.ts';

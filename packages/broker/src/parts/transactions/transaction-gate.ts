@@ -3,7 +3,7 @@
  * the batch waits until the transaction coordinator confirms that the partition belongs to the transaction. Later
  * requests with the same transactional id wait, too, so that the batches stay in order.
  */
-import type { ProducerIdentity } from '@odradek/coordinator';
+import type { ProducerIdentity } from '@odradek/coordinator/transactions';
 import { ErrorCode, producerEpoch, producerId } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';
 import type { CoordinatorProxy } from './coordinator-proxy.ts';

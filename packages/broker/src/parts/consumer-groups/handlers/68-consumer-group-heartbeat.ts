@@ -9,7 +9,7 @@ import {
 } from '@odradek/protocol';
 import { Operation, ResourceType } from '../../../security/acl.ts';
 import { memberContext } from '../../groups/handlers/member-context.ts';
-import { handler } from '../../groups/services.ts';
+import { handler } from '../services.ts';
 
 export const consumerGroupHeartbeat = handler({
   name: 'ConsumerGroupHeartbeat',

@@ -8,7 +8,7 @@ import {
   consumerGroupDescribeResponse,
 } from '@odradek/protocol';
 import { GROUP_OPERATIONS } from '../../../security/authorized-operations.ts';
-import { handler } from '../../groups/services.ts';
+import { handler } from '../services.ts';
 
 export const consumerGroupDescribe = handler({
   name: 'ConsumerGroupDescribe',

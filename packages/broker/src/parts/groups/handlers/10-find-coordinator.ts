@@ -4,7 +4,6 @@
  * respectively. The leader of that partition is the coordinator. Each of these topics is created when a client first
  * needs it.
  */
-import { parseSharePartitionKey } from '@odradek/coordinator';
 import { ErrorCode, findCoordinatorRequest, findCoordinatorResponse } from '@odradek/protocol';
 import {
   OFFSETS_TOPIC,
@@ -82,7 +81,8 @@ const leaderOf = async (
   context: RequestContext,
 ): Promise<PartitionAssignment | Refusal> => {
   // Only the coordinator of this key type is sure to exist.
-  const { groups, transactions, shareStates, internalTopics, image } = broker as AllServices;
+  const { groups, transactions, shareStates, parseSharePartitionKey, internalTopics, image } =
+    broker as AllServices;
   const partitionOf = async (
     creation: Promise<ErrorCode>,
     topic: string,

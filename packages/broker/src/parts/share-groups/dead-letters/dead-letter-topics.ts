@@ -2,7 +2,7 @@
  * Writes to the dead-letter topics of share groups (KIP-1191). The broker writes in its own name, so ACLs do not apply.
  * To keep a group from writing to just any topic, the topic must have a prefix in its name, and must allow this use.
  */
-import type { DeadLetters, GivenUpRecords } from '@odradek/coordinator';
+import type { DeadLetters, GivenUpRecords } from '@odradek/coordinator/share-groups';
 import type { Clock, Compression, Crc32c, Logger } from '@odradek/ports';
 import {
   ErrorCode,

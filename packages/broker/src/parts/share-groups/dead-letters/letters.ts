@@ -1,5 +1,5 @@
 /** Builds the records of a dead-letter topic, with the headers of KIP-1191. */
-import type { GivenUpRecords } from '@odradek/coordinator';
+import type { GivenUpRecords } from '@odradek/coordinator/share-groups';
 import type { Compression } from '@odradek/ports';
 import {
   ErrorCode,

@@ -2,7 +2,7 @@
  * Checks the acknowledgements in a ShareFetch or ShareAcknowledge request, and passes them on to the share partitions.
  * A share partition tracks which records of one topic partition a share group has processed.
  */
-import type { AcknowledgementBatch } from '@odradek/coordinator';
+import type { AcknowledgementBatch } from '@odradek/coordinator/share-groups';
 import { AcknowledgeType, ErrorCode, ZERO_UUID } from '@odradek/protocol';
 import type { PartitionId, SharePartitions } from './share-partitions.ts';
 

@@ -3,7 +3,7 @@
  * batches and batches of aborted transactions are marked as undeliverable, because no member of a share group may get
  * them.
  */
-import type { BatchSpan } from '@odradek/coordinator';
+import type { BatchSpan } from '@odradek/coordinator/share-groups';
 import { BatchView, parseEndTxnMarker, recordsIn } from '@odradek/protocol';
 import type { PartitionRead } from '@odradek/replication';
 

@@ -1,5 +1,9 @@
 /** Tests how the members of a share group read one partition from the partition's leader. */
-import { MemoryPersister, SharePartition, SharePartitionActors } from '@odradek/coordinator';
+import {
+  MemoryPersister,
+  SharePartition,
+  SharePartitionActors,
+} from '@odradek/coordinator/share-groups';
 import { ManualClock } from '@odradek/ports/testing';
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import {

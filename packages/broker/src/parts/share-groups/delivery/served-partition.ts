@@ -3,7 +3,11 @@
  * and tracks their delivery states in the group's `SharePartition`. It also keeps the fetch requests that are waiting
  * for records.
  */
-import type { AcquireRequest, AcquiredRecords, SharePartition } from '@odradek/coordinator';
+import type {
+  AcquireRequest,
+  AcquiredRecords,
+  SharePartition,
+} from '@odradek/coordinator/share-groups';
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import type { PartitionRead, PartitionReplica } from '@odradek/replication';

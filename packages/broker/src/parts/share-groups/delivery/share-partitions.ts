@@ -9,7 +9,7 @@ import {
   type DeadLetters,
   type DeliverySettings,
   type SharePersister,
-} from '@odradek/coordinator';
+} from '@odradek/coordinator/share-groups';
 import type { Clock, Logger } from '@odradek/ports';
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import type { PartitionReplica } from '@odradek/replication';

@@ -2,7 +2,11 @@
  * A share partition is a share group's view of one topic partition, and a share coordinator stores its state (KIP-932).
  * This module routes requests for that state to the right coordinator, on this broker or on another one.
  */
-import type { ShareStateApi, ShareStateCoordinator, SharePartitionKey } from '@odradek/coordinator';
+import type {
+  ShareStateApi,
+  ShareStateCoordinator,
+  SharePartitionKey,
+} from '@odradek/coordinator/share-groups';
 import { ErrorCode, type NodeId } from '@odradek/protocol';
 import { SHARE_STATE_TOPIC, type InternalTopics } from '../../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../../metadata/image.ts';

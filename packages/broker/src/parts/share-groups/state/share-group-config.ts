@@ -1,5 +1,5 @@
 /** Builds the configuration of a share group from the group's own settings and the broker's settings. */
-import type { ShareGroupConfig } from '@odradek/coordinator';
+import type { ShareGroupConfig } from '@odradek/coordinator/share-groups';
 import type { Settings } from '../../../config/settings.ts';
 
 export const shareGroupConfigOf = (settings: Settings, groupId: string): ShareGroupConfig => {

@@ -1,5 +1,5 @@
 /** The configuration of the share coordinator, from the broker's settings. */
-import type { ShareStateConfig } from '@odradek/coordinator';
+import type { ShareStateConfig } from '@odradek/coordinator/share-groups';
 import { SHARE_STATE_TOPIC } from '../../../replicas/internal-topics.ts';
 import type { MetadataImage } from '../../../metadata/image.ts';
 import type { Settings } from '../../../config/settings.ts';

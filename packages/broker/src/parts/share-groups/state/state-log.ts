@@ -2,7 +2,7 @@
  * Lets the share coordinator append and delete records in __share_group_state, the internal topic that holds the state
  * of share groups. A write to a partition of this topic fails unless the local broker is its leader.
  */
-import type { AppendedRecords, ShareStateHost } from '@odradek/coordinator';
+import type { AppendedRecords, ShareStateHost } from '@odradek/coordinator/share-groups';
 import { ErrorCode, offset } from '@odradek/protocol';
 import { appendRecords, type BatchStamp } from '../../../replicas/coordinator-log.ts';
 import { SHARE_STATE_TOPIC } from '../../../replicas/internal-topics.ts';

@@ -6,7 +6,7 @@
  *   request too, but only to verify that the partition was added.
  * - A newer producer just writes to the partition, and the partition leader sends the request on its behalf.
  */
-import type { TransactionPartition } from '@odradek/coordinator';
+import type { TransactionPartition } from '@odradek/coordinator/transactions';
 import {
   ErrorCode,
   addPartitionsToTxnRequest,

@@ -2,7 +2,7 @@
  * WriteTxnMarkers: ends a transaction in partitions that this broker leads. Transaction coordinators send this request.
  * Administrators can also send it, to end a hanging transaction.
  */
-import type { ProducerIdentity, TransactionVersion } from '@odradek/coordinator';
+import type { ProducerIdentity, TransactionVersion } from '@odradek/coordinator/transactions';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '@odradek/protocol';
 import { byTopic } from '../../../handlers/by-topic.ts';
 import { CLOSE_CONNECTION } from '../../../handlers/handler.ts';

@@ -2,7 +2,7 @@
  * ListTransactions: returns the transactional ids that this broker coordinates (KIP-664). To find all ids of a cluster,
  * clients send this request to every broker.
  */
-import type { TransactionStatus } from '@odradek/coordinator';
+import type { TransactionStatus } from '@odradek/coordinator/transactions';
 import { ErrorCode, listTransactionsRequest, listTransactionsResponse } from '@odradek/protocol';
 import { handler } from '../services.ts';
 
