@@ -3,6 +3,7 @@
  * list of people, the status of the brokers, and the tab's Kafka client.
  */
 import { Bus } from '@odradek/client';
+import { messageOf } from '@odradek/client/errors';
 import { BusNetwork, openBus } from '@odradek/web/bus';
 import type { TabBus, TabBusSnapshot } from '@odradek/web/bus';
 import { SharedCluster, clusterWorker } from '@odradek/web/shared-cluster';
@@ -99,7 +100,7 @@ export class Session {
     bus.then(
       (opened) => (this.#boardBus = opened),
       (error: unknown) => {
-        this.#failure = error instanceof Error ? error.message : String(error);
+        this.#failure = messageOf(error);
         this.#changed();
       },
     );

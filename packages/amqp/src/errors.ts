@@ -4,6 +4,7 @@
  */
 import { BrokerError, RecordTooLarge } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';
+import { messageOf } from '@odradek/ports/errors';
 
 export type AmqpErrorKind =
   /** The bytes cannot be decoded. */
@@ -52,7 +53,7 @@ const KINDS: ReadonlyMap<number, AmqpErrorKind> = new Map([
 /** Converts an error of the Kafka client. */
 export function asAmqpError(error: unknown): AmqpError {
   if (error instanceof AmqpError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   if (error instanceof RecordTooLarge) return new AmqpError('too-large', message);
   const kind = error instanceof BrokerError ? KINDS.get(error.code) : undefined;
   return new AmqpError(kind ?? 'internal', message, { cause: error });

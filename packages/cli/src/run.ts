@@ -3,6 +3,7 @@
  * interrupts the command, the exit code is 130 for SIGINT and 143 for SIGTERM.
  */
 import { CommanderError } from 'commander';
+import { messageOf } from '@odradek/ports/errors';
 import { createProgram, isCommand } from './program.ts';
 import {
   EXIT_FAILURE,
@@ -120,7 +121,7 @@ async function explain(error: unknown, world: World): Promise<number> {
   if (error instanceof Interrupted) return error.exitCode;
   // commander has already printed the message.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_OK : EXIT_USAGE;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   await world.stderr.write(`odradek: ${message}\n`).catch(() => {});
   if (error instanceof UsageError) return EXIT_USAGE;
   return isUsage(error) ? EXIT_USAGE : EXIT_FAILURE;

@@ -66,5 +66,4 @@ export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new BrokenInvariantError(rule);
 }
 
-export const asError = (error: unknown): Error =>
-  error instanceof Error ? error : new Error(String(error));
+export { asError } from '@odradek/ports/errors';

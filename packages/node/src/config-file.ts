@@ -1,6 +1,7 @@
 /** Reads the configuration of a broker from .properties files, environment variables and command-line flags. */
 import { readFile } from 'node:fs/promises';
 import { parseEnvironment, parseProperties, type ConfigEntry } from '@odradek/broker';
+import { messageOf } from '@odradek/ports/errors';
 import { decodeText } from './text-encoding.ts';
 
 export interface ConfigSources {
@@ -61,7 +62,7 @@ function explain(path: string, cause: unknown): string {
   if (code === 'EACCES' || code === 'EPERM')
     return `This user has no permission to read the configuration file ${path}.`;
   if (code === 'EISDIR') return `${path} is a folder. Pass the path of a file to --config.`;
-  return `The configuration file ${path} could not be read: ${cause instanceof Error ? cause.message : String(cause)}`;
+  return `The configuration file ${path} could not be read: ${messageOf(cause)}`;
 }
 
 function parseSetFlag(text: string): ConfigEntry {

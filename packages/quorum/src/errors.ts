@@ -42,5 +42,4 @@ export function invariant(condition: boolean, message: string): asserts conditio
   if (!condition) throw new Error(`quorum invariant violated: ${message}`);
 }
 
-export const asError = (thrown: unknown): Error =>
-  thrown instanceof Error ? thrown : new Error(String(thrown));
+export { asError } from '@odradek/ports/errors';

@@ -7,6 +7,7 @@
  * A damaged log can be set aside: its files are moved to another folder for inspection, and the replica starts again
  * with an empty log. Appends and reads do not go through the state machine: partition-replica.ts handles them directly.
  */
+import { messageOf } from '@odradek/ports/errors';
 import {
   offline,
   settingAside,
@@ -14,7 +15,7 @@ import {
   settingAsideThenDeleting,
 } from './partition-replica.offline.ts';
 import { follower, leader } from './partition-replica.roles.ts';
-import { failureOf, newAssignment, reasonOf, replica } from './partition-replica.setup.ts';
+import { failureOf, newAssignment, replica } from './partition-replica.setup.ts';
 
 export type * from './partition-replica.events.ts';
 export { failureOf, isDamage } from './partition-replica.setup.ts';
@@ -109,7 +110,7 @@ export const partitionReplicaMachine = replica.createMachine({
           target: 'closed',
           actions: {
             type: 'recordFailure',
-            params: ({ event }) => ({ reason: reasonOf(event.error) }),
+            params: ({ event }) => ({ reason: messageOf(event.error) }),
           },
         },
       },
@@ -148,7 +149,7 @@ export const partitionReplicaMachine = replica.createMachine({
           target: 'deletionFailed',
           actions: {
             type: 'recordFailure',
-            params: ({ event }) => ({ reason: reasonOf(event.error) }),
+            params: ({ event }) => ({ reason: messageOf(event.error) }),
           },
         },
       },
@@ -166,7 +167,7 @@ export const partitionReplicaMachine = replica.createMachine({
           target: 'closed',
           actions: {
             type: 'recordFailure',
-            params: ({ event }) => ({ reason: reasonOf(event.error) }),
+            params: ({ event }) => ({ reason: messageOf(event.error) }),
           },
         },
       },

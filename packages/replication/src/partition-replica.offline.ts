@@ -2,7 +2,8 @@
  * The states of a partition replica whose log has failed or is damaged. partition-replica.machine.ts contains the whole
  * state machine.
  */
-import { newAssignment, reasonOf, replica } from './partition-replica.setup.ts';
+import { messageOf } from '@odradek/ports/errors';
+import { newAssignment, replica } from './partition-replica.setup.ts';
 
 /**
  * The log has failed or is damaged, and the replica answers requests with `KAFKA_STORAGE_ERROR`. If the disk was
@@ -71,7 +72,7 @@ export const settingAside = replica.createStateConfig({
       target: 'offline',
       actions: {
         type: 'recordFailure',
-        params: ({ event }) => ({ reason: reasonOf(event.error) }),
+        params: ({ event }) => ({ reason: messageOf(event.error) }),
       },
     },
   },

@@ -1,5 +1,6 @@
 /** Defines the guards, actions and tasks of a partition replica's state machine (partition-replica.machine.ts). */
 import { VolumeError } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { leaderEpoch, type LeaderEpoch, type NodeId } from '@odradek/protocol';
 import { assign, fromPromise, setup } from 'xstate';
 import { elrOf, isNewerAssignment, offlineOf, type PartitionAssignment } from './assignment.ts';
@@ -29,9 +30,6 @@ const unprovided = (name: string) => () => {
   throw new Error(`${name} is provided by the broker`);
 };
 
-export const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
-
 /** Compares the name, since this package imports only types from the log package. */
 export const isDamage = (error: unknown): boolean =>
   error instanceof Error && error.name === 'LogCorruptError';
@@ -41,7 +39,7 @@ const isShortage = (error: unknown): boolean =>
 
 /** The parameters of a `log.failed` event for an error of the log. */
 export const failureOf = (error: unknown): Failure => ({
-  reason: reasonOf(error),
+  reason: messageOf(error),
   isDamaged: isDamage(error),
   isShortage: isShortage(error),
 });

@@ -3,6 +3,7 @@
  * a listener cannot start, an attempt to connect fails, or an open connection fails.
  */
 import { TransportError } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { formatAddress } from './address.ts';
 import { explainAlert } from './tls/errors.ts';
 
@@ -59,8 +60,4 @@ export function connectionError(cause: unknown, address: string): TransportError
 
 function codeOf(cause: unknown): string {
   return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-}
-
-function messageOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

@@ -4,6 +4,7 @@
  * requests from the same connection.
  */
 import type { Clock, Connection, Logger } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { ApiKey, MalformedFrame, encodeResponse, frame as frameOf } from '@odradek/protocol';
 import {
   CLOSE_CONNECTION,
@@ -383,7 +384,7 @@ export class ClientConnection {
 
   /** A request that violates the protocol closes this connection and no other. */
   #breakRule(error: unknown): void {
-    this.#options.events.ruleBroken(error instanceof Error ? error.message : String(error));
+    this.#options.events.ruleBroken(messageOf(error));
   }
 
   /** Responses that become ready in the same turn of the event loop are sent in one write. */

@@ -1,6 +1,7 @@
 /** Proposes a metadata change to the quorum, and translates the quorum's answer into Kafka's error codes. */
 import { ErrorCode } from '@odradek/protocol';
 import type { QuorumMember, TreeError, TreeOp } from '@odradek/quorum';
+import { messageOf } from '@odradek/ports/errors';
 import { decided, refuse, type Decision } from './outcome.ts';
 
 /**
@@ -25,7 +26,7 @@ export const propose = async (
     // The change may be in the log nevertheless: the client has to treat the result as unknown.
     return refuse(
       ErrorCode.REQUEST_TIMED_OUT,
-      `the metadata log is not available: ${error instanceof Error ? error.message : String(error)}`,
+      `the metadata log is not available: ${messageOf(error)}`,
     );
   }
   switch (proposal.status) {

@@ -13,6 +13,7 @@ import {
   type Logger,
   type Random,
 } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { nodeId, type NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, waitFor, type ActorRefFrom } from 'xstate';
 import type { ConfigEntry } from '../config/index.ts';
@@ -244,7 +245,7 @@ export class Gateway {
     const problem =
       failure === undefined
         ? await this.#common.capabilities.check(this.#image.hidden)
-        : reasonOf(failure);
+        : messageOf(failure);
     this.#actor.send(
       problem === undefined
         ? { type: 'cluster.reached' }
@@ -297,6 +298,3 @@ export class Gateway {
     };
   }
 }
-
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

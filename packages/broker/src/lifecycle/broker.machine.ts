@@ -7,6 +7,7 @@
  * still waits for its cluster's metadata quorum: it stops waiting and fails.
  */
 import { assign, fromPromise, setup } from 'xstate';
+import { messageOf } from '@odradek/ports/errors';
 import type { ListenerAddress } from '../metadata/nodes.ts';
 
 export interface BrokerContext {
@@ -26,16 +27,13 @@ const unprovided = (name: string) => () => {
   throw new Error(`${name} is provided by the broker`);
 };
 
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
-
 /** Records the first failure and gives up. */
 const failed = {
   target: 'givingUp',
   actions: {
     type: 'recordFailure',
     params: ({ event }: { readonly event: { readonly error: unknown } }) => ({
-      reason: reasonOf(event.error),
+      reason: messageOf(event.error),
     }),
   },
 } as const;

@@ -8,6 +8,7 @@
  *   const mirror = broker.attach((services) => new Mirror({ services, source, topics: null, isWanted }));
  */
 import { sharingStates } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { createActor, fromPromise, type ActorRefFrom } from 'xstate';
 import type { BrokerPlugin } from '../broker.ts';
 import type { BrokerServices } from '../services.ts';
@@ -19,7 +20,7 @@ import type { MirrorSource, SourceCluster } from './mirror-source.ts';
 import { windowOf, type TopicSelection } from './selection.ts';
 import type { MirrorNotice, MirrorSnapshot, MirroredTopic } from './snapshot.ts';
 import { SourceTime } from './source-time.ts';
-import { TopicAligner, reasonOf, type AlignedTopics } from './topic-aligner.ts';
+import { TopicAligner, type AlignedTopics } from './topic-aligner.ts';
 import { topicStates } from './topic-states.ts';
 
 export interface MirrorOptions extends TopicSelection {
@@ -169,7 +170,7 @@ export class Mirror implements BrokerPlugin {
     const { error, sinceMs } = failure;
     return error instanceof Error && error.name === LOGIN_ERROR
       ? { state: 'refused', reason: `${LOGIN_ERROR}: ${error.message}` }
-      : { state: 'away', awaySinceMs: sinceMs, reason: reasonOf(error) };
+      : { state: 'away', awaySinceMs: sinceMs, reason: messageOf(error) };
   }
 
   /** The listener runs after every response of the source, so do not call `getSnapshot` each time. */
@@ -333,7 +334,7 @@ export class Mirror implements BrokerPlugin {
     this.#failure = error;
     this.#inheritance.forget();
     if (this.#awaySinceMs === undefined)
-      logger.info('the source of the mirrors is unreachable', { reason: reasonOf(error) });
+      logger.info('the source of the mirrors is unreachable', { reason: messageOf(error) });
     this.#awaySinceMs ??= clock.wallTimeMs();
     this.#changed();
   }

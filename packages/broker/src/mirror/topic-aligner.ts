@@ -3,6 +3,7 @@
  * with their source topics: it creates a mirror for each topic that is selected for mirroring, adds partitions to a
  * mirror when its source topic gains partitions, and replaces a mirror that must start again.
  */
+import { messageOf } from '@odradek/ports/errors';
 import { ErrorCode } from '@odradek/protocol';
 import type { NewEpoch } from '../controller/controller.ts';
 import type { TopicImage } from '../metadata/image.ts';
@@ -99,7 +100,7 @@ export class TopicAligner {
     await Promise.all(
       creations.map(async (creation) => {
         // The topic may have no leader yet. The next check tries again, and other topics are not affected.
-        const problem = await this.#create(creation, source.clusterId).catch(reasonOf);
+        const problem = await this.#create(creation, source.clusterId).catch(messageOf);
         if (problem === undefined) return;
         problems.set(creation.source.name, problem);
         if (problem !== CONFLICT && !problem.includes('AUTHORIZATION_FAILED'))
@@ -179,9 +180,6 @@ export class TopicAligner {
       throw new Error(`mirror "${topic.name}" cannot be deleted: ${deleted.message}`);
   }
 }
-
-export const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
 
 /**
  * The first leader epochs of new mirrors. A topic starts in epoch 0 here, but its batches have the epochs of the

@@ -5,6 +5,7 @@
 import { Cluster } from '@odradek/client';
 import type { ClientHost } from '@odradek/client';
 import type { ClientSecurity } from '@odradek/node';
+import { messageOf } from '@odradek/ports/errors';
 import { parseBrokers } from './brokers.ts';
 import type { BrokerAddresses } from './brokers.ts';
 import { explainSecurity } from './explain-security.ts';
@@ -78,9 +79,7 @@ export async function readAccess(world: World, options: ConnectOptions): Promise
     security.size === 0 ? NO_SECURITY : await readSecurity(world, options, user?.value, security);
   const host = await world.clientHost(addresses.link, tls);
   const onError = (error: unknown): void =>
-    void world.stderr
-      .write(`odradek: ${error instanceof Error ? error.message : String(error)}\n`)
-      .catch(() => {});
+    void world.stderr.write(`odradek: ${messageOf(error)}\n`).catch(() => {});
   return { ...addresses, timeoutMs, tls, sasl, host, onError };
 }
 

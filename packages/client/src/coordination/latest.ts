@@ -4,6 +4,7 @@
  * function `latest` keeps only the newest value.
  */
 import type { AbortSignalLike } from '@odradek/ports';
+import { asError } from '@odradek/ports/errors';
 
 export interface Source<T> {
   next(value: T): void;
@@ -71,7 +72,7 @@ export function readAfterEachChange<T>(
         if (!isOver) next(found);
       }
     } catch (error) {
-      if (!isOver) fail(error instanceof Error ? error : new Error(String(error)));
+      if (!isOver) fail(asError(error));
     } finally {
       isLooking = false;
     }

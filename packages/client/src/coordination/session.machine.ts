@@ -8,6 +8,7 @@
  * later renewal succeeds.
  */
 import { assign, fromPromise } from 'xstate';
+import { messageOf } from '@odradek/ports/errors';
 import { setup } from '../machines/machine.ts';
 
 /**
@@ -36,7 +37,7 @@ export type SessionEvent =
   | { readonly type: 'close.requested' };
 
 const reasonOf = ({ event }: { readonly event: { readonly error: unknown } }) => ({
-  reason: event.error instanceof Error ? event.error.message : String(event.error),
+  reason: messageOf(event.error),
 });
 const leaseIn = ({ event }: { readonly event: { readonly output: Lease } }) => ({
   lease: event.output,

@@ -3,6 +3,7 @@
  * `partitionsConsumedConcurrently` sets the number of workers, which are asynchronous loops and not threads. Each
  * worker repeatedly takes the fetched records of one partition as a batch, and passes the batch to the application.
  */
+import { asError } from '@odradek/ports/errors';
 import { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import type { StartingAt } from '../consumer/partition-state.ts';
@@ -139,7 +140,7 @@ export class ConsumerRun<B extends Uint8Array> {
       const { error } = cycle;
       if (isRebalancing(error)) continue;
       const tries = countFailure(failures, cycle.failedAt);
-      const failure = error instanceof Error ? error : new Error(String(error));
+      const failure = asError(error);
       const isFinal = cycle.failedAt === undefined || !isRetriable(failure);
       if (isFinal || tries > plan.retries) {
         this.#isOver = true;

@@ -1,5 +1,6 @@
 /** Converts an error from Odradek's client to its KafkaJS equivalent, and keeps the original as the `cause`. */
 import { ErrorCode, errorInfo } from '@odradek/protocol';
+import { asError } from '@odradek/ports/errors';
 import {
   AuthenticationFailed,
   BrokerError,
@@ -90,7 +91,7 @@ export function toKafkaJS(error: unknown): KafkaJSError {
   if (error instanceof ClientClosed) return new KafkaJSError(error, { cause: error });
   if (error instanceof ClientError)
     return new KafkaJSError(error, { retriable: error.retriable, cause: error });
-  const plain = error instanceof Error ? error : new Error(String(error));
+  const plain = asError(error);
   return new KafkaJSNonRetriableError(plain, { cause: plain });
 }
 

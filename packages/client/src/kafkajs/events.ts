@@ -3,6 +3,7 @@
  * listener is logged and does not affect other listeners.
  */
 import type { Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { KafkaJSNonRetriableError } from './errors.ts';
 import type { InstrumentationEvent, Logger } from './types.ts';
 
@@ -54,10 +55,7 @@ export class Emitter {
         payload,
       };
       const failed = (error: unknown): void =>
-        this.#logger.error(
-          `Failed to execute listener: ${error instanceof Error ? error.message : String(error)}`,
-          { eventName },
-        );
+        this.#logger.error(`Failed to execute listener: ${messageOf(error)}`, { eventName });
       try {
         const result = listener(event);
         if (result instanceof Promise) result.catch(failed);

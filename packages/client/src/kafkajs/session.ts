@@ -3,6 +3,7 @@
  * own connections. They are held in a `Cluster` object, which `connect` creates and `disconnect` closes.
  */
 import type { Dial, Endpoint } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { ApiKey } from '@odradek/protocol';
 import { parseBrokers } from '../bus/bus.ts';
 import { Cluster } from '../cluster/cluster.ts';
@@ -133,7 +134,7 @@ export class Session<B extends Uint8Array> {
     try {
       list = typeof brokers === 'function' ? await brokers() : brokers;
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new KafkaJSConnectionError(`Failed to connect: "config.brokers" threw: ${why}`, {
         cause: error,
       });

@@ -2,6 +2,7 @@
 import { LitElement, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { Bus, Unsubscribe } from '@odradek/client';
+import { messageOf } from '@odradek/client/errors';
 import { base } from '../look/base.ts';
 import { tokens } from '../look/tokens.ts';
 import { emptyState, noticeStyles, waiting } from '../elements/notices.ts';
@@ -133,7 +134,7 @@ export class ConsoleElement extends LitElement {
       this.view = view;
     } catch (error) {
       this.#entry = undefined;
-      this.failure = error instanceof Error ? error.message : String(error);
+      this.failure = messageOf(error);
     }
   }
 

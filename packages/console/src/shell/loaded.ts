@@ -3,6 +3,7 @@
  * hidden.
  */
 import type { ReactiveController, ReactiveControllerHost } from 'lit';
+import { asError } from '@odradek/client/errors';
 
 export interface LoadedOptions {
   /** The pause between a response and the next request. If left out, the data is loaded once. */
@@ -57,7 +58,7 @@ export class Loaded<T> implements ReactiveController {
       this.error = undefined;
     } catch (error) {
       if (requestNumber !== this.#latestRequest) return;
-      this.error = error instanceof Error ? error : new Error(String(error));
+      this.error = asError(error);
     }
     this.#host.requestUpdate();
     if (this.#everyMs !== undefined && this.#isConnected && !document.hidden)

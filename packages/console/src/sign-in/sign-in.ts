@@ -4,6 +4,7 @@
  */
 import { LitElement, css, html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
+import { messageOf } from '@odradek/client/errors';
 import { noticeStyles } from '../elements/notices.ts';
 import { base } from '../look/base.ts';
 import type { Login } from './login.ts';
@@ -156,7 +157,7 @@ export class SignInElement extends LitElement {
       await this.submit(login);
       form.reset();
     } catch (error) {
-      this.message = error instanceof Error ? error.message : String(error);
+      this.message = messageOf(error);
       this.isBusy = false;
       await this.updateComplete;
       const secret = form.querySelector<HTMLInputElement>('input[type=password]');

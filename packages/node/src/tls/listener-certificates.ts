@@ -11,6 +11,7 @@ import {
   type ListenerConfig,
 } from '@odradek/broker';
 import type { Clock, Logger, PeerCertificate, TimerHandle } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { ServerTls } from '@odradek/transport/tls';
 import { BrokerConfigError } from '../running-broker.ts';
 import { brokerCertificateOf } from './peer-certificates.ts';
@@ -128,10 +129,7 @@ async function createTls(
     // Clients may ignore the request for a certificate. Brokers may not (peer-certificates.ts).
     return new ServerTls(material, clientAuth, { asksAlways: servesPeers });
   } catch (cause) {
-    throw new BrokerConfigError(
-      `listener ${name}: ${cause instanceof Error ? cause.message : String(cause)}`,
-      { cause },
-    );
+    throw new BrokerConfigError(`listener ${name}: ${messageOf(cause)}`, { cause });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads the keystores and truststores that are configured with ssl.keystore.* and ssl.truststore.*. */
 import { readFile } from 'node:fs/promises';
 import { DerError, WrongPassword, readPem, readPkcs12 } from '@odradek/transport/tls';
+import { messageOf } from '@odradek/ports/errors';
 import { BrokerConfigError } from '../running-broker.ts';
 
 export interface StoreContent {
@@ -73,5 +74,5 @@ function explainUnreadable(cause: unknown): string {
   if (code === 'ENOENT') return 'the file does not exist. Correct the path';
   if (code === 'EACCES' || code === 'EPERM')
     return 'the user of this process has no permission to read the file';
-  return `the file cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`;
+  return `the file cannot be read: ${messageOf(cause)}`;
 }

@@ -12,6 +12,7 @@ import {
   type Logger,
   type Probe,
 } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { crc32cJs } from '@odradek/protocol';
 import { SeededRandom } from '../seeded-random.ts';
 import { VirtualDisk } from '../disk/virtual-disk.ts';
@@ -152,7 +153,7 @@ export class BrokerNode {
   async #ended(process: Process, error: unknown): Promise<void> {
     if (!process.isAlive) return;
     if (error !== undefined) {
-      this.failure = error instanceof Error ? error.message : String(error);
+      this.failure = messageOf(error);
       this.#options.trace.milestone(this.machine, `has exited: ${this.failure}`);
     }
     this.#endProcess(process);
@@ -237,7 +238,7 @@ const traceLogger = (
 
 const fieldsText = (fields: LogFields | undefined): string =>
   Object.entries(fields ?? {})
-    .map(([key, value]) => ` ${key}=${value instanceof Error ? value.message : String(value)}`)
+    .map(([key, value]) => ` ${key}=${messageOf(value)}`)
     .join('');
 
 /** The workload does not use compression, which has tests of its own. */

@@ -4,6 +4,7 @@
  */
 import type { BrokerOptions } from '@odradek/broker';
 import type { Dial, Endpoint } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { createWebSocketDial, type WebSocketClass } from '@odradek/transport/websocket-client';
 import type { Credentials, TokenSource } from '../credentials/token-source.ts';
 import { createBrowserClock } from '../host.ts';
@@ -57,7 +58,7 @@ export function createServersDial(
           tokenProblem = undefined;
           return token;
         } catch (error) {
-          tokenProblem = error instanceof Error ? error.message : String(error);
+          tokenProblem = messageOf(error);
           throw error;
         }
       }),

@@ -4,6 +4,7 @@
  * request times out.
  */
 import type { Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { ErrorCode, nodeId, type NodeId, type Uuid } from '@odradek/protocol';
 import type { QuorumMember, TreeOp, VoterChange, VoterEndpoint } from '@odradek/quorum';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
@@ -134,5 +135,5 @@ async function retry(
 const unknownOutcome = (error: unknown): VoterChange => ({
   status: 'refused',
   errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
-  message: `it is not known whether the voters were changed: ${error instanceof Error ? error.message : String(error)}`,
+  message: `it is not known whether the voters were changed: ${messageOf(error)}`,
 });

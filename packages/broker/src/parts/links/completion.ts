@@ -3,6 +3,7 @@
  * leaving records behind: the copies must have caught up, and producers must have stopped writing to the source.
  */
 import type { Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import type { LinkSource } from './link-source.ts';
 import type { LinkServices } from './services.ts';
 
@@ -74,7 +75,7 @@ const restOf = async (options: CompletionOptions): Promise<Rest> => {
     return await compare(options);
   } catch (error) {
     if (error instanceof Obstacle) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return {
       size: Infinity,
       ends: '',

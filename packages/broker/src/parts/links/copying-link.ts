@@ -3,6 +3,7 @@
  * remote cluster to this broker. Such a link uses `Mirror` to copy the records, and every few seconds it also copies
  * the committed offsets of the remote cluster's consumer groups.
  */
+import { messageOf } from '@odradek/ports/errors';
 import { isPattern, nameSelector, topicSelector } from '../../metadata/topic-patterns.ts';
 import { Mirror } from '../../mirror/mirror.ts';
 import type { MirrorSnapshot } from '../../mirror/snapshot.ts';
@@ -61,7 +62,7 @@ class CopyingLink implements RunningLink {
     this.#started = open(link).then(
       (source) => this.#start(source),
       (error: unknown) => {
-        this.#openFailure = reasonOf(error);
+        this.#openFailure = messageOf(error);
         services.logger.error('the link cannot start', { reason: this.#openFailure });
       },
     );
@@ -172,7 +173,7 @@ class CopyingLink implements RunningLink {
       this.#groupsFailure = undefined;
     } catch (error) {
       if (this.#isStopped) return;
-      const reason = `the offsets of groups are not up to date: ${reasonOf(error)}`;
+      const reason = `the offsets of groups are not up to date: ${messageOf(error)}`;
       if (reason !== this.#groupsFailure) this.#services.logger.warn(reason);
       this.#groupsFailure = reason;
     }
@@ -186,6 +187,3 @@ const NOT_OPEN: Pick<MirrorSnapshot, 'state' | 'reason' | 'topics'> = {
   state: 'connecting',
   topics: [],
 };
-
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

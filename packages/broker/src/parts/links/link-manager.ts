@@ -4,6 +4,7 @@
  * when the link is created, and stops it when it is deleted.
  */
 import { ErrorCode } from '@odradek/protocol';
+import { messageOf } from '@odradek/ports/errors';
 import type { BrokerPlugin } from '../../broker.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
 import type { LinkDirection, LinkNode } from '../../metadata/nodes.ts';
@@ -58,7 +59,7 @@ export class LinkManager implements BrokerPlugin, LinkService {
     try {
       await runner.check(link);
     } catch (error) {
-      return refuse(ErrorCode.INVALID_CONFIG, reasonOf(error));
+      return refuse(ErrorCode.INVALID_CONFIG, messageOf(error));
     }
     const created = await services.controller.changeLinks(() =>
       decideCreateLink(name, link, services.image, services.quorum.tree),
@@ -88,7 +89,7 @@ export class LinkManager implements BrokerPlugin, LinkService {
     entry.failure = undefined;
     void this.#promote(name, entry, isForced).catch((error: unknown) => {
       entry.isFinishing = false;
-      entry.failure = `the promotion has failed: ${reasonOf(error)}`;
+      entry.failure = `the promotion has failed: ${messageOf(error)}`;
       this.#loggerOf(name).warn(entry.failure);
     });
     return decided(null);
@@ -133,7 +134,7 @@ export class LinkManager implements BrokerPlugin, LinkService {
     else
       await link.finish().catch((error: unknown) => {
         if (!isForced || this.#isStopped) throw error;
-        incomplete = `${missingIn(link)} (${reasonOf(error)})`;
+        incomplete = `${missingIn(link)} (${messageOf(error)})`;
       });
     const promoted = await services.controller.changeLinks(() =>
       decidePromoteLink(name, incomplete, services.image),
@@ -195,6 +196,3 @@ const missingIn = (link: RunningLink): string => {
 };
 
 const TOPICS_NAMED_MAX = 10;
-
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

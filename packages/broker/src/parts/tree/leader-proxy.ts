@@ -5,6 +5,7 @@
  */
 import { ErrorCode, type Input, type Message } from '@odradek/protocol';
 import type { QuorumMember } from '@odradek/quorum';
+import { messageOf } from '@odradek/ports/errors';
 import { LEADER_TIMEOUT_MS } from './limits.ts';
 import {
   RequestNotSentError,
@@ -54,5 +55,5 @@ export async function askLeader<Request extends Message, Response extends Messag
 /** The error for a request to the quorum that failed with an unknown outcome. */
 export const unknownOutcome = (error: unknown): Refusal => ({
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
-  errorMessage: error instanceof Error ? error.message : String(error),
+  errorMessage: messageOf(error),
 });

@@ -1,5 +1,6 @@
 /** Contains the checks of `odradek doctor` for this machine: the version of Node, the ports, and the data folder. */
 import { dirname, resolve } from 'node:path';
+import { messageOf } from '@odradek/ports/errors';
 import { failed, ok, warning } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { FolderFacts, Machine } from './machine.ts';
@@ -89,7 +90,7 @@ async function checkSync(machine: Machine, path: string): Promise<Finding> {
   try {
     times = await machine.syncTimesMs(path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return failed(check, reason, 'check the disk: a file could not be written and flushed');
   }
   const median = [...times].sort((a, b) => a - b)[Math.floor(times.length / 2)] ?? 0;

@@ -7,6 +7,7 @@ import { Admin, UnsupportedApi } from '@odradek/client';
 import type { Cluster } from '@odradek/client';
 import { apiVersionsRequest, apiVersionsResponse } from '@odradek/protocol';
 import type { ApiVersionsResponse } from '@odradek/protocol';
+import { messageOf } from '@odradek/ports/errors';
 import { openCluster } from '../../connection/connect.ts';
 import type { Access } from '../../connection/connect.ts';
 import { failed, ok, warning } from './finding.ts';
@@ -189,6 +190,6 @@ async function attempt<T>(
   try {
     return { value: await work() };
   } catch (error) {
-    return { error: error instanceof Error ? error.message : String(error) };
+    return { error: messageOf(error) };
   }
 }

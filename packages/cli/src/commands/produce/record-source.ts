@@ -6,6 +6,7 @@
 import type { ProducerRecord } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput } from '@odradek/protocol';
+import { messageOf } from '@odradek/ports/errors';
 import { recordOf } from '../../records/envelope.ts';
 import { JsonValues } from './json-values.ts';
 import type { JsonText } from './json-values.ts';
@@ -103,7 +104,7 @@ async function* fromJson(
           ...forAll,
         });
       } catch (cause) {
-        const reason = cause instanceof Error ? cause.message : String(cause);
+        const reason = messageOf(cause);
         failure = new Error(`line ${line} of the input: ${reason}`, { cause });
         break;
       }

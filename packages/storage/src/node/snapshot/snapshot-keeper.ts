@@ -11,6 +11,7 @@
 import { constants, linkSync, mkdirSync, statSync } from 'node:fs';
 import { copyFile, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '@odradek/ports/errors';
 import { FOLDER_MODE } from '../create-folder.ts';
 import { isErrorOf } from '../io.ts';
 import { FILE_MODE } from '../small-files.ts';
@@ -106,7 +107,7 @@ export class SnapshotKeeper {
       this.#snapshot = snapshot;
       answer = this.#take(snapshot);
     } catch (error) {
-      answer = { error: error instanceof Error ? error.message : String(error) };
+      answer = { error: messageOf(error) };
     }
     this.#gate = undefined;
     for (const truncate of waiting) truncate();

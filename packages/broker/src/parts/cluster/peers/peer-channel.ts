@@ -12,6 +12,7 @@
  *     pong      empty: the response to a ping
  */
 import type { Clock, Connection, TimerHandle } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import {
   FrameReader,
   decode,
@@ -216,7 +217,7 @@ export class PeerChannel {
       if (this.#other === undefined && this.#frames.bufferedBytes > bytesMax)
         this.#end('the first frame is too long for a hello', true);
     } catch (error) {
-      this.#end(error instanceof Error ? error.message : String(error), true);
+      this.#end(messageOf(error), true);
     }
   }
 
@@ -313,10 +314,7 @@ export class PeerChannel {
     const refuse = (error: unknown): void => {
       // A PeerError is no defect. A member throws it for a request that it is not ready to answer yet.
       if (!(error instanceof PeerError)) this.#options.onDefect(error, request);
-      this.#send(REFUSAL, [
-        id,
-        reasonBytes(error instanceof Error ? error.message : String(error)),
-      ]);
+      this.#send(REFUSAL, [id, reasonBytes(messageOf(error))]);
     };
     try {
       const answer = this.#options.answer(this.#other!, request);

@@ -5,6 +5,7 @@
  * On a new connection, each side first sends a hello: a message that identifies the sender and its cluster (hello.ts).
  */
 import { assign, fromPromise, setup } from 'xstate';
+import { messageOf } from '@odradek/ports/errors';
 
 export interface PeerLinkContext {
   readonly nodeId: number;
@@ -22,15 +23,12 @@ const unprovided = (name: string) => () => {
   throw new Error(`${name} is provided by PeerLink`);
 };
 
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
-
 const failed = {
   target: 'backingOff',
   actions: {
     type: 'recordFailure',
     params: ({ event }: { readonly event: { readonly error: unknown } }) => ({
-      reason: reasonOf(event.error),
+      reason: messageOf(event.error),
     }),
   },
 } as const;

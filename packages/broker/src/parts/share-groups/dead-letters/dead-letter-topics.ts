@@ -4,6 +4,7 @@
  */
 import type { DeadLetters, GivenUpRecords } from '@odradek/coordinator/share-groups';
 import type { Clock, Compression, Crc32c, Logger } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import {
   ErrorCode,
   GiveUpReason,
@@ -85,7 +86,7 @@ export class DeadLetterTopics {
           lastProblem = undefined;
           return written;
         } catch (error) {
-          const problem = error instanceof Error ? error.message : String(error);
+          const problem = messageOf(error);
           if (problem !== lastProblem)
             this.#options.logger.warn(
               `records of ${source.topic}-${source.partition} that group ${groupId} has given up wait for the dead-letter topic ${name}: ${problem}`,
