@@ -44,25 +44,25 @@ export interface FrameReaderOptions {
 export class FrameReader {
   /** May be changed at any time. A change applies from the next frame on. */
   frameBytesMax: number;
-  private readonly onFrame: (bytes: Uint8Array, owned: boolean) => void;
+  readonly #onFrame: (bytes: Uint8Array, owned: boolean) => void;
   /** Size of the current frame; undefined until its length field is complete. */
-  private size: number | undefined;
+  #size: number | undefined;
   /** The received part of a length field that continues in the next chunk. */
-  private lengthSoFar = 0;
-  private lengthFilled = 0;
+  #lengthSoFar = 0;
+  #lengthFilled = 0;
   /** The received part of a frame that continues in the next chunk. */
-  private buffer: Uint8Array | undefined;
-  private filled = 0;
-  private failure: Error | undefined;
+  #buffer: Uint8Array | undefined;
+  #filled = 0;
+  #failure: Error | undefined;
 
   constructor({ frameBytesMax, onFrame }: FrameReaderOptions) {
     this.frameBytesMax = frameBytesMax;
-    this.onFrame = onFrame;
+    this.#onFrame = onFrame;
   }
 
   /** Memory for an incomplete frame. */
   get bufferedBytes(): number {
-    return this.buffer?.length ?? 0;
+    return this.#buffer?.length ?? 0;
   }
 
   /**
@@ -70,62 +70,62 @@ export class FrameReader {
    * Exceptions of `onFrame` are passed on, and the rest of the chunk is lost.
    */
   push(chunk: Uint8Array, owned: boolean): void {
-    if (this.failure !== undefined) throw this.failure;
+    if (this.#failure !== undefined) throw this.#failure;
     let position = 0;
-    while (position < chunk.length || this.size === 0) {
-      if (this.size === undefined) {
-        position = this.readLength(chunk, position);
-      } else if (this.filled === 0 && chunk.length - position >= this.size) {
-        const view = new Uint8Array(chunk.buffer, chunk.byteOffset + position, this.size);
-        position += this.size;
-        this.size = undefined;
-        this.onFrame(view, owned);
+    while (position < chunk.length || this.#size === 0) {
+      if (this.#size === undefined) {
+        position = this.#readLength(chunk, position);
+      } else if (this.#filled === 0 && chunk.length - position >= this.#size) {
+        const view = new Uint8Array(chunk.buffer, chunk.byteOffset + position, this.#size);
+        position += this.#size;
+        this.#size = undefined;
+        this.#onFrame(view, owned);
       } else {
-        position = this.gather(chunk, position, this.size);
+        position = this.#gather(chunk, position, this.#size);
       }
     }
   }
 
-  private readLength(chunk: Uint8Array, position: number): number {
-    while (this.lengthFilled < LENGTH_BYTES && position < chunk.length) {
-      this.lengthSoFar = (this.lengthSoFar << 8) | chunk[position++]!;
-      this.lengthFilled++;
+  #readLength(chunk: Uint8Array, position: number): number {
+    while (this.#lengthFilled < LENGTH_BYTES && position < chunk.length) {
+      this.#lengthSoFar = (this.#lengthSoFar << 8) | chunk[position++]!;
+      this.#lengthFilled++;
     }
-    if (this.lengthFilled < LENGTH_BYTES) return position;
-    const size = this.lengthSoFar;
-    this.lengthSoFar = 0;
-    this.lengthFilled = 0;
-    if (size < 0) this.fail(new MalformedFrame(`the peer announced a frame of ${size} bytes`));
-    if (size > this.frameBytesMax) this.fail(new FrameTooLarge(size, this.frameBytesMax));
-    this.size = size;
+    if (this.#lengthFilled < LENGTH_BYTES) return position;
+    const size = this.#lengthSoFar;
+    this.#lengthSoFar = 0;
+    this.#lengthFilled = 0;
+    if (size < 0) this.#fail(new MalformedFrame(`the peer announced a frame of ${size} bytes`));
+    if (size > this.frameBytesMax) this.#fail(new FrameTooLarge(size, this.frameBytesMax));
+    this.#size = size;
     return position;
   }
 
   /** Adds the chunk's part of the current frame to the buffer. */
-  private gather(chunk: Uint8Array, position: number, size: number): number {
-    const end = Math.min(chunk.length, position + size - this.filled);
-    const filled = this.filled + end - position;
-    let buffer = this.buffer;
+  #gather(chunk: Uint8Array, position: number, size: number): number {
+    const end = Math.min(chunk.length, position + size - this.#filled);
+    const filled = this.#filled + end - position;
+    let buffer = this.#buffer;
     if (buffer === undefined || buffer.length < filled) {
       const grown = new Uint8Array(Math.min(size, Math.max(BUFFER_BYTES_MIN, GROWTH * filled)));
-      if (buffer !== undefined) grown.set(buffer.subarray(0, this.filled));
+      if (buffer !== undefined) grown.set(buffer.subarray(0, this.#filled));
       buffer = grown;
     }
-    buffer.set(chunk.subarray(position, end), this.filled);
+    buffer.set(chunk.subarray(position, end), this.#filled);
     if (filled < size) {
-      this.buffer = buffer;
-      this.filled = filled;
+      this.#buffer = buffer;
+      this.#filled = filled;
     } else {
-      this.buffer = undefined;
-      this.filled = 0;
-      this.size = undefined;
-      this.onFrame(buffer, true);
+      this.#buffer = undefined;
+      this.#filled = 0;
+      this.#size = undefined;
+      this.#onFrame(buffer, true);
     }
     return end;
   }
 
-  private fail(failure: Error): never {
-    this.failure = failure;
+  #fail(failure: Error): never {
+    this.#failure = failure;
     throw failure;
   }
 }

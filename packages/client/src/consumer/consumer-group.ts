@@ -14,6 +14,8 @@ import { consumerHeartbeats } from './consumer-heartbeat.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { GroupMembership } from './group-membership.ts';
 import { chooseProtocol, isDeclined } from './group-protocol.ts';
+import { GroupWaits } from './group-waits.ts';
+import { findGrownTopic } from './grown-topic.ts';
 import { throwUnlessMissing } from './membership-failure.ts';
 import { Membership } from './membership.ts';
 import type { PartitionOwner } from './membership.ts';
@@ -32,6 +34,7 @@ export class ConsumerGroup {
   membership: GroupMembership | undefined;
   readonly #consumerState: ConsumerState;
   readonly #topics: TopicWatch;
+  readonly #waits: GroupWaits;
   #subscription: readonly string[] = [];
   #joining: Promise<void> | undefined;
   #isLeaving = false;
@@ -40,6 +43,7 @@ export class ConsumerGroup {
   constructor(consumerState: ConsumerState, topics: TopicWatch, groupId: string) {
     this.#consumerState = consumerState;
     this.#topics = topics;
+    this.#waits = new GroupWaits(consumerState);
     this.coordinator = new GroupCoordinator(consumerState.cluster, groupId);
   }
 
@@ -59,7 +63,7 @@ export class ConsumerGroup {
     const protocol = await chooseProtocol(cluster, settings);
     this.#consumerState.throwIfOver();
     this.#begin(protocol === 'classic' ? this.#classicMembership() : this.#newMembership());
-    this.#consumerState.every(settings.metadataMaxAgeMs, () => this.#watchTopics());
+    this.#waits.every(settings.metadataMaxAgeMs, () => this.#watchTopics());
     let watching: Promise<unknown> | undefined;
     this.#consumerState.onTopicReplaced = () =>
       void (watching ??= this.#watchTopics().finally(() => (watching = undefined)));
@@ -85,7 +89,7 @@ export class ConsumerGroup {
   /** Starts to commit at intervals, if `autoCommit` is set. */
   commitAtIntervals(): void {
     const { autoCommit, autoCommitIntervalMs } = this.#consumerState.settings;
-    if (autoCommit) this.#consumerState.every(autoCommitIntervalMs, () => this.#autoCommit());
+    if (autoCommit) this.#waits.every(autoCommitIntervalMs, () => this.#autoCommit());
   }
 
   /** The offset after the processed records of each partition, unless it is committed already. */
@@ -210,7 +214,7 @@ export class ConsumerGroup {
       await this.#topics.load([topic], false).catch((error: unknown) => {
         throwUnlessMissing(error);
         // The broker that was asked may not know a new topic yet, so look again soon.
-        this.#consumerState.after(heartbeatIntervalMs, () => void this.#watchTopics());
+        this.#waits.after(heartbeatIntervalMs, () => void this.#watchTopics());
       });
     return new Map(topics.map((topic) => [topic, this.#topics.countOf(topic)]));
   }
@@ -226,7 +230,7 @@ export class ConsumerGroup {
     const { settings } = this.#consumerState;
     const states = partitions.flatMap((each) => this.#consumerState.find(each) ?? []);
     for (const state of states) state.isSuspended = true;
-    await this.#consumerState.settled(states, settings.rebalanceTimeoutMs);
+    await this.#waits.settled(states, settings.rebalanceTimeoutMs);
     const stillOurs = states.filter(({ isAssigned }) => isAssigned);
     if (stillOurs.length === 0) return;
     try {
@@ -305,7 +309,7 @@ export class ConsumerGroup {
 
   /** Requests a rebalance if a topic has new partitions. */
   async #watchTopics(): Promise<void> {
-    const grown = await this.#topics.grown();
+    const grown = await findGrownTopic(this.#consumerState.cluster, this.#topics);
     if (grown !== undefined)
       this.membership?.send({
         type: 'rejoin.requested',

@@ -4,7 +4,6 @@
  * The consumer can lose a partition during any `await`. Code that works on a partition must therefore check
  * `PartitionState.isAssigned` after each `await`.
  */
-import type { TimerHandle } from '@odradek/ports';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ClientClosed, asError } from '../errors/errors.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
@@ -34,11 +33,12 @@ export class ConsumerState {
   pump: () => void = () => {};
   /** Set by the group, which must look for new partitions when a topic was created again. */
   onTopicReplaced: (() => void) | undefined;
+  /** Call this when records are finished or given up. Set by the group, which waits for that. */
+  notifyIdle: () => void = () => {};
+  /** Set by the group, which must cancel its timers. */
+  onClose: (() => void) | undefined;
   /** Called when there may be records. */
   readonly #pollers = new Set<() => void>();
-  /** Called when records are finished or given up. */
-  readonly #idleWaiters = new Set<() => void>();
-  readonly #timers = new Set<TimerHandle>();
 
   constructor(cluster: Cluster, settings: ConsumerSettings) {
     this.cluster = cluster;
@@ -124,66 +124,16 @@ export class ConsumerState {
     for (const notify of [...this.#pollers]) notify();
   }
 
-  notifyIdle(): void {
-    for (const notify of [...this.#idleWaiters]) notify();
-  }
-
   /** Calls `listener` whenever there may be records. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void {
     this.#pollers.add(listener);
     return () => void this.#pollers.delete(listener);
   }
 
-  /** Resolves when no record of these partitions is being processed, or after `timeoutMs`. */
-  settled(states: readonly PartitionState[], timeoutMs: number): Promise<void> {
-    const isIdle = (): boolean =>
-      this.failure !== undefined ||
-      states.every((state) => !state.isAssigned || !state.tracker.hasUnprocessed);
-    if (isIdle()) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#idleWaiters.delete(look);
-        this.#cancel(timer);
-        resolve();
-      };
-      const look = (): void => {
-        if (isIdle()) done();
-      };
-      const timer = this.after(timeoutMs, done);
-      this.#idleWaiters.add(look);
-    });
-  }
-
-  /** Repeats `work`, with a pause before each time, until the consumer ends. */
-  every(intervalMs: number, work: () => Promise<void>): void {
-    this.after(
-      intervalMs,
-      () =>
-        void work().then(() => {
-          if (!this.isOver) this.every(intervalMs, work);
-        }),
-    );
-  }
-
   close(): void {
     this.isClosed = true;
-    for (const timer of [...this.#timers]) this.#cancel(timer);
+    this.onClose?.();
     for (const state of this.states) this.drop(state);
     this.notifyPollers();
-  }
-
-  /** Calls `work` after a pause, unless the consumer is closed earlier. */
-  after(delayMs: number, work: () => void): TimerHandle {
-    const timer = this.cluster.host.clock.setTimeout(() => {
-      this.#timers.delete(timer);
-      work();
-    }, delayMs);
-    this.#timers.add(timer);
-    return timer;
-  }
-
-  #cancel(timer: TimerHandle): void {
-    this.cluster.host.clock.clearTimeout(timer);
-    this.#timers.delete(timer);
   }
 }

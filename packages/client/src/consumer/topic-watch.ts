@@ -6,13 +6,13 @@ import { ErrorCode } from '@odradek/protocol/core';
 import { BrokerError, isRetriable } from '../errors/errors.ts';
 import { LeaderSearch } from '../cluster/leader-search.ts';
 import type { TopicMetadata } from '../cluster/leaders-seen.ts';
-import { withRetries } from '../errors/retry.ts';
 import type { ConsumerState } from './consumer-state.ts';
 import type { TopicPartition } from './topic-partition.ts';
 
 export class TopicWatch {
   readonly #consumerState: ConsumerState;
-  readonly #counts = new Map<string, number>();
+  /** The number of partitions of each loaded topic. */
+  readonly counts = new Map<string, number>();
   /** The number of partitions that each topic had when it was loaded for the first time. */
   readonly #firstCounts = new Map<string, number>();
   readonly #search: LeaderSearch;
@@ -24,7 +24,7 @@ export class TopicWatch {
 
   /** The number of partitions of a loaded topic; 0 for other topics. */
   countOf(topic: string): number {
-    return this.#counts.get(topic) ?? 0;
+    return this.counts.get(topic) ?? 0;
   }
 
   /** Whether the partition was added after the topic was loaded for the first time. */
@@ -37,30 +37,12 @@ export class TopicWatch {
     const { cluster, settings } = this.#consumerState;
     for (const topic of topics) {
       if (!isFresh && this.countOf(topic)) continue;
-      // If this topic is missing now, `grown` looks for it again.
-      this.#counts.set(topic, this.countOf(topic));
+      // If this topic is missing now, `findGrownTopic` looks for it again.
+      this.counts.set(topic, this.countOf(topic));
       const { partitions } = await cluster.topic(topic, { mayCreate: settings.mayCreateTopics });
-      this.#counts.set(topic, partitions.length);
+      this.counts.set(topic, partitions.length);
       if (!this.#firstCounts.has(topic)) this.#firstCounts.set(topic, partitions.length);
     }
-  }
-
-  /**
-   * Returns a topic whose number of partitions has changed. It may be a topic that was missing, or one that only other
-   * members of the group read.
-   */
-  async grown(): Promise<string | undefined> {
-    const before = new Map(this.#counts);
-    const topics = [...before.keys()];
-    const { cluster } = this.#consumerState;
-    await withRetries(cluster.host, cluster.retry, async () => {
-      const { topics: found } = await cluster.metadata({ topics });
-      for (const { name, partitions } of found)
-        if (partitions.length > 0) this.#counts.set(name!, partitions.length);
-    }).catch(() => {
-      // The next check comes after the same interval. Errors are reported by the calls that need the topic.
-    });
-    return topics.find((topic) => before.get(topic) !== this.#counts.get(topic));
   }
 
   /** Looks for leaders in the background. Partitions whose leaders were found continue. */
