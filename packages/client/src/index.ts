@@ -1,3 +1,11 @@
+export type {
+  Acl,
+  AclFilter,
+  AclOperation,
+  AclPatternType,
+  AclPermission,
+  AclResourceType,
+} from './admin/acls.ts';
 export { Admin } from './admin/admin.ts';
 export type { ValidateOnly } from './admin/admin.ts';
 export type {
@@ -11,6 +19,7 @@ export type { ConfigChange, ConfigEntry, ConfigResource, ConfigSource } from './
 export type { GroupDescription, GroupMember, GroupType } from './admin/group-description.ts';
 export type { GroupFilter, GroupLag, GroupListing } from './admin/groups.ts';
 export type { QuorumInfo, QuorumMember } from './admin/quorum.ts';
+export type { QuotaEntity, Quotas } from './admin/quotas.ts';
 export type {
   ElectionResult,
   ElectionType,
@@ -78,6 +87,7 @@ export type {
 export { RETRY_DEFAULT } from './errors/retry.ts';
 export type { RetryPolicy, WaitOptions } from './errors/retry.ts';
 export type { LoginTiming, SaslOptions } from './sasl/options.ts';
+export type { PasswordOptions, ScramMechanismName, ScramUser } from './sasl/users.ts';
 export type { Assignment, Assignor, Member, ToldPast } from './consumer/assignors/assignor.ts';
 export type {
   AssignorName,

@@ -8,6 +8,8 @@ import type { StartingAt } from '../consumer/partition-state.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { ensureTopic } from '../cluster/described-topics.ts';
 import { abortable, throwIfAborted } from '../errors/retry.ts';
+import type { PasswordOptions, ScramUser } from '../sasl/users.ts';
+import type { Acl, AclFilter } from './acls.ts';
 import type { ActiveProducer, ClusterInfo, LogDir } from './cluster-info.ts';
 import type { ConfigChange, ConfigEntry, ConfigResource } from './configs.ts';
 import type { GroupDescription } from './group-description.ts';
@@ -17,6 +19,7 @@ import type { AdminFunctions } from './load-functions.ts';
 import { listPartitionOffsets, listTopicOffsets } from './offsets.ts';
 import type { PartitionOffset } from './offsets.ts';
 import type { QuorumInfo } from './quorum.ts';
+import type { QuotaEntity, Quotas } from './quotas.ts';
 import type {
   ElectionResult,
   ElectionType,
@@ -39,8 +42,8 @@ export interface ValidateOnly {
 }
 
 /**
- * Creates topics, changes configurations, and shows and manages groups, partitions and brokers. Each bus has an
- * administrator: `bus.admin`.
+ * Creates topics, changes configurations, and shows and manages groups, partitions, brokers, ACLs, users and quotas.
+ * Each bus has an administrator: `bus.admin`.
  *
  * Each method sends its request to the right broker and resolves with the answer. If a request fails and a retry can
  * help, it is repeated for up to `retry.timeoutMs` (a minute by default). If the broker still reports an error, the
@@ -466,6 +469,67 @@ export class Admin {
    */
   unregisterBroker(nodeId: number): Promise<void> {
     return this.#call((functions, cluster) => functions.unregisterBroker(cluster, nodeId));
+  }
+
+  /** The ACLs that the filter selects. Without a filter, all ACLs. */
+  listAcls(filter: AclFilter = {}): Promise<readonly Acl[]> {
+    return this.#call((functions, cluster) => functions.listAcls(cluster, filter));
+  }
+
+  /**
+   * Creates ACLs. An ACL that exists already is no error. As soon as one ACL exists, all clients need permissions. So
+   * Odradek refuses a first ACL after which its creator could not change ACLs any more.
+   *
+   * @throws BrokerError CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST
+   */
+  createAcls(acls: readonly Acl[]): Promise<void> {
+    return this.#call((functions, cluster) => functions.createAcls(cluster, acls));
+  }
+
+  /** Deletes the ACLs that at least one filter selects, and resolves with them. The filter `{}` selects all ACLs. */
+  deleteAcls(filters: readonly AclFilter[]): Promise<readonly Acl[]> {
+    return this.#call((functions, cluster) => functions.deleteAcls(cluster, filters));
+  }
+
+  /** The users who can log in with SCRAM, with their mechanisms. */
+  listUsers(): Promise<readonly ScramUser[]> {
+    return this.#call((functions, cluster) => functions.listUsers(cluster));
+  }
+
+  /**
+   * Creates a user who can log in with SCRAM, or changes the password. The client salts and hashes the password, so
+   * the broker never receives it.
+   *
+   * @throws RangeError when the password is empty
+   */
+  setPassword(user: string, password: string, options: PasswordOptions = {}): Promise<void> {
+    return this.#call((functions, cluster) =>
+      functions.setPassword(cluster, user, password, options),
+    );
+  }
+
+  /**
+   * Deletes a user. Odradek also ends the user's sessions, while Apache Kafka lets them continue.
+   *
+   * @throws BrokerError RESOURCE_NOT_FOUND
+   */
+  removeUser(user: string): Promise<void> {
+    return this.#call((functions, cluster) => functions.removeUser(cluster, user));
+  }
+
+  /** The quotas whose entity has the names of the filter, such as `{ user: 'alice' }`. Without a filter, all quotas. */
+  listQuotas(filter: QuotaEntity = {}): Promise<readonly Quotas[]> {
+    return this.#call((functions, cluster) => functions.listQuotas(cluster, filter));
+  }
+
+  /**
+   * Sets quotas of one entity, by Kafka's keys, such as `{ producer_byte_rate: 1048576 }`. Null removes a quota. Quotas
+   * that are not named keep their values.
+   *
+   * @throws BrokerError INVALID_REQUEST
+   */
+  alterQuotas(entity: QuotaEntity, values: Readonly<Record<string, number | null>>): Promise<void> {
+    return this.#call((functions, cluster) => functions.alterQuotas(cluster, entity, values));
   }
 
   #call<T>(work: (functions: AdminFunctions, cluster: Cluster) => Promise<T>): Promise<T> {
