@@ -4,15 +4,11 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  DEPENDENCIES,
-  NODE_ENTRIES,
-  OPTIONAL_DEPENDENCIES,
-  PEER_DEPENDENCIES,
-} from './package/entries.mjs';
+import { NODE_ENTRIES } from './package/entries.mjs';
 import { declarations } from './package/declarations.mjs';
-import { library } from './package/library.mjs';
+import { kafkajsReplacements } from './package/kafkajs-replacements.mjs';
 import { licencesOf } from './package/licences.mjs';
+import { nodeLibrary } from './package/node-library.mjs';
 import { pageLibrary } from './package/page.mjs';
 import { consoleDistFolder, root, zstdWasmFile } from './tree.mjs';
 
@@ -20,29 +16,16 @@ const isTrial = process.argv.includes('--trial');
 const READER = join(root, '.cache/reader');
 const PACKAGE = isTrial ? join(READER, 'node_modules/odradek') : root;
 const FOLDER = join(PACKAGE, 'dist');
-const COMMAND = `#!/usr/bin/env node
-'use strict';
-// Lets Node store the compiled code for later starts, if this version can.
-require('node:module').enableCompileCache?.();
-require('../lib/node/command.cjs');
-`;
 
 if (!isTrial)
   execFileSync(process.execPath, [join(root, 'scripts/build-console.mjs')], { stdio: 'inherit' });
-const [node, page, types] = await Promise.all([
-  library({
-    entries: { ...NODE_ENTRIES, command: 'packages/cli/src/main.ts' },
-    platform: 'node',
-    external: [...DEPENDENCIES, ...PEER_DEPENDENCIES, ...OPTIONAL_DEPENDENCIES],
-  }),
-  pageLibrary(),
-  declarations(),
-]);
+const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(), declarations()]);
 rmSync(FOLDER, { recursive: true, force: true });
-put('bin/odradek.cjs', COMMAND);
-for (const { name, contents } of node.common) put(`lib/node/${name}`, contents);
+cpSync(join(root, 'scripts/package/bin'), join(FOLDER, 'bin'), { recursive: true });
+for (const { name, contents } of node.files) put(`lib/node/${name}`, contents);
 for (const name of Object.keys(NODE_ENTRIES)) put(`lib/node/${name}.mjs`, asModule(name));
 for (const { name, contents } of page.modules) put(`lib/page/${name}`, contents);
+for (const { name, contents } of kafkajsReplacements()) put(`lib/kafkajs/${name}`, contents);
 for (const { name, contents } of types) put(`types/${name}`, contents);
 // ES modules and CommonJS share these types, because they share the classes.
 put('types/package.json', '{ "type": "commonjs" }\n');

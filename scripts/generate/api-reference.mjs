@@ -82,6 +82,55 @@ const ENTRIES = [
     path: NODE_ENTRIES.broker,
     intro: 'A broker in the same Node process.',
   },
+  {
+    title: 'odradek/outbox',
+    file: 'outbox.md',
+    path: NODE_ENTRIES.outbox,
+    intro: 'An outbox: records wait on a local broker until a server has them.',
+  },
+  {
+    title: 'odradek/assignors',
+    file: 'assignors.md',
+    path: NODE_ENTRIES.assignors,
+    intro: 'The assignors of the classic protocol for consumer groups.',
+  },
+  {
+    title: 'odradek/console',
+    file: 'console.md',
+    path: PAGE_ENTRIES.console,
+    intro: 'The web console, as an element of your own page.',
+  },
+  {
+    title: 'odradek/cluster',
+    file: 'cluster.md',
+    path: PAGE_ENTRIES.cluster,
+    intro: 'Several brokers in one page, for demos and tests.',
+  },
+  {
+    title: 'odradek/shared-broker',
+    file: 'shared-broker.md',
+    path: PAGE_ENTRIES['shared-broker'],
+    intro: 'One broker for all tabs of an origin, without the rest of a bus.',
+  },
+  {
+    title: 'odradek/broker-host',
+    file: 'broker-host.md',
+    path: PAGE_ENTRIES['broker-host'],
+    intro: 'A broker in a web worker that the application has written.',
+  },
+  {
+    title: 'odradek/kafkajs-socket',
+    file: 'kafkajs-socket.md',
+    path: NODE_ENTRIES['kafkajs-socket'],
+    intro:
+      'WebSocket connections for the library KafkaJS. A page has only the options `url` and `protocols`.',
+  },
+  {
+    title: 'odradek/kafkajs-page-bundle',
+    file: 'kafkajs-page-bundle.md',
+    path: NODE_ENTRIES['kafkajs-page-bundle'],
+    intro: 'Options for esbuild, with which the library KafkaJS runs in a page.',
+  },
 ];
 
 /** Resolves to the texts of the pages by path. */

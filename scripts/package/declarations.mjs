@@ -9,12 +9,22 @@ import { checkTypes } from '../check/types.mjs';
 import { root } from '../tree.mjs';
 import { DEPENDENCIES, NODE_ENTRIES, PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 
-const PROJECTS = ['node', 'state', 'web'].map((name) => `packages/${name}/tsconfig.json`);
+const PROJECTS = ['console', 'node', 'state', 'web'].map(
+  (name) => `packages/${name}/tsconfig.json`,
+);
 const FOR_NODE = join(root, '.cache/types');
 /** Declarations of sources that only pages and workers use. */
 const FOR_PAGES = join(FOR_NODE, 'browser');
 /** For `await using`, which TypeScript supports from version 5.2 on. */
 const LANGUAGE = '/// <reference lib="esnext.disposable" />\n';
+/** The sources declare the tag with the element's class, whose types would need the library `lit`. */
+const TAG = `
+declare global {
+  interface HTMLElementTagNameMap {
+    'odradek-console': ConsoleElement;
+  }
+}
+`;
 
 /** Resolves to the files, with names and contents. The names of entries for pages begin with `page-`. */
 export async function declarations() {
@@ -25,7 +35,7 @@ export async function declarations() {
   });
   return files.map(({ fileName, code }) => ({
     name: fileName,
-    contents: LANGUAGE + forOlderCompilers(code),
+    contents: LANGUAGE + forOlderCompilers(code) + (fileName === 'page-console.d.ts' ? TAG : ''),
   }));
 }
 

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { root, zstdWasmFile } from '../tree.mjs';
+import { clusterProgram } from './cluster-program.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { library } from './library.mjs';
 import { workerPieces } from './worker-pieces.mjs';
@@ -15,13 +16,13 @@ const WORKER_OF_BUNDLERS =
 export async function pageLibrary() {
   const program = await workerPieces();
   return library({
-    entries: PAGE_ENTRIES,
+    entries: { ...PAGE_ENTRIES, 'kafkajs-buffer': 'packages/web/src/kafkajs/buffer.ts' },
     platform: 'browser',
     conditions: ['package'],
     // A page without a bundler cannot find other packages by their names, so these files contain everything. Only a
     // library that the application must share with this package stays outside.
     external: PEER_DEPENDENCIES,
-    plugins: [parts(program), withoutBundlersWorkers()],
+    plugins: [parts(program), clusterProgram(), withoutBundlersWorkers()],
   });
 }
 

@@ -92,7 +92,7 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     const program = `
       import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url);
-      for (const name of ['odradek', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/testing', 'odradek/transactions']) {
+      for (const name of ['odradek', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/testing', 'odradek/transactions', 'odradek/outbox', 'odradek/assignors', 'odradek/console', 'odradek/kafkajs-socket', 'odradek/kafkajs-page-bundle']) {
         const [imported, required] = [await import(name), require(name)];
         for (const key of Object.keys(required))
           if (imported[key] !== required[key]) throw new Error(name + ' exports two different ' + key);

@@ -30,7 +30,7 @@ export interface WebSocketSocketFactoryOptions {
  *
  * @example
  * ```js
- * import { webSocketSocketFactory } from '@odradek/node/kafkajs-socket';
+ * import { webSocketSocketFactory } from 'odradek/kafkajs-socket';
  * import { Kafka } from 'kafkajs';
  *
  * const kafka = new Kafka({ brokers: ['localhost:9094'], socketFactory: webSocketSocketFactory() });

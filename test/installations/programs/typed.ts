@@ -3,6 +3,14 @@ import { Kafka } from 'odradek/kafkajs';
 import { startBroker } from 'odradek/broker';
 import { startTestBroker } from 'odradek/testing';
 import { openBus } from 'odradek/bus';
+import { stickyAssignor } from 'odradek/assignors';
+import { hostBroker } from 'odradek/broker-host';
+import { SharedCluster, loadClusterWorker, startCluster } from 'odradek/cluster';
+import { defineConsole } from 'odradek/console';
+import { kafkajsPageBundle } from 'odradek/kafkajs-page-bundle';
+import { webSocketSocketFactory } from 'odradek/kafkajs-socket';
+import { Outbox } from 'odradek/outbox';
+import { shareBroker } from 'odradek/shared-broker';
 export async function main(): Promise<void> {
   const broker = await startBroker({ config: { 'num.partitions': 3 } });
   const bus: Bus = await connect({ brokers: broker.brokers });
@@ -18,4 +26,17 @@ export async function main(): Promise<void> {
   await test.stop();
   const page = await openBus({ name: 'x' });
   await page.send('a', { value: 'b' });
+}
+export async function others(bus: Bus): Promise<void> {
+  await bus.admin.alterQuotas({ user: 'alice' }, { producer_byte_rate: null });
+  bus.consume('a', { group: 'g', assignors: [stickyAssignor] });
+  await Outbox.open(bus.cluster);
+  console.log(webSocketSocketFactory({ url: 'ws://a' }), kafkajsPageBundle().alias);
+  const cluster = await startCluster({ name: 'x' });
+  await connect({ host: cluster.clientHost, brokers: cluster.bootstrap });
+  await shareBroker({ name: 'x', worker: await loadClusterWorker() });
+  new SharedCluster('x').order('terminate', 2);
+  await (await hostBroker({ name: 'x' })).stop();
+  defineConsole();
+  document.createElement('odradek-console').bus = bus;
 }

@@ -70,9 +70,8 @@ const MAX_PENDING_BYTES = 256 * 1024 * 1024;
  *
  * @example
  * ```js
- * import { Cluster } from '@odradek/client';
- * import { Outbox, OutboxSender } from '@odradek/client/outbox';
- * import { createClientHost } from '@odradek/node';
+ * import { Cluster, createClientHost } from 'odradek';
+ * import { Outbox, OutboxSender } from 'odradek/outbox';
  *
  * // Normally these are two clusters: a broker next to the program, and a server.
  * const open = () => new Cluster(createClientHost(), { bootstrap: [{ host: '127.0.0.1', port: 9092 }] });

@@ -102,6 +102,7 @@ export class ClusterBroker {
     return this.#launched !== undefined;
   }
 
+  /** The cluster calls this when the worker of another broker has ended. It closes the connections to that broker. */
   peerEnded(address: string): void {
     this.#launched?.peerEnded(address);
   }

@@ -18,10 +18,10 @@ const CHECK_MS = 1_000;
  *
  * @example
  * ```js
- * import { openBus } from '@odradek/web/bus';
- * import { SharedCluster, clusterWorker } from '@odradek/web/shared-cluster';
+ * import { openBus } from 'odradek/bus';
+ * import { SharedCluster, loadClusterWorker } from 'odradek/cluster';
  *
- * const bus = await openBus({ name: 'demo', worker: clusterWorker });
+ * const bus = await openBus({ name: 'demo', worker: await loadClusterWorker() });
  * const cluster = new SharedCluster('demo');
  * cluster.subscribe(() => console.log(cluster.getSnapshot())); // [{ nodeId: 1, state: 'running' }, ...]
  * cluster.order('terminate', 2);

@@ -17,7 +17,7 @@ export interface StartClusterOptions extends Omit<StartOptions, 'mirror'> {
    * @defaultValue 3
    */
   readonly brokers?: number;
-  /** Creates a worker that runs `@odradek/web/broker-worker`, for applications whose bundler does not create it. */
+  /** Creates a worker that runs `odradek/broker-worker`, for applications whose bundler does not create it. */
   readonly worker?: () => Worker;
 }
 

@@ -14,3 +14,9 @@ declare module 'odradek:worker-program' {
   /** The pieces that a broker needs to open its data. */
   export const piecesOfStorage: Readonly<Record<'opfs' | 'indexeddb', readonly number[]>>;
 }
+
+/** The program of cluster-tab.worker.ts (scripts/package/cluster-program.mjs). */
+declare module 'odradek:cluster-program' {
+  const text: string;
+  export default text;
+}

@@ -13,3 +13,5 @@ export const makeWorker = async (
   _kind: 'tab' | 'broker',
   _storage?: StorageKind,
 ): Promise<(() => Worker) | undefined> => undefined;
+
+export const makeClusterWorker = async (): Promise<(() => Worker) | undefined> => undefined;

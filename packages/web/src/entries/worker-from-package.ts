@@ -13,7 +13,7 @@ import { PieceDownloads } from '../pieces/piece-downloads.ts';
 import type { StorageKind } from '../worker/data-place.ts';
 import { PATTERNS_REQUEST, answerWorkers } from './patterns-in-page.ts';
 
-const addresses: { tab?: string; broker?: string } = {};
+const addresses: { tab?: string; broker?: string; cluster?: string } = {};
 let downloads: PieceDownloads | undefined;
 let isInPieces: Promise<boolean> | undefined;
 let comparePatterns: ((port: MessagePort) => void) | undefined;
@@ -29,6 +29,21 @@ export const makeWorker = async (
   kind: 'tab' | 'broker',
   storage?: StorageKind,
 ): Promise<() => Worker> => {
+  const address = await addressOf(kind, storage);
+  return () => startWorker(address, kind);
+};
+
+/** The worker of a cluster that all tabs share starts workers for the brokers itself (cluster-in-worker.ts). */
+export const makeClusterWorker = async (): Promise<() => Worker> => {
+  const [{ default: text }, ofBrokers] = await Promise.all([
+    import('odradek:cluster-program'),
+    addressOf('broker'),
+  ]);
+  const address = (addresses.cluster ??= addressOfProgram([text]));
+  return () => startWorker(address, ofBrokers);
+};
+
+const addressOf = async (kind: 'tab' | 'broker', storage?: StorageKind): Promise<string> => {
   const pieces = (downloads ??= new PieceDownloads(program));
   const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : wholeProgram(pieces)));
   const first = pieces.packed(0);
@@ -36,17 +51,18 @@ export const makeWorker = async (
   const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
   for (const piece of piecesOfStorage[likely] ?? []) pieces.packed(piece).catch(() => {});
   const [core, texts = [`odradekRun("${core}");`]] = await Promise.all([first, whole]);
-  const address = (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
-  return () => {
-    const worker = new Worker(address, { name: kind });
-    worker.addEventListener('message', ({ data, ports: [port] }) => {
-      if (data?.[0] === PIECE_REQUEST)
-        void pieces.answer((data as PieceRequest)[1]).then((it) => port!.postMessage(it));
-      if (data === ZSTD_REQUEST) void answer(port!);
-      if (data === PATTERNS_REQUEST) (comparePatterns ??= answerWorkers(loadPatternEngine))(port!);
-    });
-    return worker;
-  };
+  return (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
+};
+
+const startWorker = (address: string, name: string): Worker => {
+  const worker = new Worker(address, { name });
+  worker.addEventListener('message', ({ data, ports: [port] }) => {
+    if (data?.[0] === PIECE_REQUEST)
+      void downloads!.answer((data as PieceRequest)[1]).then((it) => port!.postMessage(it));
+    if (data === ZSTD_REQUEST) void answer(port!);
+    if (data === PATTERNS_REQUEST) (comparePatterns ??= answerWorkers(loadPatternEngine))(port!);
+  });
+  return worker;
 };
 
 async function wholeProgram(pieces: PieceDownloads): Promise<readonly Uint8Array<ArrayBuffer>[]> {

@@ -10,23 +10,25 @@ export interface PageBundleOptions {
  * Returns options for esbuild that replace Node's modules and globals, so that KafkaJS 2.2.4 can run in a page. Call it
  * in the build script, in Node.
  *
- * @param folder - the folder of this package's files for KafkaJS. The default is the folder of this module.
+ * @param folder - the folder of this package's files for KafkaJS. The default finds them.
  *
  * @example
  * ```js
- * import { kafkajsPageBundle } from '@odradek/web/kafkajs-page-bundle';
+ * import { kafkajsPageBundle } from 'odradek/kafkajs-page-bundle';
  * import { build } from 'esbuild';
  *
  * await build({ entryPoints: ['app.js'], bundle: true, format: 'esm', outfile: 'out.js', ...kafkajsPageBundle() });
  * ```
  */
-export function kafkajsPageBundle(folder = new URL('.', import.meta.url)): PageBundleOptions {
+export function kafkajsPageBundle(folder: URL = ownFolder()): PageBundleOptions {
+  // In the published package, the files are compiled.
+  const ending = isBuilt() ? 'js' : 'ts';
   const pathOf = (name: string): string => {
     const { pathname } = new URL(name, folder);
     // On Windows the path is "/C:/...".
     return decodeURIComponent(pathname).replace(/^\/([A-Za-z]:)/, '$1');
   };
-  const modules = pathOf('./node-modules.ts');
+  const modules = pathOf(`./node-modules.${ending}`);
   return {
     platform: 'browser',
     alias: {
@@ -38,7 +40,10 @@ export function kafkajsPageBundle(folder = new URL('.', import.meta.url)): PageB
       tls: modules,
       assert: pathOf('./node-assert.cjs'),
     },
-    inject: [pathOf('./node-globals.ts')],
+    inject: [pathOf(`./node-globals.${ending}`)],
     define: { global: 'globalThis' },
   };
 }
+
+const isBuilt = (): boolean => import.meta.url.endsWith('/kafkajs-page-bundle.cjs');
+const ownFolder = (): URL => new URL(isBuilt() ? '../kafkajs/' : '.', import.meta.url);

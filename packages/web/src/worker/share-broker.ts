@@ -19,7 +19,7 @@ import { HostedBrokerError } from './failure.ts';
 import { runWorker, type RunningWorker } from './running-worker.ts';
 
 export interface ShareBrokerOptions extends Omit<StartOptions, 'lockWaitMs' | 'takeOver'> {
-  /** Creates a worker that runs `@odradek/web/tab-worker`, for applications whose bundler does not create it. */
+  /** Creates a worker that runs `odradek/tab-worker`, for applications whose bundler does not create it. */
   readonly worker?: () => Worker;
   /**
    * Returns a token for the server of `mirror`, if that requires a login, or for the servers of the cluster that this

@@ -14,7 +14,7 @@ export { HostedBrokerError } from './failure.ts';
 
 export interface StartBrokerOptions extends StartOptions {
   /**
-   * Creates a worker that runs `@odradek/web/broker-worker`. Needed if the Content-Security-Policy of the page forbids
+   * Creates a worker that runs `odradek/broker-worker`. Needed if the Content-Security-Policy of the page forbids
    * `blob:`, and for applications whose bundler does not create the worker.
    */
   readonly worker?: () => Worker;

@@ -21,7 +21,7 @@ export interface Member {
 export type Assignment = Map<string, TopicPartition[]>;
 
 /**
- * Distributes partitions. The built-in assignors are exported by `@odradek/client/groups`. You can write your own and
+ * Distributes partitions. The built-in assignors are exported by `odradek/assignors`. You can write your own and
  * pass it as an item of `assignors`.
  */
 export interface Assignor {

@@ -1,0 +1,49 @@
+// Builds the program of the worker that runs a cluster for all tabs. It contains no broker: the brokers have workers of
+// their own. Few pages need it, so it is not among the pieces that every page downloads when it is idle.
+import { build } from 'esbuild';
+import { join } from 'node:path';
+import { root } from '../tree.mjs';
+
+const web = (path) => join(root, 'packages/web/src', path);
+
+/** Provides the module `odradek:cluster-program` to the build for pages. */
+export const clusterProgram = () => ({
+  name: 'cluster-program',
+  setup({ onLoad }) {
+    onLoad({ filter: /cluster-program$/, namespace: 'part' }, async () => ({
+      contents: `export default ${JSON.stringify(await programText())};`,
+    }));
+  },
+});
+
+async function programText() {
+  const { outputFiles } = await build({
+    entryPoints: [web('cluster/cluster-tab.worker.ts')],
+    bundle: true,
+    write: false,
+    minify: true,
+    format: 'iife',
+    platform: 'browser',
+    conditions: ['package-worker'],
+    target: 'es2022',
+    // Only for the default of the option `worker`, which cluster-in-worker.ts always passes.
+    define: { 'import.meta.url': 'undefined' },
+    legalComments: 'none',
+    logLevel: 'warning',
+    plugins: [inWorker()],
+  });
+  return outputFiles[0].text;
+}
+
+const inWorker = () => ({
+  name: 'cluster-in-worker',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/start-cluster\.ts$/ }, () => ({
+      path: web('entries/cluster-in-worker.ts'),
+    }));
+    // The worker only passes bytes on. It never needs what a client loads on demand, such as codecs.
+    onResolve({ filter: /./ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { external: true } : undefined,
+    );
+  },
+});

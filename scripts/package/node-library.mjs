@@ -1,0 +1,127 @@
+// Builds the files of the package for Node, as CommonJS. Code that several entry points use is in separate files
+// (chunks), so that each class exists only once. A chunk has only modules that its importers use: an index file that
+// re-exports a whole package does not pull that package in.
+import { basename, join } from 'node:path';
+import { rolldown } from 'rolldown';
+import { root } from '../tree.mjs';
+import { NODE_ENTRIES, OPTIONAL_DEPENDENCIES, PEER_DEPENDENCIES } from './entries.mjs';
+import { withMap } from './source-map.mjs';
+
+const ENTRIES = { ...NODE_ENTRIES, command: 'packages/cli/src/main.ts' };
+const UP = /\/packages\/cli\/src\/commands\/up\/up\.ts$/;
+const COMMANDS = /\/packages\/cli\/src\//;
+const SERVER = /\/packages\/broker\/src\/connection\//;
+const OUTPUT = {
+  // The paths in the source maps are relative to this folder.
+  dir: join(root, 'dist/lib/node'),
+  format: 'cjs',
+  entryFileNames: '[name].cjs',
+  chunkFileNames: '[name]-[hash].cjs',
+  // Test runners with their own module system have no import().
+  dynamicImportInCjs: false,
+  // Requires only what a chunk uses itself.
+  hoistTransitiveImports: false,
+  strict: true,
+  comments: false,
+};
+/** Functions and classes keep their names, so that stack traces stay readable. */
+const NAMES = { function: true, class: true };
+const MINIFY = {
+  compress: { keepNames: NAMES },
+  mangle: { toplevel: true, keepNames: NAMES },
+  codegen: { removeWhitespace: true },
+};
+
+/**
+ * Resolves to `{ files, exportsOf, inputs }`: the files (name, contents), the exports of each entry point, and the paths
+ * of all sources.
+ */
+export async function nodeLibrary() {
+  const bundle = await rolldown({
+    cwd: root,
+    input: ENTRIES,
+    platform: 'node',
+    // XState is a dependency for its types. Its code is bundled, because a broker then starts sooner.
+    external: ['@node-rs/crc32', ...PEER_DEPENDENCIES, ...OPTIONAL_DEPENDENCIES],
+    resolve: { conditionNames: ['node', 'module', 'import', 'default'] },
+    transform: { target: 'node20' },
+    preserveEntrySignatures: 'allow-extension',
+    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+    plugins: [lazyChildProcess()],
+  });
+  const chunksOf = async (options) =>
+    (await bundle.generate({ ...OUTPUT, ...options })).output.filter(
+      ({ type }) => type === 'chunk',
+    );
+  try {
+    const groups = groupsOfStart(await chunksOf({}));
+    const chunks = await chunksOf({
+      codeSplitting: { groups },
+      minify: MINIFY,
+      sourcemap: 'hidden',
+    });
+    return {
+      files: chunks.flatMap(({ fileName, code, map }) =>
+        map === null
+          ? [{ name: fileName, contents: code }]
+          : withMap(fileName, code, map.toString()),
+      ),
+      exportsOf: Object.fromEntries(
+        chunks
+          .filter(({ isEntry }) => isEntry)
+          .map((it) => [basename(it.fileName, '.cjs'), it.exports]),
+      ),
+      inputs: chunks.flatMap(({ moduleIds }) => moduleIds),
+    };
+  } finally {
+    await bundle.close();
+  }
+}
+
+/**
+ * Puts the modules that `odradek up` loads at its start into a few chunks, because each file costs time. Modules share a
+ * chunk if the same kinds of programs use them, so that a client loads no broker, and a library loads no command.
+ */
+function groupsOfStart(chunks) {
+  const modulesOf = (test) => {
+    const found = new Set(chunks.filter(test));
+    for (const { imports } of found)
+      for (const chunk of chunks) if (imports.includes(chunk.fileName)) found.add(chunk);
+    return new Set([...found].flatMap(({ moduleIds }) => moduleIds));
+  };
+  const entry = (name) => (chunk) => chunk.isEntry && chunk.name === name;
+  const isUp = ({ moduleIds }) => moduleIds.some((id) => UP.test(id));
+  if (!chunks.some(isUp)) throw new Error(`no module matches ${UP}`);
+  const start = modulesOf((chunk) => entry('command')(chunk) || isUp(chunk));
+  const users = Object.entries({
+    command: modulesOf(entry('command')),
+    client: modulesOf(entry('index')),
+    broker: modulesOf(entry('broker')),
+    // The commands that run no server.
+    tools: modulesOf(
+      (chunk) =>
+        chunk.isDynamicEntry &&
+        chunk.moduleIds.some((id) => COMMANDS.test(id)) &&
+        ![...modulesOf((it) => it === chunk)].some((id) => SERVER.test(id)),
+    ),
+  });
+  for (const path of Object.values(ENTRIES)) start.delete(join(root, path));
+  const nameOf = (id) =>
+    ['start', ...users.filter(([, ids]) => ids.has(id)).map(([name]) => name)].join('-');
+  return [
+    { name: (id) => (start.has(id) ? nameOf(id) : null), includeDependenciesRecursively: false },
+  ];
+}
+
+/** commander loads node:child_process at its start, for subcommands that are separate programs. Odradek has none. */
+const lazyChildProcess = () => ({
+  name: 'lazy-child-process',
+  resolveId: {
+    filter: { id: /^node:child_process$/ },
+    handler: (_, importer) => (importer.includes('/commander/') ? '\0lazy-child-process' : null),
+  },
+  load: {
+    filter: { id: /lazy-child-process$/ },
+    handler: () => "exports.spawn = (...args) => require('child_process').spawn(...args);",
+  },
+});
