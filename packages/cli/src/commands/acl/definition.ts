@@ -5,6 +5,7 @@ import { withClientOptions } from '../../connection/connect-options.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
 import { examplesHelp } from '../examples.ts';
+import { yesOption } from '../shared-options.ts';
 
 const EXAMPLES = [
   'odradek acl list',
@@ -77,7 +78,7 @@ export function addAclCommands(program: Command, world: World, action: Action): 
 
   withEntryOptions(add('remove', REMOVE_HELP))
     .description('delete ACLs')
-    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
+    .addOption(yesOption())
     .action((options: ChangeAclOptions) =>
       action(async () => (await import('./acl.ts')).remove(world, options)),
     );

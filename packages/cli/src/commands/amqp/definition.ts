@@ -1,11 +1,10 @@
-import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { AmqpOptions } from './amqp.ts';
-import { collect, oneOf, port } from '../../arguments/arguments.ts';
+import { collect, port } from '../../arguments/arguments.ts';
 import { withConnectOptions } from '../../connection/connect-options.ts';
-import { LOG_LEVELS } from '../up/options.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
+import { logLevelOption } from '../shared-options.ts';
 
 const HELP = `
 The AMQP gateway lets clients of AMQP 1.0 and AMQP 0-9-1 use a cluster of Apache Kafka 4.2 or newer, or
@@ -31,12 +30,7 @@ export function addAmqpCommand(program: Command, world: World, action: Action): 
     )
     .option('-c, --config <file>', 'configuration file of the gateway; repeatable', collect)
     .option('-s, --set <key=value>', 'set one configuration key; repeatable', collect)
-    .addOption(
-      new Option(
-        '--log-level <level>',
-        `lowest level of messages to log: ${LOG_LEVELS.join(', ')} (default: ODRADEK_LOG_LEVEL, or info)`,
-      ).argParser(oneOf(LOG_LEVELS)),
-    )
+    .addOption(logLevelOption())
     .option('-q, --quiet', 'print no addresses, and log only warnings and errors')
     .option('--json', 'print the addresses as one line of JSON')
     .addHelpText('after', HELP)

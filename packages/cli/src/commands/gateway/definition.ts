@@ -1,11 +1,10 @@
-import { Option } from 'commander';
 import type { Command } from 'commander';
-import { collect, oneOf, port } from '../../arguments/arguments.ts';
+import { collect, port } from '../../arguments/arguments.ts';
 import { withConnectOptions } from '../../connection/connect-options.ts';
 import type { GatewayOptions } from './gateway.ts';
-import { LOG_LEVELS } from '../up/options.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
+import { logLevelOption } from '../shared-options.ts';
 
 const HELP = `
 A gateway is a proxy for clients that run in web pages. They connect to it over WebSocket, and it passes
@@ -46,12 +45,7 @@ export function addGatewayCommand(program: Command, world: World, action: Action
     )
     .option('-c, --config <file>', 'configuration file of the gateway; repeatable', collect)
     .option('-s, --set <key=value>', 'set one configuration key; repeatable', collect)
-    .addOption(
-      new Option(
-        '--log-level <level>',
-        `lowest level of messages to log: ${LOG_LEVELS.join(', ')} (default: ODRADEK_LOG_LEVEL, or info)`,
-      ).argParser(oneOf(LOG_LEVELS)),
-    )
+    .addOption(logLevelOption())
     .option('-q, --quiet', 'print no addresses, and log only warnings and errors')
     .option('--json', 'print the addresses as one line of JSON')
     .addHelpText('after', HELP)

@@ -3,11 +3,12 @@ import { collect, integer, oneOf } from '../../arguments/arguments.ts';
 import { withClientOptions } from '../../connection/connect-options.ts';
 import type { DescribeOptions } from './describe.ts';
 import type { ResetOptions } from './reset.ts';
-import type { DeleteOptions, ListOptions, OffsetsOptions } from './group.ts';
+import type { ListOptions, OffsetsOptions } from './group.ts';
 import { POSITIONS, parsePosition } from '../../arguments/positions.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
 import { examplesHelp } from '../examples.ts';
+import { yesOption, type DeleteOptions } from '../shared-options.ts';
 
 const EXAMPLES = [
   'odradek group list',
@@ -125,7 +126,7 @@ export function addGroupCommands(program: Command, world: World, action: Action)
 
   add('delete <group...>')
     .description('delete groups without members, and their offsets')
-    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
+    .addOption(yesOption())
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await import('./group.ts')).remove(world, names, options)),
     );

@@ -4,6 +4,7 @@ import type { GroupType, TopicPartition } from '@odradek/client';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { deleteEach } from '../delete-each.ts';
+import type { DeleteOptions } from '../shared-options.ts';
 import { describeIfExists, requireNoMembers } from './state.ts';
 import { plural, printMessage } from '../../output/messages.ts';
 import { isChosen, parseChoices } from './partition-choice.ts';
@@ -11,10 +12,6 @@ import { deleteStartOffsets, writeStartOffsets } from '../../share-groups/offset
 import { writeJson, writeRows } from '../../output/table.ts';
 import { EXIT_OK, UsageError } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
-
-export interface DeleteOptions extends ClientOptions {
-  readonly yes?: boolean;
-}
 
 export interface ListOptions extends ClientOptions {
   readonly type?: readonly GroupType[];
@@ -102,22 +99,13 @@ async function deleteOffsets(
 export const remove = (
   world: World,
   names: readonly string[],
-  { yes, json, ...connect }: DeleteOptions,
+  options: DeleteOptions,
 ): Promise<number> =>
-  withCluster(world, connect, async (cluster) => {
-    const admin = new Admin(cluster);
-    await deleteEach(
-      world,
-      names,
-      { yes, json },
-      {
-        field: 'group',
-        warn: async (group) => {
-          requireNoMembers(await admin.describeGroup(group));
-          return `this deletes group ${group} and its offsets`;
-        },
-        remove: (group) => admin.deleteGroup(group),
-      },
-    );
-    return EXIT_OK;
+  deleteEach(world, names, options, {
+    field: 'group',
+    warn: async (group, cluster) => {
+      requireNoMembers(await new Admin(cluster).describeGroup(group));
+      return `this deletes group ${group} and its offsets`;
+    },
+    remove: (group, cluster) => new Admin(cluster).deleteGroup(group),
   });

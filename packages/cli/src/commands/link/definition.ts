@@ -2,10 +2,11 @@ import type { Command } from 'commander';
 import { withClientOptions } from '../../connection/connect-options.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import type { PromoteOptions } from './promote.ts';
-import type { CreateOptions, DeleteOptions } from './link.ts';
+import type { CreateOptions } from './link.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
 import { examplesHelp } from '../examples.ts';
+import { yesOption, type DeleteOptions } from '../shared-options.ts';
 
 const EXAMPLES = [
   "odradek link create orders --from kafka-1:9092,kafka-2:9092 --topics 'orders.*' --groups '*'",
@@ -81,7 +82,7 @@ export function addLinkCommands(program: Command, world: World, action: Action):
 
   add('delete <name...>', DELETE_HELP)
     .description('delete links; the copied topics remain, and stay read-only')
-    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
+    .addOption(yesOption())
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await import('./link.ts')).remove(world, names, options)),
     );

@@ -5,6 +5,7 @@ import { parseBrokers } from '../../connection/brokers.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { deleteEach } from '../delete-each.ts';
+import type { DeleteOptions } from '../shared-options.ts';
 import { printMessage, suggest } from '../../output/messages.ts';
 import { writeJson, writeRows } from '../../output/table.ts';
 import { EXIT_OK, UsageError } from '../../host/world.ts';
@@ -15,10 +16,6 @@ export interface CreateOptions extends ClientOptions {
   readonly topics: string;
   readonly groups?: string;
   readonly sourceConfig?: string;
-}
-
-export interface DeleteOptions extends ClientOptions {
-  readonly yes?: boolean;
 }
 
 /** The settings for the connection to the other cluster. Other keys in the file have no effect. */
@@ -86,16 +83,12 @@ export const describe = (
 export const remove = (
   world: World,
   names: readonly string[],
-  { yes, json, ...connect }: DeleteOptions,
+  options: DeleteOptions,
 ): Promise<number> =>
-  withCluster(world, connect, async (cluster) => {
-    const deletion = {
-      field: 'link',
-      warn: (name: string) => `this ends link ${name}; its copies stay, and remain read-only`,
-      remove: (name: string) => deleteLink(cluster, name),
-    };
-    await deleteEach(world, names, { yes, json }, deletion);
-    return EXIT_OK;
+  deleteEach(world, names, options, {
+    field: 'link',
+    warn: (name) => `this ends link ${name}; its copies stay, and remain read-only`,
+    remove: (name, cluster) => deleteLink(cluster, name),
   });
 
 /** Undefined while the lag of a topic is not known. */

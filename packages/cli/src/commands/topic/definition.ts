@@ -2,10 +2,11 @@ import type { Command } from 'commander';
 import { collect, collectPair, positive } from '../../arguments/arguments.ts';
 import { withClientOptions } from '../../connection/connect-options.ts';
 import type { DescribeOptions } from './describe.ts';
-import type { AlterOptions, CreateOptions, DeleteOptions, ListOptions } from './topic.ts';
+import type { AlterOptions, CreateOptions, ListOptions } from './topic.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
 import { examplesHelp } from '../examples.ts';
+import { yesOption, type DeleteOptions } from '../shared-options.ts';
 
 const EXAMPLES = [
   'odradek topic create orders --partitions 3 --replication-factor 3',
@@ -82,7 +83,7 @@ export function addTopicCommands(program: Command, world: World, action: Action)
 
   add('delete <topic...>')
     .description('delete topics with all their records')
-    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
+    .addOption(yesOption())
     .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await work()).remove(world, names, options)),
     );

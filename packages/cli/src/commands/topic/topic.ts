@@ -5,6 +5,7 @@ import { ErrorCode } from '@odradek/protocol';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { deleteEach } from '../delete-each.ts';
+import type { DeleteOptions } from '../shared-options.ts';
 import { plural, printMessage, suggest } from '../../output/messages.ts';
 import { writeJson, writeRows } from '../../output/table.ts';
 import { waitForTopic } from './wait-for-topic.ts';
@@ -28,10 +29,6 @@ export interface AlterOptions extends ClientOptions {
   readonly config?: Readonly<Record<string, string>>;
   readonly unset?: readonly string[];
   readonly dryRun?: boolean;
-}
-
-export interface DeleteOptions extends ClientOptions {
-  readonly yes?: boolean;
 }
 
 export const create = (
@@ -127,19 +124,10 @@ export const alter = (
 export const remove = (
   world: World,
   names: readonly string[],
-  { yes, json, ...connect }: DeleteOptions,
+  options: DeleteOptions,
 ): Promise<number> =>
-  withCluster(world, connect, async (cluster) => {
-    const admin = new Admin(cluster);
-    await deleteEach(
-      world,
-      names,
-      { yes, json },
-      {
-        field: 'name',
-        warn: (name) => `this deletes topic ${name} and all its records`,
-        remove: (name) => admin.deleteTopic(name),
-      },
-    );
-    return EXIT_OK;
+  deleteEach(world, names, options, {
+    field: 'name',
+    warn: (name) => `this deletes topic ${name} and all its records`,
+    remove: (name, cluster) => new Admin(cluster).deleteTopic(name),
   });

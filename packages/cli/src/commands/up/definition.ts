@@ -1,11 +1,10 @@
-import { Option } from 'commander';
 import type { Command } from 'commander';
-import { collect, integer, oneOf, port, positive } from '../../arguments/arguments.ts';
-import { LOG_LEVELS } from './options.ts';
+import { collect, integer, port, positive } from '../../arguments/arguments.ts';
 import type { UpOptions } from './options.ts';
 import { UsageError } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
+import { logLevelOption } from '../shared-options.ts';
 
 const HELP = `
 Configuration uses Kafka's keys (docs/configuration.md). Later sources override earlier ones:
@@ -62,12 +61,7 @@ export function addUpCommand(program: Command, world: World, action: Action): vo
       collect,
     )
     .option('-s, --set <key=value>', 'set one configuration key; repeatable', collect)
-    .addOption(
-      new Option(
-        '--log-level <level>',
-        `lowest level of messages to log: ${LOG_LEVELS.join(', ')} (default: ODRADEK_LOG_LEVEL, or info)`,
-      ).argParser(oneOf(LOG_LEVELS)),
-    )
+    .addOption(logLevelOption())
     .option('-q, --quiet', 'print no addresses, and log only warnings and errors')
     .option('--json', 'print the addresses as one line of JSON')
     .addHelpText('after', HELP)

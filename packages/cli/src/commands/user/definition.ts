@@ -3,10 +3,11 @@ import { Option } from 'commander';
 import { integer } from '../../arguments/arguments.ts';
 import { withClientOptions } from '../../connection/connect-options.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
-import type { RemoveOptions, UserOptions } from './user.ts';
+import type { UserOptions } from './user.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
 import { examplesHelp } from '../examples.ts';
+import { yesOption, type DeleteOptions } from '../shared-options.ts';
 
 const EXAMPLES = [
   'odradek user list',
@@ -65,8 +66,8 @@ export function addUserCommands(program: Command, world: World, action: Action):
 
   add('remove <name...>')
     .description('delete users, and end their sessions')
-    .option('-y, --yes', 'delete without asking for confirmation (the default without a terminal)')
-    .action((names: readonly string[], options: RemoveOptions) =>
+    .addOption(yesOption())
+    .action((names: readonly string[], options: DeleteOptions) =>
       action(async () => (await import('./user.ts')).remove(world, names, options)),
     );
 }

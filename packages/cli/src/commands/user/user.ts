@@ -5,6 +5,7 @@ import type { PasswordOptions, ScramMechanismName } from '@odradek/client/users'
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { deleteEach } from '../delete-each.ts';
+import type { DeleteOptions } from '../shared-options.ts';
 import { printMessage } from '../../output/messages.ts';
 import { readNewPassword } from '../../connection/password.ts';
 import { writeJson, writeRows } from '../../output/table.ts';
@@ -14,10 +15,6 @@ import type { World } from '../../host/world.ts';
 export interface UserOptions extends ClientOptions {
   readonly mechanism?: ScramMechanismName;
   readonly iterations?: number;
-}
-
-export interface RemoveOptions extends ClientOptions {
-  readonly yes?: boolean;
 }
 
 export const list = (world: World, { json, ...connect }: ClientOptions): Promise<number> =>
@@ -54,16 +51,12 @@ export const password = (world: World, name: string, options: UserOptions): Prom
 export const remove = (
   world: World,
   names: readonly string[],
-  { yes, json, ...connect }: RemoveOptions,
+  options: DeleteOptions,
 ): Promise<number> =>
-  withCluster(world, connect, async (cluster) => {
-    const deletion = {
-      field: 'user',
-      warn: (name: string) => `this deletes user ${name}, who can then not log in any more`,
-      remove: (name: string) => removeUser(cluster, name),
-    };
-    await deleteEach(world, names, { yes, json }, deletion);
-    return EXIT_OK;
+  deleteEach(world, names, options, {
+    field: 'user',
+    warn: (name) => `this deletes user ${name}, who can then not log in any more`,
+    remove: (name, cluster) => removeUser(cluster, name),
   });
 
 const exists = async (cluster: Cluster, user: string): Promise<boolean> =>
