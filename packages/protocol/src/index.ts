@@ -1,4 +1,5 @@
 export * from './core.ts';
+export * from './acl-codes.ts';
 export * from './errors.ts';
 export * from './all-apis.ts';
 export * from './apis/index.ts';

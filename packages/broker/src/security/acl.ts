@@ -2,40 +2,14 @@
  * Defines the TypeScript types for access control lists (ACLs). Operations, resource types and permissions have the
  * same numeric codes as in Kafka's protocol.
  */
+import {
+  AclOperation as Operation,
+  AclPatternType as PatternType,
+  AclPermission as Permission,
+  AclResourceType as ResourceType,
+} from '@odradek/protocol';
 
-export const Operation = {
-  ALL: 2,
-  READ: 3,
-  WRITE: 4,
-  CREATE: 5,
-  DELETE: 6,
-  ALTER: 7,
-  DESCRIBE: 8,
-  CLUSTER_ACTION: 9,
-  DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11,
-  IDEMPOTENT_WRITE: 12,
-  CREATE_TOKENS: 13,
-  DESCRIBE_TOKENS: 14,
-  TWO_PHASE_COMMIT: 15,
-} as const;
-export type Operation = (typeof Operation)[keyof typeof Operation];
-
-export const ResourceType = {
-  TOPIC: 2,
-  GROUP: 3,
-  CLUSTER: 4,
-  TRANSACTIONAL_ID: 5,
-  DELEGATION_TOKEN: 6,
-  USER: 7,
-} as const;
-export type ResourceType = (typeof ResourceType)[keyof typeof ResourceType];
-
-export const PatternType = { LITERAL: 3, PREFIXED: 4 } as const;
-export type PatternType = (typeof PatternType)[keyof typeof PatternType];
-
-export const Permission = { DENY: 2, ALLOW: 3 } as const;
-export type Permission = (typeof Permission)[keyof typeof Permission];
+export { Operation, PatternType, Permission, ResourceType };
 
 /** The name of the only resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster';

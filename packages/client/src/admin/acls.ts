@@ -3,6 +3,12 @@
  * Kafka.
  */
 import {
+  ACL_ANY,
+  ACL_MATCH,
+  AclOperation as ACL_OPERATIONS,
+  AclPatternType as ACL_PATTERN_TYPES,
+  AclPermission as ACL_PERMISSIONS,
+  AclResourceType as ACL_RESOURCE_TYPES,
   createAclsRequest,
   createAclsResponse,
   deleteAclsRequest,
@@ -14,33 +20,7 @@ import { api } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { asController, check } from './asking.ts';
 
-/** Kafka's numbers. */
-export const ACL_RESOURCE_TYPES = {
-  TOPIC: 2,
-  GROUP: 3,
-  CLUSTER: 4,
-  TRANSACTIONAL_ID: 5,
-  DELEGATION_TOKEN: 6,
-  USER: 7,
-} as const;
-export const ACL_PATTERN_TYPES = { LITERAL: 3, PREFIXED: 4 } as const;
-export const ACL_OPERATIONS = {
-  ALL: 2,
-  READ: 3,
-  WRITE: 4,
-  CREATE: 5,
-  DELETE: 6,
-  ALTER: 7,
-  DESCRIBE: 8,
-  CLUSTER_ACTION: 9,
-  DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11,
-  IDEMPOTENT_WRITE: 12,
-  CREATE_TOKENS: 13,
-  DESCRIBE_TOKENS: 14,
-  TWO_PHASE_COMMIT: 15,
-} as const;
-export const ACL_PERMISSIONS = { DENY: 2, ALLOW: 3 } as const;
+export { ACL_OPERATIONS, ACL_PATTERN_TYPES, ACL_PERMISSIONS, ACL_RESOURCE_TYPES };
 
 export type AclResourceType = keyof typeof ACL_RESOURCE_TYPES;
 export type AclPatternType = keyof typeof ACL_PATTERN_TYPES;
@@ -67,9 +47,6 @@ export interface Acl {
 export type AclFilter = Partial<Omit<Acl, 'patternType'>> & {
   readonly patternType?: AclPatternType | 'MATCH';
 };
-
-const ANY = 1;
-const MATCH = 2;
 
 const createAclsApi = /*@__PURE__*/ api(createAclsRequest, createAclsResponse);
 const deleteAclsApi = /*@__PURE__*/ api(deleteAclsRequest, deleteAclsResponse);
@@ -116,18 +93,18 @@ export const deleteAcls = (
   });
 
 const filterOf = (filter: AclFilter) => ({
-  resourceTypeFilter: filter.resourceType ? ACL_RESOURCE_TYPES[filter.resourceType] : ANY,
+  resourceTypeFilter: filter.resourceType ? ACL_RESOURCE_TYPES[filter.resourceType] : ACL_ANY,
   resourceNameFilter: filter.resourceName ?? null,
   patternTypeFilter:
     filter.patternType === 'MATCH'
-      ? MATCH
+      ? ACL_MATCH
       : filter.patternType
         ? ACL_PATTERN_TYPES[filter.patternType]
-        : ANY,
+        : ACL_ANY,
   principalFilter: filter.principal ?? null,
   hostFilter: filter.host ?? null,
-  operation: filter.operation ? ACL_OPERATIONS[filter.operation] : ANY,
-  permissionType: filter.permission ? ACL_PERMISSIONS[filter.permission] : ANY,
+  operation: filter.operation ? ACL_OPERATIONS[filter.operation] : ACL_ANY,
+  permissionType: filter.permission ? ACL_PERMISSIONS[filter.permission] : ACL_ANY,
 });
 
 interface WireAcl {

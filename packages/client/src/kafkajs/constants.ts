@@ -1,4 +1,12 @@
 /** KafkaJS's constants. For each enum of KafkaJS, this file exports a plain object and a type with the same name. */
+import {
+  ACL_ANY,
+  ACL_MATCH,
+  AclOperation,
+  AclPatternType,
+  AclPermission,
+  AclResourceType,
+} from '@odradek/protocol';
 import type { CompressionName } from '@odradek/protocol';
 
 type Values<T> = T[keyof T];
@@ -53,43 +61,29 @@ export const ConfigSource = {
 } as const;
 export type ConfigSource = Values<typeof ConfigSource>;
 
-export const AclResourceTypes = {
-  UNKNOWN: 0,
-  ANY: 1,
-  TOPIC: 2,
-  GROUP: 3,
-  CLUSTER: 4,
-  TRANSACTIONAL_ID: 5,
-  DELEGATION_TOKEN: 6,
-} as const;
+const FILTER_CODES = { UNKNOWN: 0, ANY: ACL_ANY } as const;
+// KafkaJS lacks the codes that Kafka has added since.
+const { USER: _user, ...resourceTypes } = AclResourceType;
+const {
+  CREATE_TOKENS: _create,
+  DESCRIBE_TOKENS: _describe,
+  TWO_PHASE_COMMIT: _commit,
+  ...operations
+} = AclOperation;
+
+export const AclResourceTypes = { ...FILTER_CODES, ...resourceTypes } as const;
 export type AclResourceTypes = Values<typeof AclResourceTypes>;
 
-export const AclPermissionTypes = { UNKNOWN: 0, ANY: 1, DENY: 2, ALLOW: 3 } as const;
+export const AclPermissionTypes = { ...FILTER_CODES, ...AclPermission } as const;
 export type AclPermissionTypes = Values<typeof AclPermissionTypes>;
 
-export const AclOperationTypes = {
-  UNKNOWN: 0,
-  ANY: 1,
-  ALL: 2,
-  READ: 3,
-  WRITE: 4,
-  CREATE: 5,
-  DELETE: 6,
-  ALTER: 7,
-  DESCRIBE: 8,
-  CLUSTER_ACTION: 9,
-  DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11,
-  IDEMPOTENT_WRITE: 12,
-} as const;
+export const AclOperationTypes = { ...FILTER_CODES, ...operations } as const;
 export type AclOperationTypes = Values<typeof AclOperationTypes>;
 
 export const ResourcePatternTypes = {
-  UNKNOWN: 0,
-  ANY: 1,
-  MATCH: 2,
-  LITERAL: 3,
-  PREFIXED: 4,
+  ...FILTER_CODES,
+  MATCH: ACL_MATCH,
+  ...AclPatternType,
 } as const;
 export type ResourcePatternTypes = Values<typeof ResourcePatternTypes>;
 

@@ -2,7 +2,13 @@
  * Reads the ACLs and ACL filters in requests, and checks them as Kafka's controller does. Also converts ACLs to the
  * fields of a response.
  */
-import { ErrorCode, type CreateAclsRequest, type DescribeAclsRequest } from '@odradek/protocol';
+import {
+  ACL_ANY,
+  ACL_MATCH,
+  ErrorCode,
+  type CreateAclsRequest,
+  type DescribeAclsRequest,
+} from '@odradek/protocol';
 import { decided, refuse, type Decision } from '../../../controller/outcome.ts';
 import {
   CLUSTER_NAME,
@@ -14,11 +20,6 @@ import {
   type AclFilter,
 } from '../../../security/acl.ts';
 import { parsePrincipal } from '../../../security/principal.ts';
-
-/** Kafka's code ANY: the filter accepts every value of the field. */
-const ANY = 1;
-/** Kafka's pattern type MATCH: the filter selects all ACLs that apply to a resource name. */
-const MATCH = 2;
 
 type Creation = CreateAclsRequest['creations'][number];
 type Filter = DescribeAclsRequest;
@@ -56,14 +57,14 @@ export const parseAclFilter = (filter: Filter): Decision<AclFilter> => {
   const patternType = codeIn(PatternType, filter.patternTypeFilter);
   const operation = codeIn(Operation, filter.operation);
   const permission = codeIn(Permission, filter.permissionType);
-  const isMatch = filter.patternTypeFilter === MATCH;
-  if (resourceType === undefined && filter.resourceTypeFilter !== ANY)
+  const isMatch = filter.patternTypeFilter === ACL_MATCH;
+  if (resourceType === undefined && filter.resourceTypeFilter !== ACL_ANY)
     return invalid(`${filter.resourceTypeFilter} is no resource type`);
-  if (patternType === undefined && filter.patternTypeFilter !== ANY && !isMatch)
+  if (patternType === undefined && filter.patternTypeFilter !== ACL_ANY && !isMatch)
     return invalid(`${filter.patternTypeFilter} is no pattern type`);
-  if (operation === undefined && filter.operation !== ANY)
+  if (operation === undefined && filter.operation !== ACL_ANY)
     return invalid(`${filter.operation} is no operation`);
-  if (permission === undefined && filter.permissionType !== ANY)
+  if (permission === undefined && filter.permissionType !== ACL_ANY)
     return invalid(`${filter.permissionType} is no permission type`);
   return decided({
     resourceType,
