@@ -19,7 +19,7 @@
  * /security/scram/<mechanism>/<user>      ScramCredentialNode   the name is encoded, see encodeName
  * /security/quotas/<entity>               {key: number}    for example user=alice, see quotas/entity.ts
  * /links/<name>                           LinkNode         /links is created when needed; the name is encoded
- * /app                                    nodes of applications: coordination/app-paths.ts
+ * /app                                    nodes of applications: parts/tree/app-paths.ts
  */
 import type { NodeId, Uuid } from '@odradek/protocol';
 
