@@ -3,6 +3,7 @@
  * class that followers use for replication. Batches are appended unchanged, with the offsets and leader epochs of the
  * source.
  */
+import { BrokenInvariantError } from '@odradek/log';
 import { nodeId, offset, type LeaderEpoch } from '@odradek/protocol';
 import {
   LeaderFetcher,
@@ -18,6 +19,7 @@ import type { MirrorFeed } from '../replicas/replica-manager.ts';
 import type { BrokerServices } from '../services.ts';
 import { Admission, type Copy } from './admission.ts';
 import { FetchSize } from './fetch-size.ts';
+import { requestFault, truncationFault } from './invariants.ts';
 import type { MirrorSource, SourceCluster, SourceTopic } from './mirror-source.ts';
 import { Restarts } from './restarts.ts';
 import { windowOf, type TopicSelection } from './selection.ts';
@@ -96,6 +98,8 @@ interface PendingTruncation {
 
 export class Feeding implements MirrorFeed {
   readonly restarts: Restarts;
+  /** The topics for which a rule was broken (invariants.ts), and the messages. They are not copied or changed any more. */
+  readonly broken = new Map<string, string>();
   readonly #options: FeedingOptions;
   readonly #metadata = new SourceMetadata();
   /** By topic and partition. */
@@ -246,6 +250,17 @@ export class Feeding implements MirrorFeed {
     this.#options.onOutdated();
   }
 
+  /** Stops copying a topic for good, because a rule was broken. Clients can still read it. */
+  violate(topic: string, rule: string): BrokenInvariantError {
+    const error = new BrokenInvariantError(rule);
+    this.broken.set(topic, error.message);
+    this.#options.services.logger.error('a mirror has stopped', { topic, error });
+    for (const each of this.#partitions.values())
+      if (each.key.topic === topic) this.#stopFetching(each);
+    this.#options.onProgress();
+    return error;
+  }
+
   /**
    * The number of offsets that are committed at the source and not readable here. Undefined until all partitions are
    * verified, and in place of 0 while a deletion may have been missed.
@@ -279,7 +294,7 @@ export class Feeding implements MirrorFeed {
 
   #fetch(partition: MirrorPartition): void {
     const { key, replica, assignment } = partition;
-    if (this.#partitions.get(idOf(key)) !== partition) return;
+    if (this.#partitions.get(idOf(key)) !== partition || this.broken.has(key.topic)) return;
     const pending = this.#truncations.get(logIdOf(key));
     if (pending !== undefined) {
       if (assignment.leaderEpoch <= pending.foundInEpoch) return;
@@ -375,7 +390,13 @@ export class Feeding implements MirrorFeed {
       size: this.#size,
       clock,
       copies: () => [...copies],
-      mayFetch: () => {
+      mayFetch: (request) => {
+        const fault = requestFault(request);
+        if (fault !== undefined) {
+          for (const topic of new Set([...copies].map(({ key }) => key.topic)))
+            this.violate(topic, fault);
+          return false;
+        }
         if (!this.#isOn) for (const { key } of [...copies]) this.#stopFetching(this.#find(key)!);
         return this.#isOn;
       },
@@ -401,7 +422,12 @@ export class Feeding implements MirrorFeed {
       logger: services.logger.child({ part: 'mirror' }),
       config: () => FETCHING,
       mayAbandonPoll: () => link.isWaiting,
-      onDiverged: (key, epoch, truncation) => this.#diverged(key, epoch, truncation),
+      onDiverged: (key, epoch, truncation) => {
+        const log = this.#partitions.get(idOf(key))?.replica.log;
+        const fault = log && truncationFault(log, truncation);
+        if (fault === undefined) this.#diverged(key, epoch, truncation);
+        else this.violate(key.topic, fault);
+      },
     });
     this.#leaders.set(leader, { fetcher, copies });
     return { fetcher, copies };

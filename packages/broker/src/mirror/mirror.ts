@@ -322,6 +322,7 @@ export class Mirror implements BrokerPlugin {
       image: this.#options.services.image,
       selection: this.#selection,
       denied: this.#feeding.denied,
+      broken: this.#feeding.broken,
       loginFailure: reason?.startsWith(LOGIN_ERROR) === true ? reason : undefined,
       lagOf: (topic) => (isCurrent(topic) ? this.#feeding.lagOf(topic) : undefined),
       isAwaited: (topic) => state === 'following' && !isCurrent(topic),

@@ -9,6 +9,7 @@ import type { LeaderLink } from '@odradek/replication';
 import type { Admission, Copy } from './admission.ts';
 import type { FetchSize } from './fetch-size.ts';
 import { momentOf } from './gap-doubts.ts';
+import type { FetchRequest } from './invariants.ts';
 import type { MirrorSource } from './mirror-source.ts';
 import { logIdOf, type SourceMetadata } from './source-metadata.ts';
 
@@ -21,13 +22,11 @@ export interface SourceLinkOptions {
   /** The partitions of the fetcher. */
   readonly copies: () => readonly Copy[];
   /** Called before each request. If it returns false, it has stopped the fetcher. */
-  readonly mayFetch: () => boolean;
+  readonly mayFetch: (request: FetchRequest) => boolean;
   readonly onAnswered: () => void;
   readonly onProgress: () => void;
   readonly onFailed: (error: unknown) => void;
 }
-
-type FetchRequest = Parameters<LeaderLink['fetch']>[0];
 
 const NO_ANSWERS: FetchResponse = {
   throttleTimeMs: 0,
@@ -62,7 +61,7 @@ export class SourceLink implements LeaderLink {
 
   async fetch(request: FetchRequest): Promise<FetchResponse> {
     const { admission, size, clock, copies, mayFetch, onAnswered, onFailed } = this.#options;
-    if (!mayFetch()) return NO_ANSWERS;
+    if (!mayFetch(request)) return NO_ANSWERS;
     admission.appended(copies());
     const requested = momentOf(clock);
     this.#latest = request;

@@ -11,6 +11,7 @@ import type { BrokerServices } from '../services.ts';
 import { decideAlignment, type Replacement } from './alignment.ts';
 import type { Feeding } from './feeding.ts';
 import type { Inheritance, MirrorSettings } from './inheritance.ts';
+import { deletionFault } from './invariants.ts';
 import type { SourceCluster, SourceTopic } from './mirror-source.ts';
 import type { MirrorNotice } from './snapshot.ts';
 import type { SourceTime } from './source-time.ts';
@@ -74,7 +75,7 @@ export class TopicAligner {
     const { create, recreate, kept, drop, conflicts, missing } = decideAlignment(
       source,
       services.image,
-      isWanted,
+      (topic) => isWanted(topic) && !feeding.broken.has(topic),
     );
     const problems = new Map(source.refused?.map(({ name, reason }) => [name, reason]));
     const epochs = feeding.update(source);
@@ -175,7 +176,10 @@ export class TopicAligner {
   }
 
   async #delete(topic: TopicImage): Promise<void> {
-    const deleted = await this.#options.services.controller.deleteTopic(topic);
+    const { services, feeding } = this.#options;
+    const fault = deletionFault(services, topic);
+    if (fault !== undefined) throw feeding.violate(topic.name, fault);
+    const deleted = await services.controller.deleteTopic(topic);
     if (!deleted.ok && deleted.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw new Error(`mirror "${topic.name}" cannot be deleted: ${deleted.message}`);
   }

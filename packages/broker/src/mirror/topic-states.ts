@@ -9,6 +9,8 @@ export interface TopicFacts extends AlignedTopics {
   readonly selection: TopicSelection;
   /** Topics whose records the source refuses, and the reasons. */
   readonly denied: ReadonlyMap<string, string>;
+  /** Topics for which an assertion has failed, and the messages. */
+  readonly broken: ReadonlyMap<string, string>;
   /** Why the source has rejected the login. Then no topic can be copied. */
   readonly loginFailure: string | undefined;
   lagOf(topic: string): number | undefined;
@@ -17,12 +19,14 @@ export interface TopicFacts extends AlignedTopics {
 }
 
 export const topicStates = (facts: TopicFacts): readonly MirroredTopic[] => {
-  const { image, selection, problems, missing, denied, loginFailure } = facts;
+  const { image, selection, problems, missing, denied, broken, loginFailure } = facts;
   const names = new Set([
     ...[...image.topics.values()].filter((it) => it.mirrorOf !== undefined).map((it) => it.name),
     ...problems.keys(),
+    ...broken.keys(),
   ]);
   const stateOf = (topic: string): MirroredTopic => {
+    if (broken.has(topic)) return { topic, state: 'refused', reason: broken.get(topic)! };
     const isMissing = missing.includes(topic) || !names.has(topic);
     const reason =
       loginFailure ?? problems.get(topic) ?? (isMissing ? undefined : denied.get(topic));
