@@ -21,8 +21,9 @@ import type { RetryPolicy } from '../errors/retry.ts';
 import { Delivery } from './delivery.ts';
 import { toEntry } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';
+import { checkDeletion, checkFound, checkedReplay } from './invariants.ts';
 import { Journal } from './journal.ts';
-import { EMPTY_LEDGER, heldFrom, replay } from './ledger.ts';
+import { EMPTY_LEDGER, heldFrom } from './ledger.ts';
 import type { JournalEvent, Ledger } from './ledger.ts';
 import type { UndatedNotice } from './notice.ts';
 import { outboxSenderMachine } from './outbox-sender.machine.ts';
@@ -344,7 +345,7 @@ export class OutboxSender {
 
   async #write(events: readonly JournalEvent[], undated: readonly UndatedNotice[]): Promise<void> {
     if (events.length === 0) return;
-    const ledger = events.reduce(replay, this.#ledger);
+    const ledger = events.reduce(checkedReplay, this.#ledger);
     const atMs = this.#local.host.clock.wallTimeMs();
     const notices = undated.map((notice) => ({ ...notice, atMs }));
     await this.#journal.write({ events, notices, ledger });
@@ -386,12 +387,14 @@ export class OutboxSender {
     const entries: OutboxEntry[] = [];
     for await (const some of records)
       for (const record of some) if (locals.has(record.offset)) entries.push(toEntry(record));
+    checkFound(locals.size, entries.length);
     return entries;
   }
 
   async #trim(): Promise<void> {
     const offset = heldFrom(this.#ledger);
     if (offset - this.#trimmedTo < TRIM_ENTRIES) return;
+    checkDeletion(this.#ledger, offset);
     const { entries: topic } = this.topics;
     await deleteRecords(this.#local, [{ topic, partition: OUTBOX_PARTITION, offset }]);
     this.#trimmedTo = offset;
