@@ -14,8 +14,8 @@ const PAGE = join(root, 'docs/bundle-size.md');
 const RECORD = join(root, 'scripts/bundle-size/recorded.jsonl');
 
 const measured = await measure();
-const { builtAhead, fromSources, brokers, consoleLoads } = measured;
-const bundles = [...builtAhead, ...fromSources, ...brokers, ...consoleLoads];
+const { builtAhead, fromSources, brokers, workerLoads, consoleLoads } = measured;
+const bundles = [...builtAhead, ...fromSources, ...brokers, ...workerLoads, ...consoleLoads];
 if (!process.argv.includes('--check')) {
   writeFileSync(PAGE, page(measured));
   writeFileSync(RECORD, bundles.map((bundle) => `${JSON.stringify(toRecord(bundle))}\n`).join(''));

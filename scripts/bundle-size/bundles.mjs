@@ -92,9 +92,23 @@ export const fromSources = [
 export const brokers = [
   {
     name: 'broker, log and client',
-    what: "a whole broker that stores its log in OPFS, plus the client's `Cluster`, `Producer` and `Consumer`",
+    what: "a broker's core that stores its log in OPFS, plus the client's `Cluster`, `Producer` and `Consumer`",
     source: `${host} export { Cluster, Consumer, Producer } from '@odradek/client';
       export { Broker } from '@odradek/broker'; export { openOpfsVolume } from '@odradek/storage/opfs';`,
+  },
+];
+
+/** The packed pieces of the worker in the package `odradek`. */
+export const workerLoads = [
+  {
+    name: "the package's worker, first piece",
+    what: "the broker's core and the election among tabs, without the storage",
+    take: 'first',
+  },
+  {
+    name: "the package's worker, all pieces",
+    what: 'also both kinds of storage, all optional parts, mirrors and the codecs',
+    take: 'all',
   },
 ];
 

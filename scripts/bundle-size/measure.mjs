@@ -4,9 +4,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { consoleBundle, firstLoad } from '../console-bundle.mjs';
 import { esbuildChunks } from '../esbuild-chunks.mjs';
+import { workerPieces } from '../package/worker-pieces.mjs';
 import { root, zstdWasmFile } from '../tree.mjs';
 import { initialChunks, webBundle } from '../web-bundle.mjs';
-import { brokers, builtAhead, consoleLoads, fromSources } from './bundles.mjs';
+import { brokers, builtAhead, consoleLoads, fromSources, workerLoads } from './bundles.mjs';
 import { sizeOf } from './sizes.mjs';
 
 /**
@@ -26,6 +27,7 @@ export async function measure() {
     ),
     fromSources: await inTurn(fromSources, measureSource),
     brokers: await inTurn(brokers, measureSource),
+    workerLoads: await measureWorker(),
     consoleLoads: await measureConsole(),
   };
 }
@@ -66,6 +68,25 @@ async function measureSource({ source }) {
     logLevel: 'warning',
   });
   return sizeOf(initialChunks(esbuildChunks(built), 'entry.js'));
+}
+
+async function measureWorker() {
+  const { texts, packed, chunks } = await workerPieces();
+  const pieces = [chunks.first, ...chunks.later.map((chunk) => [chunk])].map((own, at) => ({
+    code: packed[at],
+    textBytes: Buffer.byteLength(texts[at]),
+    rendered: Object.fromEntries(
+      own.flatMap(({ modules }) =>
+        Object.entries(modules).map(([id, { renderedLength }]) => [id, renderedLength]),
+      ),
+    ),
+  }));
+  const loads = { first: pieces.slice(0, 1), all: pieces };
+  return workerLoads.map((row) => ({
+    ...row,
+    ...sizeOf(loads[row.take]),
+    minified: loads[row.take].reduce((sum, { textBytes }) => sum + textBytes, 0),
+  }));
 }
 
 async function measureConsole() {

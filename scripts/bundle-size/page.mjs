@@ -1,4 +1,5 @@
 // Creates the text of docs/bundle-size.md.
+import { FIRST_RECORD_KIB } from '../first-record/measure.mjs';
 import { BROKER_GOAL_KIB } from './bundles.mjs';
 import { GROWTH_MAX } from './growth.mjs';
 import { shownKiB } from './sizes.mjs';
@@ -13,7 +14,7 @@ const bundleTable = (title, rows) => [
   ...rows.map(row),
 ];
 
-export function page({ builtAhead, later, fromSources, brokers, consoleLoads }) {
+export function page({ builtAhead, later, fromSources, brokers, workerLoads, consoleLoads }) {
   const [{ parts }] = builtAhead;
   const largest = Object.entries(parts)
     .sort(([, a], [, b]) => b - a)
@@ -77,11 +78,17 @@ export function page({ builtAhead, later, fromSources, brokers, consoleLoads }) 
     'A page can run the same broker that runs on servers, with metadata quorum, consumer groups and replication. The',
     "broker then stores its data in the browser's Origin Private File System (OPFS).",
     '',
-    'This bundle is built with the same esbuild settings as those in the previous section.',
+    'This bundle is built with the same esbuild settings as those in the previous section. Optional parts are not counted.',
     `The project's goal for it is ${BROKER_GOAL_KIB} KiB. The bundle is larger than that, and no test enforces the`,
     'goal.',
     '',
     ...bundleTable('part', brokers),
+    '',
+    'The package `odradek` has a worker that is already bundled, and packed better than gzip can. A page downloads it in',
+    `pieces. Until the first record of \`openBus\` is stored, page and worker together may download ${FIRST_RECORD_KIB} KiB`,
+    '([What the page downloads](browser.md#what-the-page-downloads)). `test/page/pieces.test.ts` checks this in Chromium.',
+    '',
+    ...bundleTable('part', workerLoads),
     '',
     '## The console',
     '',

@@ -12,7 +12,7 @@ export interface IdlePreloadOptions {
 declare function requestIdleCallback(run: () => void, options: { timeout: number }): void;
 
 /** An application usually begins its first work within this time. */
-const FIRST_WORK_MS = 200;
+const FIRST_WORK_MS = 50;
 /** A page that is never quiet or idle must get the code, too. */
 const QUIET_WAIT_MS_MAX = 10_000;
 const IDLE_WAIT_MS_MAX = 1_000;
