@@ -22,7 +22,7 @@ export async function pageLibrary() {
     // A page without a bundler cannot find other packages by their names, so these files contain everything. Only a
     // library that the application must share with this package stays outside.
     external: PEER_DEPENDENCIES,
-    plugins: [parts(program), clusterProgram(), withoutBundlersWorkers()],
+    plugins: [parts(program), clusterProgram(), withoutBundlersWorkers(), smallProtocolCore()],
   });
 }
 
@@ -52,6 +52,26 @@ function parts({ build, prelude, packed, starts, piecesOfStorage }) {
         contents: deflateRawSync(readFileSync(join(root, zstdWasmFile)), { level: 9 }),
         loader: 'binary',
       }));
+    },
+  };
+}
+
+/**
+ * esbuild puts all exports of `@odradek/protocol/core` into the first download of a page. Only servers need these two
+ * files, so here `@odradek/protocol` exports them instead. The build fails if a module imports them from the core.
+ */
+function smallProtocolCore() {
+  const lines = ['api-key', 'request-header'].map((name) => `export * from './${name}.ts';\n`);
+  return {
+    name: 'small-protocol-core',
+    setup({ onLoad }) {
+      onLoad({ filter: /\/packages\/protocol\/src\/(core|index)\.ts$/ }, ({ path }) => {
+        const code = readFileSync(path, 'utf8');
+        const contents = path.endsWith('index.ts')
+          ? code + lines.join('')
+          : lines.reduce((rest, line) => rest.replace(line, ''), code);
+        return { contents, loader: 'ts' };
+      });
     },
   };
 }

@@ -18,6 +18,16 @@ const app = {
   async preload() {
     await bus.preload();
   },
+  async installServiceWorker() {
+    await navigator.serviceWorker.register('/keep.js');
+    await navigator.serviceWorker.ready;
+  },
+  /** The broker then needs the code for groups at its next start. */
+  async commitAndClose() {
+    await bus.send('earlier', { value: 'zero' });
+    await first(bus.consume('earlier', { group: 'earlier', from }));
+    await bus.close();
+  },
   async startBroker() {
     broker = await startBroker({ name: 'dedicated' });
   },

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
@@ -93,6 +93,19 @@ it('downloads the rest by itself, also after a failure, and then has every featu
   await until(() => missing(site, needed).length === 0);
   site.isReachable = false;
   expect(await page.evaluate('app.useEverything()')).toEqual(EVERYTHING);
+});
+
+it('has every feature after a reload offline, with a service worker that keeps what was fetched', async () => {
+  const keep = `onfetch = (event) => event.respondWith(caches.open('files').then(async (cache) =>
+    (await cache.match(event.request)) ?? cache.add(event.request).then(() => cache.match(event.request))))`;
+  await using site = await serveSite(new Map([...files, ['/keep.js', gzipSync(keep)]]));
+  await using page = await visit(site);
+  await page.evaluate('app.installServiceWorker()');
+  await page.reload();
+  await page.evaluate('app.open().then(app.preload).then(app.commitAndClose)');
+  site.isReachable = false;
+  await page.reload();
+  expect(await page.evaluate('app.open().then(app.useEverything)')).toEqual(EVERYTHING);
 });
 
 it('gives a piece to a dedicated broker when it needs it', async () => {

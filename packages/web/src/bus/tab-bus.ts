@@ -3,7 +3,6 @@
  * `TabBus` extends `Bus`, the general client class of packages/client, in two ways: it creates topics on first use, and
  * it adds methods such as `publish` and `flush` for sending records to a remote server.
  */
-import { Bus, ClientClosed, toRecord } from '@odradek/client';
 import type {
   Cluster,
   ConsumeOptions,
@@ -12,7 +11,10 @@ import type {
   Topic,
   WaitOptions,
 } from '@odradek/client';
+import { Bus } from '@odradek/client/bus';
+import { ClientClosed } from '@odradek/client/errors';
 import type { Outbox } from '@odradek/client/outbox';
+import { toRecord } from '@odradek/client/outgoing';
 import { preloadClient } from '@odradek/client/preload';
 import { ErrorCode } from '@odradek/protocol/core';
 import { IdlePreload } from '../idle-preload.ts';

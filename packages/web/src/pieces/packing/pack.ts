@@ -1,5 +1,5 @@
 /** Packs a piece when the package is built. rank-model.ts explains the format. */
-import { HEADER_BYTES, INTERVAL_MAX, RankModel, TOP_BYTE_SHIFT, split } from './rank-model.ts';
+import { HEADER_BYTES, INTERVAL_MAX, RankModel, TOP_BYTE_SHIFT } from './rank-model.ts';
 
 /** Returns Base64. */
 export function pack(text: Uint8Array): string {
@@ -16,13 +16,12 @@ export function pack(text: Uint8Array): string {
     high = ((high << 8) | 255) & INTERVAL_MAX;
   };
   const model = new RankModel((chance, bit) => {
-    const middle = split(low, high, chance);
+    const middle = low + ((high - low) >> 12) * chance;
     if (bit) high = middle;
     else low = middle + 1;
     while ((low ^ high) >> TOP_BYTE_SHIFT === 0) writeTopByte();
-    return bit;
   });
-  for (const start of rotations) model.code(model.recent.indexOf(text.at(start - 1)!));
+  for (const start of rotations) model.code(text.at(start - 1)!);
   for (let written = 0; written < 4; written++) writeTopByte();
   return btoa(packed);
 }
