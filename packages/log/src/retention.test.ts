@@ -49,6 +49,31 @@ const bases = async (volume: {
     .map(({ name }) => Number(name.slice(8, 28)));
 
 describe('retention', () => {
+  it('keeps a record that arrives while it decides, also if the segment is rolled after it', async () => {
+    for (let delay = 0; delay < 40; delay++) {
+      const volume = createMemoryVolume({ random });
+      const clock = new HandClock();
+      const config = {
+        segmentBytes: 2 * batchOf(['old']).length,
+        retentionMs: DAY_MS,
+        segmentMs: 9 * DAY_MS,
+      };
+      const log = await openLog(volume, { random, clock, config });
+      append(log, ['old'], { timestampMs: START_MS });
+      await log.flush();
+      log.setHighWatermark(log.logEndOffset);
+      clock.advance(2 * DAY_MS);
+      const enforced = log.enforceRetention();
+      await turns(delay);
+      for (const word of ['new', 'too']) append(log, [word], { timestampMs: clock.wallTimeMs() });
+      await enforced;
+      expect(valuesOf(await readAll(log)).slice(-2), `after ${delay} turns`).toEqual([
+        'new',
+        'too',
+      ]);
+    }
+  });
+
   it('deletes segments whose newest record is too old, and their files after the delay', async () => {
     const { volume, clock, log, size } = await tenDays({ retentionMs: 3 * DAY_MS });
     clock.advance(7.5 * DAY_MS);

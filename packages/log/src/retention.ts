@@ -85,10 +85,10 @@ async function deleteWhile(log: LogState, canDelete: Condition): Promise<Retenti
     if (!(await canDelete(segment, next))) break;
     count++;
   }
-  if (count === 0) return NOTHING;
-  // Records may have been appended while timestamps were read. Then the last segment stays.
-  if (count === log.segments.length && log.highWatermark < log.logEndOffset) count--;
-  return deleteFirst(log, count);
+  // Records may have been appended to the last of these segments meanwhile, and it may have been rolled. Then it stays.
+  if (count > 0 && log.highWatermark < (log.segments[count]?.baseOffset ?? log.logEndOffset))
+    count--;
+  return count === 0 ? NOTHING : deleteFirst(log, count);
 }
 
 /**
