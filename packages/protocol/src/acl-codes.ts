@@ -1,6 +1,6 @@
 /** Kafka's numbers for the fields of an entry in an access control list (ACL). */
 
-export const AclOperation = {
+export const ACL_OPERATIONS = {
   ALL: 2,
   READ: 3,
   WRITE: 4,
@@ -16,9 +16,8 @@ export const AclOperation = {
   DESCRIBE_TOKENS: 14,
   TWO_PHASE_COMMIT: 15,
 } as const;
-export type AclOperation = (typeof AclOperation)[keyof typeof AclOperation];
 
-export const AclResourceType = {
+export const ACL_RESOURCE_TYPES = {
   TOPIC: 2,
   GROUP: 3,
   CLUSTER: 4,
@@ -26,13 +25,10 @@ export const AclResourceType = {
   DELEGATION_TOKEN: 6,
   USER: 7,
 } as const;
-export type AclResourceType = (typeof AclResourceType)[keyof typeof AclResourceType];
 
-export const AclPatternType = { LITERAL: 3, PREFIXED: 4 } as const;
-export type AclPatternType = (typeof AclPatternType)[keyof typeof AclPatternType];
+export const ACL_PATTERN_TYPES = { LITERAL: 3, PREFIXED: 4 } as const;
 
-export const AclPermission = { DENY: 2, ALLOW: 3 } as const;
-export type AclPermission = (typeof AclPermission)[keyof typeof AclPermission];
+export const ACL_PERMISSIONS = { DENY: 2, ALLOW: 3 } as const;
 
 /** In any of these fields of a filter: every value. */
 export const ACL_ANY = 1;

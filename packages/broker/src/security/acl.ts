@@ -3,13 +3,23 @@
  * same numeric codes as in Kafka's protocol.
  */
 import {
-  AclOperation as Operation,
-  AclPatternType as PatternType,
-  AclPermission as Permission,
-  AclResourceType as ResourceType,
+  ACL_OPERATIONS,
+  ACL_PATTERN_TYPES,
+  ACL_PERMISSIONS,
+  ACL_RESOURCE_TYPES,
 } from '@odradek/protocol';
 
-export { Operation, PatternType, Permission, ResourceType };
+export const Operation = ACL_OPERATIONS;
+export type Operation = (typeof Operation)[keyof typeof Operation];
+
+export const PatternType = ACL_PATTERN_TYPES;
+export type PatternType = (typeof PatternType)[keyof typeof PatternType];
+
+export const Permission = ACL_PERMISSIONS;
+export type Permission = (typeof Permission)[keyof typeof Permission];
+
+export const ResourceType = ACL_RESOURCE_TYPES;
+export type ResourceType = (typeof ResourceType)[keyof typeof ResourceType];
 
 /** The name of the only resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster';

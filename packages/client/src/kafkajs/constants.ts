@@ -2,10 +2,10 @@
 import {
   ACL_ANY,
   ACL_MATCH,
-  AclOperation,
-  AclPatternType,
-  AclPermission,
-  AclResourceType,
+  ACL_OPERATIONS,
+  ACL_PATTERN_TYPES,
+  ACL_PERMISSIONS,
+  ACL_RESOURCE_TYPES,
 } from '@odradek/protocol';
 import type { CompressionName } from '@odradek/protocol';
 
@@ -63,18 +63,18 @@ export type ConfigSource = Values<typeof ConfigSource>;
 
 const FILTER_CODES = { UNKNOWN: 0, ANY: ACL_ANY } as const;
 // KafkaJS lacks the codes that Kafka has added since.
-const { USER: _user, ...resourceTypes } = AclResourceType;
+const { USER: _user, ...resourceTypes } = ACL_RESOURCE_TYPES;
 const {
   CREATE_TOKENS: _create,
   DESCRIBE_TOKENS: _describe,
   TWO_PHASE_COMMIT: _commit,
   ...operations
-} = AclOperation;
+} = ACL_OPERATIONS;
 
 export const AclResourceTypes = { ...FILTER_CODES, ...resourceTypes } as const;
 export type AclResourceTypes = Values<typeof AclResourceTypes>;
 
-export const AclPermissionTypes = { ...FILTER_CODES, ...AclPermission } as const;
+export const AclPermissionTypes = { ...FILTER_CODES, ...ACL_PERMISSIONS } as const;
 export type AclPermissionTypes = Values<typeof AclPermissionTypes>;
 
 export const AclOperationTypes = { ...FILTER_CODES, ...operations } as const;
@@ -83,7 +83,7 @@ export type AclOperationTypes = Values<typeof AclOperationTypes>;
 export const ResourcePatternTypes = {
   ...FILTER_CODES,
   MATCH: ACL_MATCH,
-  ...AclPatternType,
+  ...ACL_PATTERN_TYPES,
 } as const;
 export type ResourcePatternTypes = Values<typeof ResourcePatternTypes>;
 
