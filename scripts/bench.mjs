@@ -72,7 +72,7 @@ const { status } = spawnSync(
 );
 process.exit(status ?? 1);
 
-/** Returns the path of the installed command. It starts more slowly than the checkout's, which has a code cache. */
+/** Returns the path of the installed command. Unlike the checkout's, it has no code cache at first. */
 function installPackage() {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-bench-package-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));

@@ -29,7 +29,8 @@ const NAMES = { function: true, class: true };
 const MINIFY = {
   compress: { keepNames: NAMES },
   mangle: { toplevel: true, keepNames: NAMES },
-  codegen: { removeWhitespace: true },
+  // With a single other character, V8 would keep a whole source with two bytes for each character.
+  codegen: { removeWhitespace: true, asciiOnly: true },
 };
 
 /**
@@ -47,7 +48,7 @@ export async function nodeLibrary() {
     transform: { target: 'node20' },
     preserveEntrySignatures: 'allow-extension',
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
-    plugins: [lazyChildProcess()],
+    plugins: [withoutUnused()],
   });
   const chunksOf = async (options) =>
     (await bundle.generate({ ...OUTPUT, ...options })).output.filter(
@@ -113,15 +114,41 @@ function groupsOfStart(chunks) {
   ];
 }
 
-/** commander loads node:child_process at its start, for subcommands that are separate programs. Odradek has none. */
-const lazyChildProcess = () => ({
-  name: 'lazy-child-process',
+/**
+ * What libraries import at their start for features that Odradek does not use: commander's subcommands in other
+ * programs, and pino's transports in worker threads. `assert` is needed only to close the output of a logger.
+ */
+const UNUSED = [
+  {
+    importer: '/commander/',
+    id: 'node:child_process',
+    code: "exports.spawn = (...args) => require('node:child_process').spawn(...args);",
+  },
+  {
+    importer: '/pino/',
+    id: 'worker_threads',
+    code: "Object.defineProperty(exports, 'isMainThread', { get: () => require('node:worker_threads').isMainThread });",
+  },
+  ...['./transport', './lib/transport'].map((id) => ({
+    importer: '/pino/',
+    id,
+    code: "module.exports = () => { throw new Error('this build of pino has no transports'); };",
+  })),
+  {
+    importer: '/sonic-boom/',
+    id: 'assert',
+    code: "module.exports = (...args) => require('node:assert')(...args);",
+  },
+];
+
+const withoutUnused = () => ({
+  name: 'without-unused',
   resolveId: {
-    filter: { id: /^node:child_process$/ },
-    handler: (_, importer) => (importer.includes('/commander/') ? '\0lazy-child-process' : null),
+    filter: { id: /^(node:child_process|worker_threads|assert|\.\/(lib\/)?transport)$/ },
+    handler(id, importer) {
+      const at = UNUSED.findIndex((it) => it.id === id && importer.includes(it.importer));
+      return at < 0 ? null : `\0unused-${at}`;
+    },
   },
-  load: {
-    filter: { id: /lazy-child-process$/ },
-    handler: () => "exports.spawn = (...args) => require('child_process').spawn(...args);",
-  },
+  load: { filter: { id: /unused-\d+$/ }, handler: (id) => UNUSED[id.split('-')[1]].code },
 });

@@ -3,11 +3,19 @@
  * snippets.test.ts, these examples are fragments. So each test adds code that uses what the example has made.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { serveFolder } from '../installations/serve-folder.ts';
 import { serveSite } from '../page/page.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
@@ -157,6 +165,24 @@ describe('in a page', () => {
       'shown',
       { more: (page) => page.getByRole('link', { name: 'seen-in-console' }).first().waitFor() },
     ));
+
+  it('the console opens without a bundler', async () => {
+    const folder = mkdtempSync(join(READER, 'console-'));
+    try {
+      symlinkSync(
+        join(READER, 'node_modules/odradek/dist/lib/page'),
+        join(folder, 'odradek'),
+        'junction',
+      );
+      writeFileSync(join(folder, 'index.html'), `<body>${example('console.md', 'openConsole')}`);
+      await using site = await serveFolder(folder);
+      await using page = await patientPage(browser);
+      await page.goto(site.origin);
+      await page.getByRole('button', { name: 'Create topic' }).first().waitFor();
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
 
   it('KafkaJS is bundled, and sends a record', async () => {
     const folder = mkdtempSync(join(READER, 'kafkajs-'));

@@ -18,10 +18,14 @@ const CACHES = [
 ];
 const FOLDER = CACHES.at(-1);
 const CHUNK = /^\.\/[\w.-]+\.cjs$/;
-/** V8 checks only the length of the source, and not its own data. So a file begins with a CRC-32 of both. */
-const CHECKSUM_BYTES = 4;
+/**
+ * V8 checks only the length of the source, and not its own data. So a file begins with a CRC-32 of both. It is padded,
+ * because V8 copies data that is not aligned.
+ */
+const CHECKSUM_BYTES = 8;
 /** A file is replaced when a later broker has compiled this much more code. */
 const GROWTH = 1.1;
+const SCRATCH_BYTES = 1024 * 1024;
 const WRITABLE_BY_ALL = 0o002;
 const WRITABLE_BY_OTHERS = 0o022;
 
@@ -45,13 +49,11 @@ const isWanted = () =>
 function load(name) {
   if (loaded.has(name)) return loaded.get(name).module.exports;
   const filename = join(LIBRARY, name);
-  const source = fs.readFileSync(filename);
+  const source = withFile(filename, contentsOf);
   const sourceChecksum = crc32(source);
+  const text = `(function (exports, require, module, __filename, __dirname) {${source.toString()}\n})`;
   const cachedData = read(name, sourceChecksum);
-  const script = new Script(
-    `(function (exports, require, module, __filename, __dirname) {${source.toString()}\n})`,
-    { filename, cachedData },
-  );
+  const script = new Script(text, { filename, cachedData });
   const module = { exports: {} };
   const cachedBytes = script.cachedDataRejected === false ? cachedData.length : 0;
   loaded.set(name, { module, script, sourceChecksum, cachedBytes });
@@ -67,18 +69,40 @@ function load(name) {
 const requireInChunk = (id) => (CHUNK.test(id) ? load(id.slice(2)) : require(id));
 
 function read(name, sourceChecksum) {
-  let file;
   try {
-    file = fs.openSync(join(FOLDER, name), fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
-    if (!isTrusted(fs.fstatSync(file), WRITABLE_BY_OTHERS)) return undefined;
-    const bytes = fs.readFileSync(file);
-    const data = bytes.subarray(CHECKSUM_BYTES);
-    return bytes.readUInt32LE() === crc32(data, sourceChecksum) ? data : undefined;
+    return withFile(join(FOLDER, name), (file, stats) => {
+      if (!stats.isFile() || !isTrusted(stats, WRITABLE_BY_OTHERS)) return undefined;
+      const bytes = contentsOf(file, stats);
+      const data = bytes.subarray(CHECKSUM_BYTES);
+      return bytes.readUInt32LE() === crc32(data, sourceChecksum) ? data : undefined;
+    });
   } catch {
     return undefined;
-  } finally {
-    if (file !== undefined) fs.closeSync(file);
   }
+}
+
+function withFile(path, use) {
+  const file = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
+  try {
+    return use(file, fs.fstatSync(file));
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+let scratch;
+
+/** The result is valid until the next call. A buffer for each file would stay in the memory of an idle broker. */
+function contentsOf(file, { size }) {
+  let buffer = scratch?.deref();
+  if (buffer === undefined || buffer.length < size) {
+    buffer = Buffer.allocUnsafeSlow(Math.max(size, SCRATCH_BYTES));
+    scratch = new WeakRef(buffer);
+  }
+  let length = 0;
+  for (let got = -1; got !== 0 && length < size; length += got)
+    got = fs.readSync(file, buffer, length, size - length, length);
+  return buffer.subarray(0, length);
 }
 
 let ownerOfPackage;
