@@ -121,7 +121,9 @@ describe('a broker that loads its parts on demand', () => {
     delayLoad('administration').fail();
     await expect(describeCluster()).rejects.toThrow();
     expect(JSON.stringify(logger.lines)).toContain('cannot be loaded: Error: offline');
+    expect(test.broker.problems()).toEqual([expect.stringContaining('"administration"')]);
     expect(await describeCluster()).toMatchObject({ errorCode: NONE });
+    expect(test.broker.problems()).toEqual([]);
   });
 
   it('starts the coordinator for a transactional id, and after a restart by itself', async () => {

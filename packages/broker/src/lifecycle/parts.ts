@@ -18,7 +18,7 @@ export class Parts implements ApiTable {
   readonly #loaded = new Map<string, Part<never>>();
   readonly #running = new Map<string, RunningPart>();
   readonly #handlers = new Map<number, Handler>();
-  /** Why wanted parts are not running. */
+  /** Why parts that were wanted or asked for are not running. */
   readonly #failures = new Map<string, string>();
   #services: BrokerServices | undefined;
   #advertised: readonly AdvertisedApi[] | undefined;
@@ -165,6 +165,8 @@ export class Parts implements ApiTable {
         );
       } catch (cause) {
         const message = `the broker's part "${part.name}" cannot be loaded: ${String(cause)}`;
+        // A page has no log, and its client only sees a closed connection.
+        this.#failures.set(part.name, message);
         throw new BrokerFailure(message, { cause });
       }
     };
