@@ -94,15 +94,15 @@ describe('the groups of an offsets partition', () => {
     expect(before.log.appendAsFollower(later).status).toBe('appended');
     await before.log.close({ clean: true });
     disk.kill();
-    const { replica, log } = await openReplica('__consumer_offsets', clock, disk, {
+    const { replica } = await openReplica('__consumer_offsets', clock, disk, {
       cleanShutdown: true,
+      highWatermark: offset(50),
     });
-    log.setHighWatermark(offset(50));
     const { events, groups } = recordingCoordinator();
     followLeadership(groups, replica, 100, collectingLogger());
     await settle();
     expect(events).toEqual(['a']);
-    replica.lead({ ...replica.assignment!, partitionEpoch: 1 });
+    replica.lead({ ...replica.assignment!, isr: [nodeId(1)], partitionEpoch: 1 });
     await settle();
     expect(events).toEqual(['a', 'b', 'loaded 0 in epoch 0']);
   });

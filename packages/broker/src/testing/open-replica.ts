@@ -4,7 +4,7 @@
  */
 import { PartitionLog, defaultLogConfig } from '@odradek/log';
 import { silentLogger, type Clock } from '@odradek/ports';
-import { crc32cJs, leaderEpoch, nodeId, type Uuid } from '@odradek/protocol';
+import { crc32cJs, leaderEpoch, nodeId, type Offset, type Uuid } from '@odradek/protocol';
 import { PartitionReplica, type ReplicaCluster } from '@odradek/replication';
 import { MemoryDisk } from '@odradek/storage/memory';
 import { batchOf } from './records.ts';
@@ -22,6 +22,8 @@ export interface OpenReplicaOptions {
   readonly cleanShutdown?: boolean;
   readonly onReadFailed?: (error: unknown) => void;
   readonly cluster?: ReplicaCluster;
+  /** The replica begins with this high watermark, and with a follower in sync that has not fetched yet. */
+  readonly highWatermark?: Offset;
 }
 
 const ID = '0123456789abcdef0123456789abcdef' as Uuid;
@@ -30,7 +32,12 @@ export const openReplica = async (
   topic: string,
   clock: Clock,
   disk: MemoryDisk = new MemoryDisk({ random: seededRandom(1) }),
-  { cleanShutdown = false, onReadFailed = () => {}, cluster }: OpenReplicaOptions = {},
+  {
+    cleanShutdown = false,
+    onReadFailed = () => {},
+    cluster,
+    highWatermark,
+  }: OpenReplicaOptions = {},
 ): Promise<OpenReplica> => {
   const log = await PartitionLog.open({
     topic,
@@ -54,10 +61,12 @@ export const openReplica = async (
     onReadFailed,
     ...(cluster && { cluster }),
   });
+  const replicas = highWatermark === undefined ? [self] : [self, nodeId(2)];
+  if (highWatermark !== undefined) log.setHighWatermark(highWatermark);
   replica.attach(log);
   replica.lead({
-    replicas: [self],
-    isr: [self],
+    replicas,
+    isr: replicas,
     leader: self,
     leaderEpoch: leaderEpoch(0),
     partitionEpoch: 0,
