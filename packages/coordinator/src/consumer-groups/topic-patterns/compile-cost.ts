@@ -49,7 +49,7 @@ export function compileCost(text: string): number {
       const max = upTo === undefined || upTo === ',' ? Number(min) : Number(upTo.slice(1));
       repeat(max, upTo === ',' ? 2 : Math.max(max - Number(min), 0));
       // With a leading zero, the braces are ordinary characters.
-      if (/[{,]0\d/.test(token)) add(token.length, group.last);
+      if (/[{,]0\d/.test(token)) add(token.length, Math.max(group.last, 1));
     } else if (token === '*') repeat(1, 2);
     else if (token === '+' || token === '?') repeat(1, 1);
     else if (token === '|') add(isEmpty(group) ? 1 + BRANCH_COST : 1, 0);

@@ -160,7 +160,7 @@ describe('a topic pattern', () => {
           if (!(error instanceof PatternError)) throw error;
         }
       }),
-      { numRuns: runs(1_000) },
+      { numRuns: runs(1_000), examples: [['|{09}\\Q\\E{9}']] },
     );
   });
 });
