@@ -8,6 +8,8 @@ const END = '<!-- figures end -->';
 
 const WINDOW_MS_MIN = 10_000;
 const PEER = 'apache kafka';
+/** Start and memory, the last rows, may come from a run of their own. */
+const IDLE_ROWS = 2;
 
 const byTools = (size) => [
   {
@@ -47,14 +49,21 @@ export const figuresTable = (measurements) => {
   };
   const pairs = FIGURES.map(({ name, side }) => [resultOf(name, side), resultOf(name, PEER)]);
   const [[first]] = pairs;
-  if (pairs.flat().some(({ run, windowMs }) => run !== first.run || windowMs < WINDOW_MS_MIN))
+  const [last] = pairs.at(-1);
+  const isOfOneRun = (results) =>
+    results.every(({ run, windowMs }) => run === results[0].run && windowMs >= WINDOW_MS_MIN);
+  if (![pairs.slice(0, -IDLE_ROWS), pairs.slice(-IDLE_ROWS)].every((it) => isOfOneRun(it.flat())))
     throw new Error("the README's figures must come from one run with windows of at least 10 s");
   const rows = pairs.map(([ours, theirs], at) => [
     FIGURES[at].what,
     formatted(ours),
     formatted(theirs),
   ]);
-  const method = `Medians, with the lowest and highest round. One run at commit ${first.commit}, on ${machineOf(first)}.`;
+  const own =
+    last.run === first.run
+      ? ''
+      : `\nStart and memory: one run at commit ${last.commit}, on ${machineOf(last)}.`;
+  const method = `Medians, with the lowest and highest round. One run at commit ${first.commit}, on ${machineOf(first)}.${own}`;
   return `${table(['', 'Odradek', 'Apache Kafka'], rows)}\n\n${method}`;
 };
 
