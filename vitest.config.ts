@@ -55,6 +55,7 @@ const patient = { poll: { timeout: 60_000 } };
  * machine with few cores.
  */
 const SYSTEM_FILES_AT_ONCE = 3;
+const PARSER_TESTS = 'test/fuzz/{harness,parsers}/*.test.ts';
 
 export default defineConfig({
   test: {
@@ -79,7 +80,9 @@ export default defineConfig({
           sequence: { groupOrder: 0 },
         },
       },
-      system('system', 'test/**/*.test.ts'),
+      system('system', 'test/**/*.test.ts', { exclude: [PARSER_TESTS] }),
+      // These tests measure the allocations and the processor time of their process, so each file needs its own.
+      system('parsers', PARSER_TESTS, { isolate: true }),
       // These programs need Java, Python, downloads or a quiet machine. Only `npm run campaign` runs them.
       system('campaign', 'test/**/*.campaign.ts'),
       browser('chromium', 2),
@@ -91,7 +94,7 @@ export default defineConfig({
 });
 
 /** Returns a project for tests of the whole system: processes, other Kafka clients and browsers. */
-function system(name: string, files: string) {
+function system(name: string, files: string, { exclude = [] as string[], isolate = false } = {}) {
   return {
     plugins: [compiledSources()],
     test: {
@@ -99,10 +102,10 @@ function system(name: string, files: string) {
       server,
       provide: { storages },
       include: [files],
-      exclude: ['test/browser/**', ...leftOut],
+      exclude: ['test/browser/**', ...exclude, ...leftOut],
       setupFiles: ['test/support/explain-failures.ts'],
       environment: 'node',
-      isolate: false,
+      isolate,
       testTimeout: 300_000,
       expect: patient,
       hookTimeout: 300_000,

@@ -164,6 +164,7 @@ export const CAMPAIGNS = [
     name: 'parsers',
     what: 'damaged and expensive inputs against the parsers that strangers reach, with budgets for memory and work',
     test: 'test/fuzz/parsers/',
+    project: 'parsers',
     rounds: 20_000,
   },
   {
