@@ -4,7 +4,7 @@
  * sends a ticket. The other broker redeems the ticket at the sender's registered address, and takes the name from the
  * answer.
  */
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { AMQP_SERVER, type Broker, type ListenerConfig, type Principal } from '@odradek/broker';
 import { ENTRANCES } from '@odradek/broker/entrances';
@@ -38,6 +38,7 @@ const TICKET_MS = 30_000;
 const REDEEM_TIMEOUT_MS = 10_000;
 /** Tickets that are issued, and tickets that are being redeemed. */
 const TICKETS_MAX = 1_000;
+const ANSWER_BYTES_MAX = 64 * 1024;
 
 export class PeerClients {
   readonly #options: PeerClientsOptions;
@@ -123,7 +124,7 @@ export class PeerClients {
       const path = `${ENTRANCES.peerTicket.paths[0]}?ticket=${ticket}`;
       const signal = AbortSignal.timeout(REDEEM_TIMEOUT_MS);
       get({ host: address.host, port: address.port, path, signal, agent: false }, (response) =>
-        readText(response)
+        readAnswer(response)
           .then((body) => {
             if (response.statusCode !== 200) throw new Error(`broker ${node} answers: ${body}`);
             return JSON.parse(body) as NamedClient;
@@ -132,4 +133,11 @@ export class PeerClients {
       ).on('error', reject);
     }).finally(() => (this.#redeeming -= 1));
   }
+}
+
+/** Node reads no more of a body than its Content-Length says. */
+async function readAnswer(response: IncomingMessage): Promise<string> {
+  if (Number(response.headers['content-length']) <= ANSWER_BYTES_MAX) return readText(response);
+  response.destroy();
+  throw new Error(`the answer to its ticket has no length, or over ${ANSWER_BYTES_MAX} bytes`);
 }
