@@ -18,6 +18,7 @@ const DOMAIN = [
   'client',
   'amqp',
   'zookeeper',
+  'rooms',
   'simulator',
 ];
 const ADAPTERS = ['storage', 'transport', 'compression'];
@@ -42,14 +43,15 @@ const table = {
   compression: ['ports'],
   amqp: ['client', ...SHARED],
   zookeeper: ['quorum', ...SHARED],
-  node: [...HOST, 'amqp', 'zookeeper'],
-  web: HOST,
-  state: ['client', 'ports'],
-  cli: ['node', 'client', ...SHARED],
+  rooms: ['client', ...SHARED],
+  node: [...HOST, 'amqp', 'zookeeper', 'rooms'],
+  web: [...HOST, 'rooms'],
+  state: ['rooms', 'client', 'ports'],
+  cli: ['node', 'rooms', 'client', ...SHARED],
   // The console runs in a page. `web` contains what a client needs there.
-  console: ['client', 'web'],
+  console: ['rooms', 'client', 'web'],
   // The simulator can also import the memory volume of `storage` (see the last test).
-  simulator: ['broker', 'client', ...SHARED],
+  simulator: ['rooms', 'broker', 'client', ...SHARED],
   demo: ['web', 'client', 'console', 'state'],
 };
 const folderOf = (name) => (name === 'demo' ? 'demo' : `packages/${name}`);

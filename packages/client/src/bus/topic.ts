@@ -80,6 +80,11 @@ export interface TopicOptions<
    * @defaultValue true with `keep: 'latest'`, otherwise false
    */
   readonly tombstones?: T;
+  /**
+   * With 'fields', a collection of a room sends only the fields that were changed, and the server merges them into the
+   * row. So two people can change different fields of one row. It needs `keep: 'latest'` and JSON objects as values.
+   */
+  readonly merge?: 'fields' | undefined;
 }
 
 /** The options of `topic` when you pass type arguments instead of formats, as in `topic<string, Note>('notes')`. */
@@ -90,6 +95,11 @@ export interface TypedTopicOptions extends TopicSettings {
    * @defaultValue true with `keep: 'latest'`, otherwise false
    */
   readonly tombstones?: boolean;
+  /**
+   * With 'fields', a collection of a room sends only the fields that were changed, and the server merges them into the
+   * row. So two people can change different fields of one row. It needs `keep: 'latest'` and JSON objects as values.
+   */
+  readonly merge?: 'fields' | undefined;
 }
 
 /** Converts keys or values between bytes and the types of the program. */
@@ -106,6 +116,7 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn> ext
   readonly key: Codec<KIn, KOut>;
   readonly value: Codec<VIn, VOut>;
   readonly tombstones: boolean;
+  readonly merge?: 'fields' | undefined;
 }
 
 type OrNull<V, T extends boolean | undefined, L extends Keep | undefined> = T extends true
@@ -184,7 +195,7 @@ export function topic(
   name: string,
   options: TopicOptions<Format, Format, boolean | undefined> = {},
 ): Topic {
-  const { keep, partitions, tombstones = keep === 'latest' } = options;
+  const { keep, partitions, merge, tombstones = keep === 'latest' } = options;
   checkSettings(name, options);
   return {
     name,
@@ -193,6 +204,7 @@ export function topic(
     tombstones,
     keep,
     partitions,
+    ...(merge && { merge }),
   };
 }
 

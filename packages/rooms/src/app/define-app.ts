@@ -1,0 +1,125 @@
+/** Checks an app's definition at the start, so that a misspelt name does not refuse every write later. */
+import { problemOfRoom } from '../records/keys.ts';
+import { limitsOf } from './limits.ts';
+import type {
+  AnyTopic,
+  App,
+  AppOptions,
+  MatchedRules,
+  Params,
+  RoomRules,
+  Topics,
+  User,
+} from './rules.ts';
+
+const OPTIONS = ['name', 'topics', 'authenticate', 'rooms', 'origins', 'limits'];
+const RULES = ['read', 'write', 'presence', 'signals'];
+const APP_NAME = /^[a-z0-9-]{1,64}$/;
+
+/**
+ * Describes an app with rooms: its topics, who a user is, and what users may read and write. Pass the result to
+ * `startBroker`, or export it from the file of `odradek up --app`.
+ *
+ * @throws RangeError when an option is unknown or invalid
+ */
+export function defineApp<U extends User, const T extends Topics, Patterns extends string>(
+  options: AppOptions<U, T, Patterns>,
+): App {
+  checkNames(options, OPTIONS, 'the app');
+  const { name = 'app', authenticate, origins = [] } = options;
+  if (!APP_NAME.test(name))
+    throw new RangeError('`name` must have 1 to 64 small letters, digits or hyphens');
+  if (typeof authenticate !== 'function') throw new RangeError('`authenticate` must be a function');
+  if (!Array.isArray(origins) || origins.some((origin) => typeof origin !== 'string'))
+    throw new RangeError('`origins` must be a list such as ["https://app.example.org"]');
+  const topics = topicsByRuleName(options.topics);
+  const patterns = Object.entries(options.rooms ?? {}).map(([pattern, rules]) => ({
+    parts: partsOf(pattern),
+    rules: checkedRules(pattern, rules as RoomRules<User, Params<string>, Topics>, topics),
+  }));
+  if (patterns.length === 0) throw new RangeError('`rooms` must have at least one pattern');
+  return {
+    name,
+    topics: new Map([...topics.values()].map((topic) => [topic.name, topic])),
+    authenticate,
+    origins,
+    limits: limitsOf(options.limits),
+    rulesOf(room) {
+      const names = room.split('/');
+      for (const { parts, rules } of patterns) {
+        const params = match(parts, names);
+        if (params !== undefined) return { ...rules, params };
+      }
+      return undefined;
+    },
+  };
+}
+
+/** Whether a value is a result of `defineApp`, also of another copy of this package. */
+export const isApp = (value: unknown): value is App =>
+  typeof (value as Partial<App> | undefined)?.rulesOf === 'function';
+
+function checkNames(object: object, known: readonly string[], subject: string): void {
+  const unknown = Object.keys(object).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new RangeError(`${subject}: \`${unknown}\` is unknown: use ${known.join(', ')}`);
+}
+
+function topicsByRuleName(topics: Topics | undefined): ReadonlyMap<string, AnyTopic> {
+  const entries = Object.entries(topics ?? {}) as [string, AnyTopic][];
+  const names = new Set<string>();
+  for (const [, topic] of entries) {
+    if (typeof topic?.value?.decode !== 'function')
+      throw new RangeError('`topics` must contain results of topic()');
+    if (names.has(topic.name)) throw new RangeError(`\`topics\` has ${topic.name} twice`);
+    names.add(topic.name);
+    if (topic.key.format?.serde !== 'string')
+      throw new RangeError(`${topic.name}: the keys of a topic with rooms must be strings`);
+    const hasFields = topic.keep === 'latest' && topic.value.format?.serde === 'json';
+    if (topic.merge !== undefined && (topic.merge !== 'fields' || !hasFields))
+      throw new RangeError(
+        `${topic.name}: \`merge\` can only be 'fields', for JSON with keep: 'latest'`,
+      );
+  }
+  return new Map(
+    entries.map(([name, topic]) => [Array.isArray(topics) ? topic.name : name, topic]),
+  );
+}
+
+function checkedRules(
+  pattern: string,
+  rules: RoomRules<User, Params<string>, Topics>,
+  topics: ReadonlyMap<string, AnyTopic>,
+): Omit<MatchedRules, 'params'> {
+  const subject = `rooms['${pattern}']`;
+  checkNames(rules, RULES, subject);
+  const { read, write = {}, presence = false, signals = presence } = rules;
+  checkNames(write, [...topics.keys()], `${subject}.write`);
+  if ([read, ...Object.values(write)].some((rule) => typeof rule !== 'function'))
+    throw new RangeError(`${subject}: \`read\` and the rules in \`write\` must be functions`);
+  if (typeof presence !== 'boolean' || !['boolean', 'function'].includes(typeof signals))
+    throw new RangeError(
+      `${subject}: \`presence\` must be true or false, \`signals\` that or a rule`,
+    );
+  const byTopic = Object.entries(write).map(
+    ([name, rule]) => [topics.get(name)!.name, rule!] as const,
+  );
+  return { read, write: new Map(byTopic), presence, signals };
+}
+
+function partsOf(pattern: string): readonly string[] {
+  const problem = pattern.includes('*') ? 'use :name instead of *' : problemOfRoom(pattern);
+  if (problem !== undefined) throw new RangeError(`rooms['${pattern}']: ${problem}`);
+  return pattern.split('/');
+}
+
+function match(parts: readonly string[], names: readonly string[]): Params<string> | undefined {
+  if (parts.length !== names.length) return undefined;
+  const params: Record<string, string> = {};
+  for (const [index, part] of parts.entries()) {
+    const name = names[index]!;
+    if (part.startsWith(':') && name !== '') params[part.slice(1)] = name;
+    else if (part !== name) return undefined;
+  }
+  return params;
+}

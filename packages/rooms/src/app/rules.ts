@@ -1,0 +1,150 @@
+/** The types of what an app's author writes: who a user is, and what the user may do in a room. */
+import type { Topic } from '@odradek/client';
+import type { LimitOptions, Limits } from './limits.ts';
+
+/** A user, as `authenticate` returns it. Rules get the whole object. Other users see only `id` and `name`. */
+export interface User {
+  /** The author of the user's records: 1 to 255 bytes. */
+  readonly id: string;
+  readonly name?: string | undefined;
+}
+
+/** A refusal with a reason for the page. `refuse` creates one. */
+export interface Refusal {
+  readonly refused: string;
+}
+
+/** Only `true` allows. A rule that throws or takes too long decides nothing, and is asked again later. */
+export type Verdict = boolean | Refusal | undefined | null;
+
+/** Returns a refusal for a rule to return. The page gets the reason. */
+export const refuse = (reason: string): Refusal => ({ refused: reason });
+
+/** A function of the app that allows or refuses something. */
+export type Rule<U, Subject> = (user: U, subject: Subject) => Verdict | PromiseLike<Verdict>;
+
+/** The parameters of a pattern: `{ id: string }` for 'team/:id'. */
+export type Params<Pattern extends string> = string extends Pattern
+  ? Readonly<Record<string, string>>
+  : { readonly [Name in ParamNames<Pattern>]: string };
+
+type ParamNames<Pattern extends string> = Pattern extends `${infer First}/${infer Rest}`
+  ? ParamNames<First> | ParamNames<Rest>
+  : Pattern extends `:${infer Name}`
+    ? Name
+    : never;
+
+/** What a write rule decides about. */
+export interface Write<Value, P> {
+  readonly room: string;
+  readonly params: P;
+  readonly key: string | null;
+  /** Checked by the topic's schema. Changed fields are already merged into the row. Null deletes a row. */
+  readonly value: Value;
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  /** The row that the write replaces. No other page's write comes between the two. Undefined for events and new rows. */
+  readonly previous:
+    | {
+        readonly value: NonNullable<Value>;
+        /** Who has written it last. */
+        readonly author: string | null;
+        readonly timestampMs: number;
+      }
+    | undefined;
+}
+
+/** What a rule for signals decides about. */
+export interface SignalOf<P> {
+  readonly room: string;
+  readonly params: P;
+  readonly name: string;
+  readonly data: unknown;
+}
+
+// oxlint-disable-next-line typescript/no-explicit-any -- a list of topics does not tell which name has which values
+type Unchecked = any;
+
+/** A result of `topic()`. */
+export type AnyTopic = Topic<Unchecked, Unchecked, unknown, unknown>;
+
+/** With an object, TypeScript knows the values in the write rules. The rules then have the names of its properties. */
+export type Topics = readonly AnyTopic[] | Readonly<Record<string, AnyTopic>>;
+
+type WriteRules<U, P, T extends Topics> = T extends readonly AnyTopic[]
+  ? Readonly<Record<string, Rule<U, Write<Unchecked, P>>>>
+  : {
+      readonly [Name in keyof T]?: Rule<
+        U,
+        Write<T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never, P>
+      >;
+    };
+
+/** The rules of all rooms that match a pattern. What no rule allows is refused. */
+export interface RoomRules<U, P, T extends Topics> {
+  /** Whether the user may read all topics in this room. Writes, presence and signals need this right, too. */
+  readonly read: Rule<U, P>;
+  /** A rule for each topic to which pages may write. It may be asked more than once for the same write. */
+  readonly write?: WriteRules<U, P, T>;
+  /** Whether readers may show that they are here. */
+  readonly presence?: boolean;
+  /** Whether readers may send signals. By default they may if `presence` is true. */
+  readonly signals?: boolean | Rule<U, SignalOf<P>>;
+}
+
+/** The standard `Request` with which the page has opened its WebSocket. */
+// oxlint-disable-next-line no-restricted-globals -- only its type, in the program of the app
+export type AppRequest = typeof globalThis extends { Request: { prototype: infer Standard } }
+  ? Standard
+  : { readonly url: string; readonly headers: { get(name: string): string | null } };
+
+/** What a page has passed as `credentials`. */
+export interface Login {
+  /** Not verified. It is also in the request's header `Authorization`. */
+  readonly token: string | undefined;
+  /** The claims of the token, if the server is configured to verify tokens and has verified it. */
+  readonly claims: Readonly<Record<string, unknown>> | undefined;
+}
+
+/** The options of `defineApp`. */
+export interface AppOptions<U extends User, T extends Topics, Patterns extends string> {
+  /**
+   * Keeps the internal topics of several apps on one cluster apart.
+   *
+   * @defaultValue 'app'
+   */
+  readonly name?: string;
+  /** The topics of the rooms. Missing ones are created. */
+  readonly topics: T;
+  /** Says who has opened a connection. Undefined refuses. It is asked again on `recheck`, and from time to time. */
+  readonly authenticate: (
+    request: AppRequest,
+    login: Login,
+  ) => U | undefined | null | PromiseLike<U | undefined | null>;
+  /** Rules by pattern. `:name` matches one part between slashes. The first pattern that matches a room applies. */
+  readonly rooms: {
+    readonly [Pattern in Patterns]: RoomRules<NoInfer<U>, Params<Pattern>, NoInfer<T>>;
+  };
+  /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
+  readonly origins?: readonly string[];
+  readonly limits?: LimitOptions;
+}
+
+/** The rules of one room, with the write rules by the name of the topic. */
+export interface MatchedRules {
+  readonly params: Params<string>;
+  readonly read: Rule<User, Params<string>>;
+  readonly write: ReadonlyMap<string, Rule<User, Write<unknown, Params<string>>>>;
+  readonly presence: boolean;
+  readonly signals: boolean | Rule<User, SignalOf<Params<string>>>;
+}
+
+/** An app's topics and rules. `defineApp` creates it. */
+export interface App {
+  readonly name: string;
+  readonly topics: ReadonlyMap<string, AnyTopic>;
+  readonly authenticate: AppOptions<User, Topics, string>['authenticate'];
+  readonly origins: readonly string[];
+  readonly limits: Limits;
+  /** Undefined if no pattern matches. */
+  rulesOf(room: string): MatchedRules | undefined;
+}

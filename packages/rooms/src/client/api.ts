@@ -1,0 +1,164 @@
+/** What a page can do with rooms. `openBus` and `connect` both offer it. */
+import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
+import type { Content } from '../records/room-record.ts';
+import type { PublicUser } from '../wire/messages.ts';
+
+/**
+ * A value that changes, as `useSyncExternalStore` of React expects it. The functions are bound, and the snapshot stays
+ * the same object until it changes. A store uses the network only while it has listeners, and for a moment after.
+ */
+export interface Store<Snapshot> {
+  readonly getSnapshot: () => Snapshot;
+  readonly subscribe: (listener: () => void) => () => void;
+}
+
+/** A result of `topic()`, or the name of a topic with JSON values. */
+export type Readable<V> = Topic<never, never, unknown, V> | string;
+/** A result of `topic()`, or the name of a topic with JSON values. */
+export type Writable<V> = Topic<string, V, unknown, unknown> | string;
+
+/** A record of a room. */
+export interface RoomMessage<V> {
+  /** For React's `key`. It stays the same when a pending message is confirmed. */
+  readonly id: string;
+  /** -1 while the message is pending. The offsets of a room have gaps. */
+  readonly offset: number;
+  /** By the server's clock, or by this device's while the message is pending. */
+  readonly timestampMs: number;
+  /** The id of the user who has written it, verified by the server. */
+  readonly author: string | null;
+  readonly key: string | null;
+  readonly value: V;
+  readonly headers: Content['headers'];
+  /** Whether it was written in this browser, and has not come back from the server yet. */
+  readonly isPending: boolean;
+}
+
+/** What became of a write. */
+export type WriteOutcome =
+  | { readonly state: 'sent'; readonly offset: number }
+  | { readonly state: 'refused'; readonly errorName: string; readonly reason: string };
+
+/** A write that is stored in the outbox. */
+export interface RoomWrite {
+  /** Waits for the server. */
+  settled(options?: WaitOptions): Promise<WriteOutcome>;
+}
+
+/** A write that the server has refused. It is kept, and reported again after a reload, until it is discarded or resent. */
+export interface RefusedWrite<V = unknown> {
+  readonly room: string;
+  readonly topic: string;
+  readonly key: string | null;
+  /** Only the changed fields if the write was an `update`. */
+  readonly value: V;
+  readonly errorName: string;
+  readonly reason: string;
+  discard(): Promise<void>;
+  resend(): Promise<RoomWrite>;
+}
+
+/** What all stores of records tell. */
+export interface Loading {
+  /** Whether it has caught up with the server, or has loaded the local copy while the server cannot be reached. */
+  readonly isReady: boolean;
+  /** Why the server does not send the records, for example because the user may not read the room. */
+  readonly error: Error | undefined;
+}
+
+export interface TimelineSnapshot<V> extends Loading {
+  /** Oldest first. Pending messages come last. */
+  readonly messages: readonly RoomMessage<V>[];
+  readonly hasOlder: boolean;
+}
+
+/** The last events of a topic in a room, and all that follow. */
+export interface Timeline<V> extends Store<TimelineSnapshot<V>> {
+  /** Adds up to `count` older messages, from the local copy or the server. Rejects if neither can be asked. */
+  loadOlder(count?: number): Promise<void>;
+}
+
+export interface RowsSnapshot<V> extends Loading {
+  /** By key, with the pending changes of this browser. */
+  readonly rows: ReadonlyMap<string, RoomMessage<V>>;
+}
+
+/** The rows of a topic with `keep: 'latest'` in a room. */
+export interface Rows<V> extends Store<RowsSnapshot<V>> {
+  /** As `subscribe`, with the keys that have changed. */
+  onChange(listener: (keys: readonly string[]) => void): () => void;
+}
+
+/** The number of events that others have written since the user last read the room, on any device. At most 9,999. */
+export interface Unread extends Store<number> {
+  /** Marks everything as read that this browser knows of, or everything up to an offset. Also works offline. */
+  readonly markRead: (offset?: number) => void;
+}
+
+/** A connection that shows its presence in a room. */
+export interface Member<State = unknown> {
+  readonly id: string;
+  /** Verified by the server. */
+  readonly user: PublicUser;
+  readonly state: State;
+  /** Whether it is this browser. */
+  readonly isSelf: boolean;
+}
+
+/** Who is in a room. The list is empty while the server cannot be reached. */
+export interface Presence<State = unknown> extends Store<readonly Member<State>[]> {
+  /** Shows this user in the room, with a small state, also after each reconnect. */
+  set(state: State): void;
+  clear(): void;
+}
+
+export interface RoomStatus {
+  readonly state: 'joining' | 'joined' | 'offline' | 'denied' | 'left';
+  /** Why the room is denied, or why joining or a write has to wait. */
+  readonly reason: string | undefined;
+}
+
+export interface FollowOptions extends WaitOptions {
+  /**
+   * Where to begin. A message continues behind that message.
+   *
+   * @defaultValue 'latest'
+   */
+  readonly from?:
+    | 'latest'
+    | 'earliest'
+    | { readonly last: number }
+    | Pick<RoomMessage<unknown>, 'offset' | 'timestampMs'>;
+  /** Called if the room was deleted or the server has lost records. The loop then begins again at the room's first record. */
+  readonly onReset?: () => void;
+}
+
+/** A named slice of the app's topics. Calls with the same arguments return the same store, so they fit into a render. */
+export interface Room extends Store<RoomStatus> {
+  readonly name: string;
+  /** Writes a record, exactly once and in order, now or when the server can be reached. */
+  publish<V>(
+    to: Writable<V>,
+    message: Pick<OutgoingMessage<string, NoInfer<V>>, 'key' | 'value' | 'headers'>,
+  ): Promise<RoomWrite>;
+  /** Changes some fields of a row, and keeps what others have changed in the rest. Undefined removes a field. */
+  update<V>(
+    to: Writable<V>,
+    key: string,
+    fields: Partial<NonNullable<NoInfer<V>>>,
+  ): Promise<RoomWrite>;
+  /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
+  follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
+  /** `last` is 50 by default. `Infinity` loads all events. */
+  timeline<V>(of: Readable<V>, options?: { readonly last?: number }): Timeline<V>;
+  rows<V>(of: Readable<V>): Rows<NonNullable<V>>;
+  unread(of: Readable<unknown>): Unread;
+  readonly presence: Presence;
+  /** Sends JSON to everybody else who listens now. It is never stored, and may be dropped. */
+  signal(name: string, data?: unknown): void;
+  onSignal(name: string, listener: (data: unknown, from: PublicUser) => void): () => void;
+  /** The optimistic change is already rolled back when the listener is called. */
+  onRefused(listener: (write: RefusedWrite) => void): () => void;
+  /** Ends the room's stores, loops and presence in this tab. Pending writes are still sent. */
+  leave(): void;
+}

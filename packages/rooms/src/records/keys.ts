@@ -1,0 +1,51 @@
+/** How a Kafka record names its room, its author and its origin. Kafka programs rely on this format. */
+import { utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/core';
+
+/** Stands between the name of the room and the key within the room. */
+export const SEPARATOR = '|';
+export const ROOM_BYTES_MAX = 255;
+export const KEY_BYTES_MAX = 1024;
+
+/** Pages cannot write headers that begin with this. */
+export const RESERVED_HEADERS = 'odradek.';
+/** The id of the user who has written the record. */
+export const AUTHOR_HEADER = 'odradek.author';
+/** `WRITER:SEQUENCE`, by which a repeated write is recognised. */
+export const WRITE_HEADER = 'odradek.write';
+/** Makes the record a note of the servers, which no page receives. Its key is `ROOM|`, and it has no value. */
+export const MARK_HEADER = 'odradek.mark';
+
+/**
+ * - deleted: all earlier records of the room are deleted.
+ * - refused: the write in `WRITE_HEADER` was refused, so no other server may accept it later.
+ * - sequence: only tells the servers their next sequence number.
+ */
+export type Mark = 'deleted' | 'refused' | 'sequence';
+
+/** Control characters, and halves of surrogate pairs, which UTF-8 cannot keep apart. */
+const UNSAFE_CHARACTER = /[\p{Cc}\p{Cs}]/u;
+const HALF_PAIR = /\p{Cs}/u;
+
+/** Says what is wrong with the name of a room. Undefined if it is valid. */
+export function problemOfRoom(room: string): string | undefined {
+  if (room === '' || utf8Length(room) > ROOM_BYTES_MAX)
+    return `the name of a room must have 1 to ${ROOM_BYTES_MAX} bytes`;
+  if (room.includes(SEPARATOR) || UNSAFE_CHARACTER.test(room))
+    return `the name of a room cannot contain "${SEPARATOR}" or control characters`;
+  return undefined;
+}
+
+/** Says what is wrong with a key within a room. Undefined if it is valid. */
+export const problemOfKey = (key: string): string | undefined =>
+  key === '' || utf8Length(key) > KEY_BYTES_MAX || HALF_PAIR.test(key)
+    ? `a key must be a text of 1 to ${KEY_BYTES_MAX} bytes`
+    : undefined;
+
+export const recordKeyOf = (room: string, key: string | null): Uint8Array =>
+  utf8Encode(key === null ? room : room + SEPARATOR + key);
+
+export function parseRecordKey(bytes: Uint8Array): { room: string; key: string | null } {
+  const text = utf8Decode(bytes);
+  const at = text.indexOf(SEPARATOR);
+  return at < 0 ? { room: text, key: null } : { room: text.slice(0, at), key: text.slice(at + 1) };
+}

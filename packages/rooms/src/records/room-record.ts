@@ -1,0 +1,24 @@
+import type { HeaderInput } from '@odradek/protocol';
+
+/** What a write contains. */
+export interface Content {
+  /** The key within the room. */
+  readonly key: string | null;
+  /** Null deletes a row. */
+  readonly value: Uint8Array | null;
+  /** Without the headers of the servers. */
+  readonly headers: readonly HeaderInput[];
+}
+
+/** Identifies a record. Offsets alone do not, because they repeat after a cluster was restored from a backup. */
+export interface Position {
+  readonly offset: number;
+  /** When the server accepted the record, by its clock. */
+  readonly timestampMs: number;
+}
+
+/** A record of a room, as a page gets it. */
+export interface RoomRecord extends Content, Position {
+  /** Null if the app's server or a Kafka program has written the record and named nobody. */
+  readonly author: string | null;
+}

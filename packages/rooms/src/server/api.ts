@@ -1,0 +1,116 @@
+/** What a host needs to run a room server, and what the app's own server code can do with it. */
+import type { Cluster, OutgoingMessage, Topic } from '@odradek/client';
+import type { Connection, Logger } from '@odradek/ports';
+import type { App, User } from '../app/rules.ts';
+import type { IndexStore } from '../index-store/partition-index.ts';
+import type { PublicUser } from '../wire/messages.ts';
+
+export interface RoomServerOptions {
+  readonly app: App;
+  /** Used only by this server, with the right to read, write, create and configure the app's topics. The server closes it. */
+  readonly cluster: Cluster;
+  /** The server closes it. */
+  readonly indexes: IndexStore;
+  readonly logger: Logger;
+  /** For the topics that the server creates. By default the cluster decides. */
+  readonly replicationFactor?: number | undefined;
+}
+
+export interface Identity {
+  readonly user: User;
+  /** When the token ends, on the wall clock. */
+  readonly expiresAtMs?: number | undefined;
+}
+
+/**
+ * Finds the user of a connection with the app's `authenticate`. Undefined refuses. A rejection means that it cannot be
+ * known now. The server checks the result, limits the time, and asks again on `recheck`.
+ */
+export type Identify = (token: string | undefined) => Promise<Identity | undefined>;
+
+/** Whose rights may have changed. Without both, everybody's. */
+export interface RecheckOptions {
+  readonly user?: string;
+  /** Without a room, `authenticate` is asked again, too. */
+  readonly room?: string;
+}
+
+/** A message that the app's server code writes into a room. */
+export interface ServerMessage<V> extends Pick<
+  OutgoingMessage<string, V>,
+  'key' | 'value' | 'headers'
+> {
+  /** The user in whose name it is written. */
+  readonly author?: string;
+}
+
+/** A connection that shows its presence in a room. */
+export interface OnlineMember {
+  readonly id: string;
+  readonly user: PublicUser;
+  readonly state: unknown;
+}
+
+/** A record that the app's server code has read. */
+export interface ServerRecord<V> {
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly author: string | null;
+  readonly key: string | null;
+  readonly value: V;
+}
+
+/** A room, as the app's server code uses it. No rule applies. */
+export interface ServerRoom {
+  readonly name: string;
+  /** Writes a record, once and in the order of the calls. Rejects with `OutcomeUnknown` after two minutes. */
+  publish<V>(
+    to: Topic<string, V, unknown, unknown> | string,
+    message: ServerMessage<NoInfer<V>>,
+  ): Promise<{ readonly offset: number }>;
+  /** All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. */
+  read<V>(
+    from: Topic<never, never, unknown, V> | string,
+    options?: { readonly last?: number; readonly before?: number },
+  ): Promise<ServerRecord<V>[]>;
+  /** Who shows their presence here, on any server. */
+  members(): OnlineMember[];
+  /**
+   * Deletes the records of the room in all topics, and in the browsers. `isErased` tells whether the cluster also
+   * removes all of them from its files. Apache Kafka keeps the events until their retention ends.
+   */
+  delete(): Promise<{ readonly isErased: boolean }>;
+}
+
+/** A room in one topic. */
+export interface ListedRoom {
+  readonly room: string;
+  /** Its events, or its rows. */
+  readonly count: number;
+  readonly lastTimestampMs: number;
+}
+
+export interface RoomServer {
+  readonly app: App;
+  /**
+   * Resolves when the topics exist and the server has read them to their end. It waits for a cluster that is starting.
+   * Rejects if waiting cannot help, for example because a topic has the wrong `cleanup.policy`.
+   */
+  readonly ready: Promise<void>;
+  /** Serves a page. The host has checked its origin. Pages that come before `ready` wait. */
+  accept(connection: Connection, identify: Identify): void;
+  /** Throws RangeError for an invalid name. */
+  room(name: string): ServerRoom;
+  /**
+   * Makes all servers ask the rules again. No record that is written after this has resolved reaches a user who has
+   * lost the right, even on a server that is frozen or cut off. It takes half a second.
+   */
+  recheck(options?: RecheckOptions): Promise<void>;
+  /** The rooms that have records in a topic, in no particular order. Pass `next` as `after` to get more. */
+  listRooms(
+    topic: string,
+    options?: { readonly after?: string | undefined; readonly count?: number },
+  ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
+  /** Says goodbye to the pages, stores the indexes, and closes the cluster. */
+  close(): Promise<void>;
+}

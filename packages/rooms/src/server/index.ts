@@ -1,0 +1,2 @@
+export * from '../index-store/index.ts';
+export type * from './api.ts';

@@ -1,0 +1,210 @@
+/**
+ * The messages between a page and a room server. The page sends `hello`, and waits for `welcome` before it sends
+ * anything else. After that nothing is polled: the server pushes. A page ignores messages and fields that it does not
+ * know. The server closes the connection at a message that it does not know.
+ */
+import type { Position } from '../records/room-record.ts';
+
+export const PROTOCOL_VERSION = 1;
+/** The subprotocol of the WebSocket. A server accepts no connection without it. */
+export const SUBPROTOCOL = 'odradek-rooms';
+/** The most records that `follow` and `older` may ask for. */
+export const PAGE_RECORDS_MAX = 1000;
+/** Unread counts end here. */
+export const UNREAD_MAX = 9999;
+
+/** What others learn about a user. */
+export interface PublicUser {
+  readonly id: string;
+  readonly name?: string;
+}
+
+/** Why a write is refused for good. */
+export type RefusalName =
+  | 'NotAllowed'
+  | 'InvalidRecord'
+  | 'RecordTooLarge'
+  | 'SchemaMismatch'
+  | 'RowMissing';
+
+/** Why something waits. The server goes on trying. */
+export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable';
+
+export type FromPage =
+  /**
+   * `writer` identifies an outbox (1 to 40 characters of `A-Za-z0-9_-`, random), which has one connection at a time: a
+   * new one ends the earlier one. If `user` is set and is not who the server finds, it says `bye` with `OtherUser`.
+   */
+  | { type: 'hello'; version: number; writer: string; user?: string; token?: string }
+  /** Answers `renew`. */
+  | { type: 'token'; token: string }
+  | { type: 'ping' }
+  | { type: 'pong' }
+  /** Answered by `joined` or `denied`. Requests for the room may follow at once. */
+  | { type: 'join'; room: string }
+  /** Also ends the room's requests and this page's presence there. */
+  | { type: 'leave'; room: string }
+  /**
+   * Subscribes to a topic in a joined room. The page chooses `id`, and never uses it again on this connection. The
+   * server sends `records`, then `live`, then more `records`.
+   *
+   * Events: with `after`, all records behind that one. If the server does not have that record any more, it sends
+   * `reset` first, and goes on as without `after`. Otherwise the `last` records, or all if `last` is missing. With both
+   * `after` and `last`: if more than `last` records follow, `reset` and the `last` records.
+   *
+   * Rows: the latest record of each row that has changed behind `after`, in the order of the log. Without `after`, all
+   * rows. `last` is ignored.
+   */
+  | { type: 'follow'; id: number; room: string; topic: string; after?: Position; last?: number }
+  /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
+  | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
+  /** Subscribes to the number of events of other authors behind the user's read marker. Answered by `unread`. */
+  | { type: 'count'; id: number; room: string; topic: string }
+  /** Moves the read marker of a `count` forward, for all devices of the user. `unread` confirms it. */
+  | { type: 'read'; id: number; offset: number }
+  /** Ends a `follow`, `older` or `count`. */
+  | { type: 'cancel'; id: number }
+  /**
+   * Asks whether a stored copy of a room that is not joined may be kept. `after` is its latest record. Answered by
+   * `checked`, or by `failed` if the server cannot tell now.
+   */
+  | { type: 'check'; id: number; room: string; topic: string; after: Position }
+  /**
+   * The body is one record, of which only the content counts. The room need not be joined. `sequence` increases over the
+   * life of the writer, and the writes of one room and topic are sent and take effect in its order. `isRepeated` must be
+   * set if the write may have been sent on an earlier connection. With `removed`, the value has only the changed fields
+   * of a row (`applyPatch`). Answered by `written` or `refused`, perhaps after `delayed`.
+   */
+  | {
+      type: 'write';
+      sequence: number;
+      room: string;
+      topic: string;
+      isRepeated?: boolean;
+      removed?: readonly string[];
+    }
+  /** Subscribes to the members and signals of a joined room, or ends that. */
+  | { type: 'watch'; room: string; isOn: boolean }
+  /** Appears in a joined room with a state in JSON, changes the state, or disappears (null). */
+  | { type: 'presence'; room: string; state: string | null }
+  /** Sends JSON to the other connections that watch a joined room. */
+  | { type: 'signal'; room: string; name: string; data: string };
+
+export interface PageLimits {
+  /** The bytes of a write's body. */
+  readonly recordBytes: number;
+  /** The bytes of the JSON of a signal or a presence. */
+  readonly signalBytes: number;
+  /**
+   * How many writes may be unanswered, and the bytes of their bodies. A page that sends more is disconnected. One room
+   * should use at most an eighth (or one write), so that a room whose rule fails does not hold up the others.
+   */
+  readonly unansweredWrites: number;
+  readonly unansweredBytes: number;
+}
+
+export interface MemberState {
+  /** Identifies a connection. A user with two devices is two members. */
+  readonly id: string;
+  readonly user: PublicUser;
+  /** JSON. */
+  readonly state: string;
+}
+
+export type FromServer =
+  /**
+   * `rows` names the topics with `keep: 'latest'`. The server sends something at least every `heartbeatMs`. `member`
+   * is the id of this connection in `members`.
+   */
+  | {
+      type: 'welcome';
+      user: PublicUser;
+      member: string;
+      rows: readonly string[];
+      heartbeatMs: number;
+      limits: PageLimits;
+    }
+  /** The last message. After `OtherUser` and `InvalidMessage`, connecting again in the same way does not help. */
+  | {
+      type: 'bye';
+      errorName:
+        | 'Unauthenticated'
+        | 'OtherUser'
+        | 'TooManyConnections'
+        | 'InvalidMessage'
+        | 'Replaced'
+        | 'Unavailable';
+      reason: string;
+    }
+  /** The token expires soon. */
+  | { type: 'renew' }
+  /** The page answers `pong` at once, and not from a timer, which a hidden page delays. */
+  | { type: 'ping' }
+  | { type: 'pong' }
+  | { type: 'joined'; room: string }
+  /**
+   * At any time. The room's requests, its `watch` and the page's presence have ended. After `NotAllowed`, the page
+   * deletes its copy, and the server says `joined` if the right returns before `leave`.
+   */
+  | {
+      type: 'denied';
+      room: string;
+      errorName: 'NotAllowed' | 'InvalidRoom' | 'TooManyRooms';
+      reason: string;
+    }
+  /** The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. */
+  | { type: 'records'; id: number; own?: readonly (readonly [number, number])[] }
+  /**
+   * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
+   * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
+   * differs, it drops its copy and follows again without `after`.
+   */
+  | { type: 'live'; id: number; hasOlder?: boolean; digest?: number }
+  /**
+   * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
+   * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
+   * `last` records were missed.
+   */
+  | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind' }
+  | { type: 'done'; id: number; hasOlder: boolean }
+  /** The offsets of the read marker and of the room's last event, or -1. */
+  | { type: 'unread'; id: number; count: number; readOffset: number; lastOffset: number }
+  | { type: 'checked'; id: number; verdict: 'valid' | 'deleted' | 'denied' }
+  /** A request has ended. Only after `Unavailable` is it worth repeating. */
+  | {
+      type: 'failed';
+      id: number;
+      errorName:
+        | 'UnknownTopic'
+        | 'NotJoined'
+        | 'InvalidRequest'
+        | 'TooManyRequests'
+        | 'Unavailable';
+      reason: string;
+    }
+  /** The record reaches subscriptions before or after this. */
+  | { type: 'written'; sequence: number; offset: number }
+  | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
+  /** A write, or without `sequence` the joining of the room, has to wait. */
+  | { type: 'delayed'; room: string; sequence?: number; errorName: DelayName; reason: string }
+  /** With `isFirst` the page forgets the members that it knew. */
+  | {
+      type: 'members';
+      room: string;
+      isFirst?: boolean;
+      set: readonly MemberState[];
+      left: readonly string[];
+    }
+  | { type: 'signal'; room: string; member: string; user: PublicUser; name: string; data: string }
+  /** A signal or a presence was not passed on. */
+  | {
+      type: 'dropped';
+      room: string;
+      what: 'signal' | 'presence';
+      errorName: 'NotAllowed' | 'RateLimited' | 'TooLarge' | 'RuleFailed';
+      reason: string;
+    };
+
+export type MessageOf<All extends { type: string }, Type extends All['type']> = Readonly<
+  Extract<All, { type: Type }>
+>;
