@@ -1,3 +1,6 @@
+/** As in service-worker.js. */
+const CACHE_PREFIX = 'odradek-demo-';
+
 /**
  * Lets the demo's page open without a network. A service worker stores the page's files in the browser. When there is a
  * new version of the files, the page offers an update. If the user accepts the update, all tabs reload with the new
@@ -10,20 +13,21 @@ export class OfflineStart {
   async register(): Promise<void> {
     if (!('serviceWorker' in navigator)) return;
     const { serviceWorker } = navigator;
-    const isFirst = serviceWorker.controller === null;
-    // The first service worker does not replace another one, so the page need not be reloaded.
-    serviceWorker.addEventListener('controllerchange', () => {
-      if (!isFirst) location.reload();
+    serviceWorker.addEventListener('message', ({ data }) => {
+      if (data === 'updated') location.reload();
     });
     const registration = await serviceWorker.register('./service-worker.js');
-    const check = (): void => {
-      this.#waiting = serviceWorker.controller === null ? null : registration.waiting;
+    const check = async (): Promise<void> => {
+      // A service worker still waits after its version was accepted. Its cache is then the only one.
+      const versions = (await caches.keys()).filter((name) => name.startsWith(CACHE_PREFIX));
+      this.#waiting = registration.active && versions.length > 1 ? registration.waiting : null;
       for (const listener of [...this.#listeners]) listener();
     };
-    registration.addEventListener('updatefound', () =>
-      registration.installing?.addEventListener('statechange', check),
-    );
-    check();
+    const watchInstallation = (): void =>
+      registration.installing?.addEventListener('statechange', () => void check());
+    registration.addEventListener('updatefound', watchInstallation);
+    watchInstallation();
+    await check();
   }
 
   get hasUpdate(): boolean {
@@ -31,7 +35,7 @@ export class OfflineStart {
   }
 
   update(): void {
-    this.#waiting?.postMessage('take over');
+    this.#waiting?.postMessage('update');
   }
 
   subscribe(listener: () => void): () => void {

@@ -162,9 +162,19 @@ describe('the demo', () => {
     await site.release('A new version');
     await page.reload();
     expect(await page.title()).not.toBe('A new version');
+    // Chromium does not activate the new service worker while the old one has requests to answer.
+    await page.evaluate(() => {
+      const fetchForEver = (): void => void fetch('./icon.svg').then(fetchForEver);
+      for (let request = 0; request < 4; request += 1) fetchForEver();
+    });
     await page.click('#update');
     await until(async () => (await page.title().catch(() => '')) === 'A new version');
     await until(async () => (await boardOf(page)).flat().includes('kept offline'));
+    expect(await page.isVisible('#update')).toBe(false);
+
+    await visitor.context.setOffline(true);
+    await page.reload();
+    expect(await page.title()).toBe('A new version');
   });
 
   it('is accessible and fits a small screen, with light and dark colours', async () => {
