@@ -1,1 +1,2 @@
+export * from './open-index-store.ts';
 export * from './partition-index.ts';

@@ -1,0 +1,196 @@
+/** The queries of `PartitionIndex`, on the entries that an index had at one moment. */
+import type { WorkSlices } from '@odradek/ports';
+import { EMPTY_DIGEST, toggleRow } from '../records/digest.ts';
+import {
+  DELETION,
+  EVENT,
+  inverted,
+  isFlagged,
+  isSameGroup,
+  KEY_WORDS,
+  kindAt,
+  numberAt,
+  offsetAt,
+  putGroup,
+  putNumber,
+  ROW,
+  STAMP,
+  SUB_KEY,
+  VALUE,
+  WORD_MAX,
+  WRITE,
+  type Kind,
+} from './entries.ts';
+import type { Hashes } from './keyed-hash.ts';
+import type { Between, EarlierWrite, IndexedRoom, RowsOfRoom } from './partition-index.ts';
+import { allKeys, NO_WORDS, scan, type KeyRange, type Run, type Visit } from './scan.ts';
+
+export interface RoomsPage {
+  readonly rooms: readonly IndexedRoom[];
+  readonly next: string | undefined;
+}
+
+/** The group of the last room of a page. */
+const PAGE_END = /^(\d{1,10})-(\d{1,10})-(\d{1,10})$/;
+
+/** All keys of one kind in a group. */
+function keysOf(group: Uint32Array, kind: Kind): KeyRange {
+  const low = new Uint32Array(KEY_WORDS);
+  putGroup(low, 0, group, kind);
+  return { low, high: low.slice().fill(WORD_MAX, SUB_KEY) };
+}
+
+export class Queries {
+  readonly #runs: readonly Run[];
+  readonly #logStart: number;
+  readonly #hashes: Hashes;
+  readonly #slices: WorkSlices;
+
+  constructor(runs: readonly Run[], logStart: number, hashes: Hashes, slices: WorkSlices) {
+    this.#runs = runs;
+    this.#logStart = logStart;
+    this.#hashes = hashes;
+    this.#slices = slices;
+  }
+
+  async deletedAt(room: string): Promise<number> {
+    const runs = this.#runs.filter((run) => run.hasDeletions);
+    if (runs.length === 0) return -1;
+    const entry = await this.#first(keysOf(this.#hashes.room(room), DELETION), runs);
+    return entry === undefined ? -1 : offsetAt(entry, 0);
+  }
+
+  async events(room: string, range: Between, count: number, isNewest: boolean): Promise<number[]> {
+    const offsets: number[] = [];
+    if (count > 0)
+      await this.#scanEvents(
+        room,
+        range,
+        isNewest,
+        (words, at) => offsets.push(offsetAt(words, at)) < count,
+      );
+    return isNewest ? offsets.toReversed() : offsets;
+  }
+
+  async hasEvent(room: string, offset: number, timestampMs: number): Promise<boolean> {
+    let isFound = false;
+    await this.#scanEvents(room, { after: offset - 1, before: offset + 1 }, false, (words, at) => {
+      isFound = words[at + STAMP] === timestampMs >>> 0;
+      return false;
+    });
+    return isFound;
+  }
+
+  async countEvents(room: string, after: number, except: string, max: number): Promise<number> {
+    const [author0, author1] = this.#hashes.name(except);
+    let count = 0;
+    if (max > 0)
+      await this.#scanEvents(room, { after, before: Infinity }, false, (words, at) => {
+        if (words[at + VALUE] !== author0 || words[at + VALUE + 1] !== author1) count++;
+        return count < max;
+      });
+    return count;
+  }
+
+  async row(room: string, key: string): Promise<number | undefined> {
+    const { low } = keysOf(this.#hashes.room(room), ROW);
+    low.set(this.#hashes.name(key), SUB_KEY);
+    const entry = await this.#first({ low, high: low });
+    if (entry === undefined || isFlagged(entry, 0)) return undefined;
+    return offsetAt(entry, 0) < (await this.#startOf(room)) ? undefined : offsetAt(entry, 0);
+  }
+
+  async rows(room: string, after: number): Promise<RowsOfRoom> {
+    const start = await this.#startOf(room);
+    const offsets: number[] = [];
+    let digest = EMPTY_DIGEST;
+    await scan(this.#runs, keysOf(this.#hashes.room(room), ROW), this.#slices, (words, at) => {
+      const offset = offsetAt(words, at);
+      if (offset < start) return true;
+      const exists = !isFlagged(words, at);
+      if (exists) digest = toggleRow(digest, offset, words[at + STAMP]!);
+      if (offset > after && (exists || after >= 0)) offsets.push(offset);
+      return true;
+    });
+    return { offsets: new Float64Array(offsets).sort(), digest };
+  }
+
+  async write(room: string, writer: string, sequence: number): Promise<EarlierWrite> {
+    // Backwards from the sequence, the first entry is the write itself, or the next later one.
+    const { low, high } = keysOf(this.#hashes.writer(room, writer), WRITE);
+    putNumber(high, SUB_KEY, inverted(sequence));
+    const entry = await this.#first({ low, high, isBackward: true });
+    if (entry === undefined) return undefined;
+    if (numberAt(entry, SUB_KEY) !== inverted(sequence)) return 'passed';
+    return isFlagged(entry, 0) ? 'refused' : { offset: offsetAt(entry, 0) };
+  }
+
+  async rooms(after: string | undefined, count: number): Promise<RoomsPage> {
+    const range = allKeys();
+    if (after !== undefined) {
+      const group = PAGE_END.exec(after)?.slice(1);
+      if (group === undefined)
+        throw new RangeError('"after" must be the "next" of a list of rooms');
+      range.low.set(keysOf(Uint32Array.from(group, Number), WRITE).high);
+    }
+    const rooms: { lastOffset: number; count: number }[] = [];
+    let room: (typeof rooms)[number] | undefined;
+    let group: Uint32Array = NO_WORDS;
+    let start = 0;
+    let listed = after;
+    let next: string | undefined;
+    await scan(this.#runs, range, this.#slices, (words, at) => {
+      const kind = kindAt(words, at);
+      if (kind === WRITE) return true;
+      if (group === NO_WORDS || !isSameGroup(words, at, group, 0)) {
+        group = words.subarray(at, at + SUB_KEY);
+        start = this.#logStart;
+        room = undefined;
+      }
+      const offset = offsetAt(words, at);
+      if (kind === DELETION) start = Math.max(start, offset + 1);
+      if (offset < start || (kind === ROW && isFlagged(words, at))) return true;
+      if (room === undefined) {
+        if (rooms.length >= count) {
+          next = listed ?? '0-0-0';
+          return false;
+        }
+        rooms.push((room = { lastOffset: offset, count: 0 }));
+        listed = group.join('-');
+      }
+      room.count++;
+      room.lastOffset = Math.max(room.lastOffset, offset);
+      return true;
+    });
+    return { rooms, next };
+  }
+
+  /** The lowest offset at which a record of the room counts. */
+  async #startOf(room: string): Promise<number> {
+    return Math.max(this.#logStart, (await this.deletedAt(room)) + 1);
+  }
+
+  async #scanEvents(
+    room: string,
+    range: Between,
+    isBackward: boolean,
+    visit: Visit,
+  ): Promise<void> {
+    const first = Math.max(range.after + 1, await this.#startOf(room));
+    const last = Math.min(range.before - 1, Number.MAX_SAFE_INTEGER);
+    if (!(first <= last)) return;
+    const { low, high } = keysOf(this.#hashes.room(room), EVENT);
+    putNumber(low, SUB_KEY, first);
+    putNumber(high, SUB_KEY, last);
+    await scan(this.#runs, { low, high, isBackward }, this.#slices, visit);
+  }
+
+  async #first(range: KeyRange, runs = this.#runs): Promise<Uint32Array | undefined> {
+    let entry: Uint32Array | undefined;
+    await scan(runs, range, this.#slices, (words, at) => {
+      entry = words.subarray(at);
+      return false;
+    });
+    return entry;
+  }
+}

@@ -1,0 +1,157 @@
+/** Turns the records of a partition into the entries of its tree. */
+import {
+  DELETION,
+  EVENT,
+  inverted,
+  putGroup,
+  putNumber,
+  ROW,
+  STAMP,
+  SUB_KEY,
+  VALUE,
+  WRITE,
+  type Kind,
+} from './entries.ts';
+import { Hashes } from './keyed-hash.ts';
+import type { Between, EarlierWrite, PartitionIndex, RowsOfRoom } from './partition-index.ts';
+import { Queries, type RoomsPage } from './queries.ts';
+import { minuteOf, type Shared } from './run-folder.ts';
+import type { RunTree } from './run-tree.ts';
+import type { Upkeep } from './upkeep.ts';
+
+export class TreeIndex implements PartitionIndex {
+  readonly #shared: Shared;
+  readonly #upkeep: Upkeep;
+  readonly #tree: RunTree;
+  readonly #hashes: Hashes;
+  #logStart: number;
+  #hasRows: boolean;
+  /** The clock is read once between two checkpoints. */
+  #minute: number | undefined;
+
+  constructor(shared: Shared, upkeep: Upkeep, tree: RunTree) {
+    this.#shared = shared;
+    this.#upkeep = upkeep;
+    this.#tree = tree;
+    this.#hashes = new Hashes(tree.folder.hashKey);
+    this.#logStart = tree.storedProgress.logStart;
+    this.#hasRows = tree.storedProgress.hasRows;
+  }
+
+  get checkpoint(): unknown {
+    return this.#tree.storedProgress.checkpoint;
+  }
+
+  addEvent(room: string, offset: number, timestampMs: number, author: string | null): void {
+    const at = this.#add(this.#hashes.room(room), EVENT, timestampMs);
+    putNumber(this.#words, at + SUB_KEY, offset);
+    this.#putName(at + VALUE, author);
+  }
+
+  addRow(room: string, key: string, offset: number, timestampMs: number, isDeleted: boolean): void {
+    this.#hasRows = true;
+    const at = this.#add(this.#hashes.room(room), ROW, isDeleted ? this.#now() : timestampMs);
+    this.#putName(at + SUB_KEY, key);
+    putNumber(this.#words, at + VALUE, offset, isDeleted);
+  }
+
+  addWrite(
+    room: string,
+    writer: string,
+    sequence: number,
+    offset: number,
+    isRefused: boolean,
+  ): void {
+    const at = this.#add(this.#hashes.writer(room, writer), WRITE, this.#now());
+    putNumber(this.#words, at + SUB_KEY, inverted(sequence));
+    putNumber(this.#words, at + VALUE, offset, isRefused);
+  }
+
+  deleteRoom(room: string, offset: number): void {
+    const at = this.#add(this.#hashes.room(room), DELETION, 0);
+    putNumber(this.#words, at + SUB_KEY, 0);
+    putNumber(this.#words, at + VALUE, offset);
+  }
+
+  setLogStart(offset: number): void {
+    this.#logStart = Math.max(this.#logStart, offset);
+  }
+
+  advance(checkpoint: unknown, logBytes: number): Promise<void> | undefined {
+    this.#minute = undefined;
+    this.#tree.commit({ checkpoint, logStart: this.#logStart, hasRows: this.#hasRows }, logBytes);
+    return this.#upkeep.changed(this.#tree);
+  }
+
+  clear(): Promise<void> {
+    this.#logStart = 0;
+    this.#hasRows = false;
+    const cleared = this.#tree.clear();
+    void this.#upkeep.changed(this.#tree);
+    return cleared;
+  }
+
+  events(room: string, range: Between, count: number, end: 'oldest' | 'newest'): Promise<number[]> {
+    return this.#ask((queries) => queries.events(room, range, count, end === 'newest'));
+  }
+
+  hasEvent(room: string, offset: number, timestampMs: number): Promise<boolean> {
+    return this.#ask((queries) => queries.hasEvent(room, offset, timestampMs));
+  }
+
+  countEvents(
+    room: string,
+    after: number,
+    exceptAuthor: string,
+    countMax: number,
+  ): Promise<number> {
+    return this.#ask((queries) => queries.countEvents(room, after, exceptAuthor, countMax));
+  }
+
+  row(room: string, key: string): Promise<number | undefined> {
+    return this.#ask((queries) => queries.row(room, key));
+  }
+
+  rows(room: string, after: number): Promise<RowsOfRoom> {
+    return this.#ask((queries) => queries.rows(room, after));
+  }
+
+  write(room: string, writer: string, sequence: number): Promise<EarlierWrite> {
+    return this.#ask((queries) => queries.write(room, writer, sequence));
+  }
+
+  deletedAt(room: string): Promise<number> {
+    return this.#ask((queries) => queries.deletedAt(room));
+  }
+
+  rooms(after: string | undefined, count: number): Promise<RoomsPage> {
+    return this.#ask((queries) => queries.rooms(after, count));
+  }
+
+  get #words(): Uint32Array {
+    return this.#tree.table.unsorted;
+  }
+
+  #add(group: Uint32Array, kind: Kind, stamp: number): number {
+    const at = this.#tree.table.add();
+    putGroup(this.#words, at, group, kind);
+    this.#words[at + STAMP] = stamp;
+    return at;
+  }
+
+  #putName(at: number, name: string | null): void {
+    const hash = name === null ? undefined : this.#hashes.name(name);
+    this.#words[at] = hash?.[0] ?? 0;
+    this.#words[at + 1] = hash?.[1] ?? 0;
+  }
+
+  #now(): number {
+    return (this.#minute ??= minuteOf(this.#shared.clock));
+  }
+
+  #ask<T>(query: (queries: Queries) => Promise<T>): Promise<T> {
+    return this.#tree.read((runs) =>
+      query(new Queries(runs, this.#logStart, this.#hashes, this.#shared.slices)),
+    );
+  }
+}
