@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs backup|dead-letters|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync } from 'node:child_process';
@@ -12,6 +12,24 @@ import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earli
 
 const [kind, ...paths] = process.argv.slice(2);
 const [checkout, file] = paths.map((it) => resolve(it));
+
+async function runProgram(contents) {
+  const program = join(checkout, '.cache', `${kind}.mjs`);
+  const banner = {
+    js: "import { createRequire as from } from 'node:module'; const require = from(import.meta.url);",
+  };
+  const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'];
+  await writeFile(
+    program,
+    await bundled(checkout, {
+      stdin: { contents, resolveDir: checkout },
+      platform: 'node',
+      external,
+      banner,
+    }),
+  );
+  execFileSync(process.execPath, [program], { stdio: 'inherit' });
+}
 
 const MAKERS = {
   async backup() {
@@ -51,21 +69,30 @@ const MAKERS = {
       await bus.send('jobs', { value: 'new' });
       await bus.close();
     `;
-    const program = join(checkout, '.cache', 'dead-letters.mjs');
-    const banner = {
-      js: "import { createRequire as from } from 'node:module'; const require = from(import.meta.url);",
-    };
-    const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'];
-    await writeFile(
-      program,
-      await bundled(checkout, {
-        stdin: { contents, resolveDir: checkout },
-        platform: 'node',
-        external,
-        banner,
-      }),
-    );
-    execFileSync(process.execPath, [program], { stdio: 'inherit' });
+    await runProgram(contents);
+    return broker.kill();
+  },
+
+  /** The records of the owner `a` are erased. Those of `b` and `c` are not. */
+  async erasure() {
+    const broker = await startBroker(checkout);
+    await runProgram(`
+      import { connect, topic } from '@odradek/client';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const bus = await connect({ host: createClientHost(), brokers: '${broker.kafka}' });
+      const configs = { 'odradek.erase.request': '1', 'retention.ms': '-1' };
+      await bus.admin.createTopic({ name: 'notes', partitions: 1, configs });
+      const notes = topic('notes', { key: 'string', value: 'string', tombstones: true });
+      for (const key of ['a', 'b', 'c']) await bus.send(notes, { key, value: 'of ' + key });
+      await bus.send(notes, { key: 'a|', value: null, headers: { 'odradek.mark': 'deleted' } });
+      for (let first; first !== 'b'; )
+        for await (const { key } of bus.consume(notes, { from: 'earliest' })) {
+          first = key;
+          break;
+        }
+      await new Promise((resolve) => setTimeout(resolve, 2000));
+      await bus.close();
+    `);
     return broker.kill();
   },
 

@@ -51,6 +51,7 @@ async function saveForCleanStart(log: LogState): Promise<void> {
 async function release(log: LogState): Promise<void> {
   await log.deletions.abandon();
   log.writer.abandon(new LogClosedError(log.folder));
+  if (log.erasureTimer !== undefined) log.ports.clock.clearTimeout(log.erasureTimer);
   log.waitingOperations++;
   await log.maintenance.idle();
   await log.background.idle();

@@ -12,6 +12,7 @@ export type { OffsetCheckpoint } from './checkpoints.ts';
 export { preloadCleaner } from '#cleaner';
 export type { CompactionNeed } from './cleaner/compaction-need.ts';
 export type { CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
+export type { ErasureOptions, ErasureOutcome } from './cleaner/erasure.ts';
 export {
   BrokenInvariantError,
   InconsistentTopicIdError,

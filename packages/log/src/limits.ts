@@ -71,6 +71,17 @@ export const STEP_MS_MAX = 5;
 /** Read and write sizes of compaction. */
 export const CLEANER_READ_BYTES = 256 * 1024;
 export const CLEANER_WRITE_BYTES = 256 * 1024;
+/** The deletion marks that are committed within this time share a pass of erasure. */
+export const ERASURE_DELAY_MS = 1_000;
+/** The pause after a pass that has failed. */
+export const ERASURE_RETRY_MS = 30_000;
+/** Memory for the deletion marks of one pass. */
+export const ERASURE_MAP_BYTES_MAX = 8 * 1024 * 1024;
+/** Without marks, the checkpoint of erasure is stored after this many bytes. A restart reads at most these again. */
+export const ERASURE_CHECKPOINT_BYTES = 4 * 1024 * 1024;
+/** In a log with this many segments, erasure joins two segments that together have at most this size. */
+export const ERASURE_MERGE_SEGMENTS_MIN = 32;
+export const ERASURE_MERGE_BYTES_MAX = 4 * 1024 * 1024;
 /** Memory for the tails of all logs of one LogResources. Bytes that are not yet written may exceed it. */
 export const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 /** A tail chunk that is older than this is dropped, even if there is enough memory. */

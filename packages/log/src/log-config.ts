@@ -59,6 +59,8 @@ export interface LogConfig {
   readonly flushMs: number;
   /** Accepted for compatibility, without effect. Measurements showed no gain from reserving space. */
   readonly preallocate: boolean;
+  /** odradek.erase.request is set: deletion marks remove records from the files (cleaner/erasure.ts). */
+  readonly erases?: boolean;
 }
 
 /** No limit. Kafka uses Java's Long.MAX_VALUE. Unlike Infinity, this number can be stored as JSON. */
@@ -90,6 +92,7 @@ export const defaultLogConfig: LogConfig = {
   flushMessages: 1,
   flushMs: NEVER,
   preallocate: false,
+  erases: false,
 };
 
 export const isCompacted = (config: LogConfig): boolean => config.cleanupPolicy.includes('compact');

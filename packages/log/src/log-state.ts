@@ -11,6 +11,7 @@ import type {
   Logger,
   LogObserver,
   Random,
+  TimerHandle,
   Volume,
 } from '@odradek/ports';
 import type { LeaderEpochs } from './leader-epochs.ts';
@@ -64,6 +65,8 @@ export interface LogContents {
    * since.
    */
   isIncomplete: boolean;
+  /** The deletion marks below this offset have had their effect. The stored checkpoint is never higher. */
+  erasedOffset: Offset;
   /**
    * Writes derived files in the background. A failure fails the log. Acknowledgements do not wait for these writes, but
    * the recovery point does.
@@ -79,7 +82,7 @@ export interface LogState extends LogContents {
   readonly tail: Tail;
   readonly writer: Writer;
   readonly background: Serial;
-  /** Runs retention, compaction and truncation one at a time. */
+  /** Runs retention, compaction, erasure and truncation one at a time. */
   readonly maintenance: Serial;
   highWatermark: Offset;
   /** The epoch of the last append as a leader since the log was opened, or -1. */
@@ -100,6 +103,10 @@ export interface LogState extends LogContents {
    * state.
    */
   cleanEndOffset: Offset;
+  /** Set while a pass of erasure waits or runs. */
+  erasureTimer: TimerHandle | undefined;
+  /** The bytes that erasure has read since it stored its checkpoint. */
+  bytesSinceErasureSaved: number;
   readonly deletions: DelayedDeletion;
   /** Number of exclusive operations that wait. A running compaction stops for them. */
   waitingOperations: number;

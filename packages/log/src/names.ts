@@ -12,6 +12,8 @@ export const SWAP = 'compaction-swap';
  * cut when it was opened.
  */
 export const INCOMPLETE = 'incomplete';
+/** Not a Kafka file. See erasure-checkpoint.ts. */
+export const ERASURE_CHECKPOINT = 'erasure-checkpoint';
 
 export type SegmentSuffix =
   | '.log'
@@ -48,6 +50,7 @@ export interface FolderFiles {
   readonly hasSwap: boolean;
   readonly hasLeaderEpochs: boolean;
   readonly hasMetadata: boolean;
+  readonly hasErasureCheckpoint: boolean;
   readonly isIncomplete: boolean;
 }
 
@@ -87,6 +90,7 @@ export function sortedFiles(folder: string, entries: readonly FileEntry[]): Fold
     hasSwap: small.has(SWAP),
     hasLeaderEpochs: small.has(LEADER_EPOCHS),
     hasMetadata: small.has(PARTITION_METADATA),
+    hasErasureCheckpoint: small.has(ERASURE_CHECKPOINT),
     isIncomplete: small.has(INCOMPLETE),
   };
 }

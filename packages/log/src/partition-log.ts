@@ -5,9 +5,9 @@
  * - appending: append.ts checks batches, tail.ts buffers them, writer.ts writes them to disk, sealing.ts ends a segment
  * - reading: reader.ts, lookup.ts and transactions.ts, based on segment.ts and indexes.ts
  * - opening: opening.ts, recovery.ts, damage.ts, producer-replay.ts; closing.ts closes the log
- * - deleting: retention.ts, truncation.ts, cleaner/
+ * - deleting: retention.ts, truncation.ts, erasure-schedule.ts, cleaner/
  */
-import { compact } from '#cleaner';
+import { compact, erase } from '#cleaner';
 import { BATCH_HEADER_BYTES, BatchView, leaderEpoch, offset } from '@odradek/protocol';
 import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid } from '@odradek/protocol';
 import type { FullVolumeRetry } from '@odradek/ports';
@@ -16,7 +16,9 @@ import type { AppendAsLeaderOptions } from './append.ts';
 import type { AppendOutcome } from './append-outcome.ts';
 import { compactionNeed, type CompactionNeed } from './cleaner/compaction-need.ts';
 import type { CompactionOptions, CompactionOutcome } from './cleaner/compaction.ts';
+import type { ErasureOptions, ErasureOutcome } from './cleaner/erasure.ts';
 import { close, deleteLog } from './closing.ts';
+import { scheduleErasure } from './erasure-schedule.ts';
 import type { EpochEnd } from './leader-epochs.ts';
 import { PENDING_BYTES_MAX } from './limits.ts';
 import type { LogConfig } from './log-config.ts';
@@ -105,6 +107,7 @@ export class PartitionLog {
 
   updateConfig(config: LogConfig): void {
     this.#log.config = config;
+    scheduleErasure(this.#log);
   }
 
   get logStartOffset(): Offset {
@@ -139,6 +142,7 @@ export class PartitionLog {
       Math.max(log.logStartOffset, Math.min(highWatermark, log.logEndOffset)),
     );
     log.producers.highWatermarkMoved(log.highWatermark);
+    scheduleErasure(log);
   }
 
   /** All transactions below this offset are complete. A read_committed consumer can read up to here. */
@@ -321,6 +325,11 @@ export class PartitionLog {
   /** Compacts the log in steps that do not block the event loop. */
   compact(options?: CompactionOptions): Promise<CompactionOutcome> {
     return compact(this.#log, options);
+  }
+
+  /** Runs a pass of erasure now. A log with `erases` also does so by itself, after its high watermark has moved. */
+  erase(options?: ErasureOptions): Promise<ErasureOutcome> {
+    return erase(this.#log, options);
   }
 
   /** For cleaner-offset-checkpoint. */

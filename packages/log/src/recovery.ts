@@ -8,6 +8,7 @@ import { MalformedBatch, offset } from '@odradek/protocol';
 import type { Offset, Uuid } from '@odradek/protocol';
 import { decodePartitionMetadata, encodePartitionMetadata } from './checkpoints.ts';
 import { finishSwap } from './cleaner/swap.ts';
+import { loadErasedOffset } from './erasure-checkpoint.ts';
 import { InconsistentTopicIdError, LogCorruptError } from './errors.ts';
 import { rebuildIndexes } from './indexes.ts';
 import type { LogConfig } from './log-config.ts';
@@ -43,9 +44,11 @@ export async function recover(
     logStartOffset: options.logStartOffset,
     logEndOffset: options.logStartOffset,
     isIncomplete: files.isIncomplete,
+    erasedOffset: offset(0),
   };
   try {
     await loadSegments(log, files, options);
+    if (files.hasErasureCheckpoint) await loadErasedOffset(log);
   } catch (error) {
     // Open files would prevent the deletion of a log that cannot be read.
     for (const segment of log.segments) await segment.file.retire().catch(() => {});

@@ -13,6 +13,7 @@ import { INDEX_BYTES_MAX, OPEN_FILES_RESERVE_RATIO, TAIL_BYTES_MAX } from './lim
 import { OpenFiles } from './open-files.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Segment } from './segment.ts';
+import { Serial } from './serial.ts';
 import { TailBudget } from './tail-budget.ts';
 
 export interface LogResourcesOptions {
@@ -31,6 +32,8 @@ export class LogResources {
   readonly tails: TailBudget;
   readonly indexes: IndexCache;
   readonly readAhead: ReadAhead;
+  /** Runs one pass of erasure at a time. */
+  readonly erasures: Serial = new Serial();
   /** Appended bytes of all logs that are not yet acknowledged. */
   pendingBytes = 0;
   /** Number of logs that were scanned after an unclean stop. */

@@ -6,6 +6,7 @@
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { encodeLeaderEpochs } from './checkpoints.ts';
+import { rewindErasure } from './erasure-checkpoint.ts';
 import { LogCorruptError, asError } from './errors.ts';
 import { indexesOf, scanFrom } from './indexes.ts';
 import { isCompacted } from './log-config.ts';
@@ -24,8 +25,8 @@ import { abortedOf } from './transactions.ts';
  * Returns false if the log already ended at or before `end`. Whole segments above the new end are deleted first. When
  * their deletion is durable, the segment that contains the new end is cut. So a crash cannot leave a gap in the log.
  *
- * If compaction left a gap around `end`, the log is truncated to the start of the gap. The first records of an epoch
- * may have been in the gap, so the follower fetches this range again.
+ * If compaction or erasure left a gap around `end`, the log is truncated to the start of the gap. The first records
+ * of an epoch may have been in the gap, so the follower fetches this range again.
  */
 export function truncateTo(log: LogState, end: Offset): Promise<boolean> {
   return exclusively(log, async () => {
@@ -39,7 +40,7 @@ export function truncateTo(log: LogState, end: Offset): Promise<boolean> {
     const segment = log.segments[n]!;
     const { position, nextOffset, nextBatchOffset } = await findCut(log, segment, end);
     const isInGap = nextOffset < end && nextBatchOffset > end;
-    if (isInGap && !isCompacted(log.config))
+    if (isInGap && !isCompacted(log.config) && log.config.erases !== true)
       throw new LogCorruptError(
         segment.file.name,
         position,
@@ -47,6 +48,7 @@ export function truncateTo(log: LogState, end: Offset): Promise<boolean> {
         { end: { epoch: log.epochs.latestEpoch ?? -1, offset: nextOffset } },
       );
     const target = isInGap ? nextOffset : end;
+    await rewindErasure(log, target);
     // Loads the aborted transactions. The active segment needs them in memory, and the .txnindex file is removed below.
     await abortedOf(log, segment);
     // Loaded last and kept in a variable, because the indexes of a sealed segment may be dropped from memory at any
@@ -194,6 +196,7 @@ async function restoreMaximum(segment: Segment): Promise<void> {
 }
 
 async function restartEmptyAt(log: LogState, start: Offset): Promise<void> {
+  await rewindErasure(log, start);
   const old = log.segments.splice(0);
   log.generation++;
   log.tail.clear();

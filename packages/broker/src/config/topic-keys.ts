@@ -5,7 +5,7 @@
  */
 import { brokerKeys } from './broker-keys.ts';
 import type { BrokerConfig, BrokerKey } from './broker-keys.ts';
-import { atLeast, boolean, between, int, list } from './key.ts';
+import { atLeast, boolean, between, int, list, long } from './key.ts';
 import type { ConfigKey, ValueOf, Validator } from './key.ts';
 
 /** A topic key and the broker key that supplies its default. */
@@ -102,6 +102,13 @@ export const topicKeys = {
     boolean(false, {
       updateMode: 'cluster-wide',
       doc: 'Whether share groups may use the topic as their dead-letter topic (KIP-1191). The broker writes to such a topic regardless of ACLs.',
+    }),
+  ),
+  'odradek.erase.request': ofTopicsOnly(
+    long(-1, {
+      updateMode: 'cluster-wide',
+      valid: atLeast(-1),
+      doc: 'Time of the last request to erase records, in milliseconds, or -1. While it is not -1, every replica removes from its files the records that a deletion mark covers. Deleting a room sets it.',
     }),
   ),
   'odradek.paused': ofTopicsOnly(

@@ -133,6 +133,7 @@ describe('a cluster', () => {
       addUser,
       createTopic('odradek.paused', 'true'),
       createTopic('errors.deadletterqueue.group.enable', 'true'),
+      createTopic('odradek.erase.request', '1700000000000'),
       configureGroup('consumer.session.timeout.ms', '50000'),
       setDeadLetters,
       createAcl,

@@ -33,6 +33,8 @@ const isPausing = (key: string, value: string): boolean =>
   key === 'odradek.paused' && !isOff(value);
 const isForDeadLetters = (key: string, value: string): boolean =>
   key.startsWith('errors.deadletterqueue.') && !isOff(value);
+const isErasing = (key: string, value: string): boolean =>
+  key === 'odradek.erase.request' && Number(value) !== -1;
 const isOff = (value: string): boolean => /^(false)?$/i.test(value.trim());
 
 export const FEATURES = [
@@ -74,6 +76,13 @@ export const FEATURES = [
     what: 'dead-letter topics',
     neededBy: settingKey(isForDeadLetters),
     isUsed: (image) => isSetAnywhere(image, isForDeadLetters),
+  },
+  {
+    name: 'odradek.erase.version',
+    level: 1,
+    what: 'topics that erase records',
+    neededBy: settingKey(isErasing),
+    isUsed: (image) => isSetAnywhere(image, isErasing),
   },
   {
     name: 'odradek.link.version',

@@ -27,6 +27,7 @@ export const logConfigOf = (topic: TopicConfig): LogConfig => ({
   flushMessages: topic['flush.messages'],
   flushMs: topic['flush.ms'],
   preallocate: topic.preallocate,
+  erases: topic['odradek.erase.request'] >= 0,
 });
 
 /**

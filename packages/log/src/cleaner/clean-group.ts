@@ -5,6 +5,7 @@ import type { LogState } from '../log-state.ts';
 import { segmentFile } from '../names.ts';
 import { LogFile } from '../open-files.ts';
 import type { Segment } from '../segment.ts';
+import type { AbortedTransaction } from '../transaction-index.ts';
 import { abortedTransactions } from '../transactions.ts';
 import { Output } from './output.ts';
 import { closeSwap, commitSwap, moveIntoPlace } from './swap.ts';
@@ -16,8 +17,18 @@ import { walkSegment } from './round.ts';
  * Compacts several adjacent segments into one new segment, which then replaces the old segments in the log. Returns the
  * size of the new segment.
  */
-export async function cleanGroup(round: Round, group: readonly Segment[]): Promise<number> {
-  const { log } = round;
+export const cleanGroup = (round: Round, group: readonly Segment[]): Promise<number> =>
+  replaceGroup(round, group, (output) => writeCleaned(round, group, output));
+
+/**
+ * Replaces adjacent sealed segments with the batches that `write` adds, and returns their size. `write` returns the
+ * aborted transactions of the new segment.
+ */
+export async function replaceGroup(
+  { log, throttle }: Pick<Round, 'log' | 'throttle'>,
+  group: readonly Segment[],
+  write: (output: Output) => Promise<AbortedTransaction[]>,
+): Promise<number> {
   const baseOffset = group[0]!.baseOffset;
   const file = new LogFile(
     segmentFile(log.folder, baseOffset, '.log.cleaned'),
@@ -26,8 +37,14 @@ export async function cleanGroup(round: Round, group: readonly Segment[]): Promi
   );
   const cleaned = newSegment(log, { baseOffset, file, createdMs: group.at(-1)!.createdMs });
   try {
-    await writeCleaned(round, group, cleaned);
-    round.throttle.assertNotInterrupted();
+    const output = new Output(cleaned, log, throttle);
+    await file.truncate(0);
+    cleaned.beginIndexes();
+    cleaned.aborted = await write(output);
+    await output.finish();
+    cleaned.completeTimeIndex();
+    await file.sync();
+    throttle.assertNotInterrupted();
   } catch (error) {
     // So far the only change is the cleaned file, which the next open would remove, too.
     await file.remove().catch(() => {});
@@ -47,12 +64,9 @@ export async function cleanGroup(round: Round, group: readonly Segment[]): Promi
 async function writeCleaned(
   round: Round,
   group: readonly Segment[],
-  cleaned: Segment,
-): Promise<void> {
-  const { log, transactions, throttle } = round;
-  const output = new Output(cleaned, log, throttle);
-  await cleaned.file.truncate(0);
-  cleaned.beginIndexes();
+  output: Output,
+): Promise<AbortedTransaction[]> {
+  const { log, transactions } = round;
   transactions.retained = [];
   const lastOfProducer = lastBatches(log);
   for (const segment of group) {
@@ -70,10 +84,7 @@ async function writeCleaned(
       () => output.drain(),
     );
   }
-  await output.finish();
-  cleaned.aborted = transactions.retained;
-  cleaned.completeTimeIndex();
-  await cleaned.file.sync();
+  return transactions.retained;
 }
 
 /**

@@ -4,6 +4,7 @@ import type { BatchView, Offset, ProducerId } from '@odradek/protocol';
 import { DECOMPRESSED_BYTES_MAX } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
 import { markerOf } from '../producer-replay.ts';
+import { isDeletionMark } from './deletion-marks.ts';
 import type { Round } from './round.ts';
 
 /** The size of a record without key, value and headers. */
@@ -52,6 +53,8 @@ export function remainingBatch(
     keep: (record) => {
       if (isDropped) return false;
       if (isControl || record.offset > lastMappedOffset) return true;
+      // A replica that was down needs the mark to erase its own copy, however late it returns.
+      if (log.config.erases === true && isDeletionMark(batch, record)) return true;
       const { key } = record;
       // Records without a key are older than the compact policy. They are removed.
       if (key === null || record.offset < keys.get(key)) return false;

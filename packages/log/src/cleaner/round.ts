@@ -9,6 +9,7 @@ import { CLEANER_READ_BYTES } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
 import { scan } from '../scan.ts';
 import type { Visit } from '../scan.ts';
+import { bytesOf } from '../segment-bytes.ts';
 import type { Segment } from '../segment.ts';
 import type { KeyOffsets } from './key-offsets.ts';
 import type { Throttle } from './throttle.ts';
@@ -29,10 +30,11 @@ export interface Round {
 }
 
 export async function walkSegment(
-  round: Round,
+  round: Pick<Round, 'log' | 'throttle'>,
   segment: Segment,
   visit: Visit,
   between: () => Promise<void> = async () => {},
+  fromPosition = 0,
 ): Promise<void> {
   const { throttle } = round;
   let problem: unknown;
@@ -49,7 +51,7 @@ export async function walkSegment(
     }
   };
   const range = {
-    from: 0,
+    from: fromPosition,
     to: segment.sizeBytes,
     minOffset: segment.baseOffset,
     windowBytes: CLEANER_READ_BYTES,
@@ -57,7 +59,10 @@ export async function walkSegment(
   const read = async (position: number, length: number): Promise<Uint8Array> => {
     await between();
     await throttle.step(length);
-    return segment.file.read(position, length);
+    // The end of a segment that is not sealed may be only in memory.
+    return segment.isSealed
+      ? segment.file.read(position, length)
+      : bytesOf(round.log, segment)(position, length);
   };
   const end = await scan(read, range, guarded);
   await between();

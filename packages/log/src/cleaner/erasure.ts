@@ -1,0 +1,115 @@
+/**
+ * Removes the records that deletion marks erase (deletion-marks.ts) from the files of a log. A pass has four steps:
+ *
+ * 1. Read the log from the checkpoint to the high watermark, and collect the marks. Without marks the pass ends here.
+ * 2. Delete the files that wait for their delayed deletion.
+ * 3. Search the segments below the last mark, and rewrite those that contain erased records (erase-segment.ts).
+ * 4. Store the new checkpoint.
+ *
+ * The steps can be repeated, so after a crash the next pass simply begins at the old checkpoint.
+ */
+import { offset, recordsIn } from '@odradek/protocol';
+import type { Offset } from '@odradek/protocol';
+import { saveErasedOffset } from '../erasure-checkpoint.ts';
+import { scanFrom } from '../indexes.ts';
+import {
+  DECOMPRESSED_BYTES_MAX,
+  ERASURE_CHECKPOINT_BYTES,
+  ERASURE_MAP_BYTES_MAX,
+} from '../limits.ts';
+import { segmentIndexOf } from '../log-state.ts';
+import type { LogState } from '../log-state.ts';
+import { STOP } from '../scan.ts';
+import type { Visit } from '../scan.ts';
+import { isDeletionMark, ownerOf } from './deletion-marks.ts';
+import { eraseSegment, hasErasedRecords } from './erase-segment.ts';
+import type { Pass } from './erase-segment.ts';
+import { KeyOffsets } from './key-offsets.ts';
+import { walkSegment } from './round.ts';
+import { Interrupted, Throttle } from './throttle.ts';
+
+export interface ErasureOptions {
+  /** Memory for the marks of one pass. The marks that do not fit are left for the next pass. */
+  readonly mapBytesMax?: number;
+}
+
+export interface ErasureOutcome {
+  /** All marks below the high watermark have had their effect. */
+  readonly isComplete: boolean;
+  /** Without the wait for other work. */
+  readonly tookMs: number;
+}
+
+/** Runs one pass. The logs of a broker take turns, so there is only one map of marks at a time. */
+export function erase(log: LogState, options: ErasureOptions = {}): Promise<ErasureOutcome> {
+  const { clock, resources } = log.ports;
+  return resources.erasures.run(() =>
+    log.maintenance.run(async () => {
+      const startMs = clock.monotonicMs();
+      try {
+        if (log.config.erases === true && log.erasedOffset < log.highWatermark)
+          await runPass(log, options);
+      } catch (error) {
+        if (!(error instanceof Interrupted)) throw error;
+      }
+      const isComplete = log.erasedOffset >= log.highWatermark;
+      return { isComplete, tookMs: clock.monotonicMs() - startMs };
+    }),
+  );
+}
+
+async function runPass(
+  log: LogState,
+  { mapBytesMax = ERASURE_MAP_BYTES_MAX }: ErasureOptions,
+): Promise<void> {
+  const throttle = new Throttle(log, Infinity);
+  throttle.assertNotInterrupted();
+  const marks = new KeyOffsets(mapBytesMax, log.ports.random.uint32());
+  const pass: Pass = { log, throttle, marks, lastMarkOffset: -1 };
+  // Retention may have removed a segment before its marks were read.
+  const mayMissMarks = log.erasedOffset < log.segments[0]!.baseOffset;
+  const end = await collectMarks(pass);
+  if (marks.size > 0 || mayMissMarks) await log.background.run(() => log.deletions.finish(log));
+  let segments = 0;
+  for (const segment of log.segments.filter((it) => it.baseOffset < pass.lastMarkOffset)) {
+    if (!(await hasErasedRecords(pass, segment))) continue;
+    await eraseSegment(pass, segment);
+    segments++;
+  }
+  if (marks.size > 0 || mayMissMarks || log.bytesSinceErasureSaved >= ERASURE_CHECKPOINT_BYTES) {
+    await log.writer.flush();
+    await saveErasedOffset(log, end);
+    log.bytesSinceErasureSaved = 0;
+  }
+  log.erasedOffset = end;
+  if (segments > 0)
+    log.ports.logger.info('erased records', { folder: log.folder, marks: marks.size, segments });
+}
+
+/** Returns the offset below which all marks are in the map: the high watermark, unless the map is full earlier. */
+async function collectMarks(pass: Pass): Promise<Offset> {
+  const { log, marks } = pass;
+  const from = log.erasedOffset;
+  let end = log.highWatermark;
+  const visit: Visit = (batch) => {
+    if (batch.baseOffset >= end) return STOP;
+    log.bytesSinceErasureSaved += batch.sizeBytes;
+    if (batch.isTransactional || batch.isControl) return undefined;
+    for (const record of recordsIn(batch, log.ports.decompress, DECOMPRESSED_BYTES_MAX)) {
+      if (record.offset < from || record.offset >= end || !isDeletionMark(batch, record)) continue;
+      if (marks.put(ownerOf(record.key!), record.offset)) pass.lastMarkOffset = record.offset;
+      else end = record.offset;
+    }
+    return undefined;
+  };
+  for (const segment of log.segments.slice(Math.max(0, segmentIndexOf(log.segments, from)))) {
+    if (segment.baseOffset >= end) break;
+    let position = 0;
+    if (segment.baseOffset < from) {
+      const isRead: Visit = (batch) => (batch.lastOffset < from ? undefined : STOP);
+      ({ position } = await scanFrom(log, segment, from, isRead));
+    }
+    await walkSegment(pass, segment, visit, undefined, position);
+  }
+  return offset(end);
+}
