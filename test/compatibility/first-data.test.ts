@@ -8,6 +8,7 @@ import { COMMAND } from '../support/broker-process.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import { run } from '../support/run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
 import { storedData, unpack } from './stored-data.ts';
 
 async function serving(dataDirectory: string) {
@@ -57,6 +58,17 @@ it('a queue of format 2 writes the dead letter that was waiting, and delivers on
   expect((await bus.admin.listGivenUp('workers')).partitions).toMatchObject([
     { rejected: 1, waiting: 0 },
   ]);
+});
+
+it('a log with an erasure checkpoint of format 1 goes on erasing', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('erasure-f85ae135'), folder.path);
+  await using server = await serving(folder.path);
+  const { bus } = server;
+  expect(await firstValues(bus, 'notes', 2)).toEqual(['of b', 'of c']);
+  const notes = describeTopic('notes', { key: 'string', value: 'string', tombstones: true });
+  await bus.send(notes, { key: 'b|', value: null, headers: { 'odradek.mark': 'deleted' } });
+  await until(async () => (await firstValues(bus, 'notes', 1))[0] === 'of c');
 });
 
 const PAGE = `
