@@ -2,6 +2,9 @@
 import { join } from 'node:path';
 import { connect, topic as describeTopic, type Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
+import { silentLogger } from '@odradek/ports';
+import { openIndexStore } from '@odradek/rooms/index-store';
+import { openNodeVolume } from '@odradek/storage/node';
 import { expect, it } from 'vitest';
 import { startSite } from '../page/page.ts';
 import { COMMAND } from '../support/broker-process.ts';
@@ -69,6 +72,27 @@ it('a log with an erasure checkpoint of format 1 goes on erasing', async () => {
   const notes = describeTopic('notes', { key: 'string', value: 'string', tombstones: true });
   await bus.send(notes, { key: 'b|', value: null, headers: { 'odradek.mark': 'deleted' } });
   await until(async () => (await firstValues(bus, 'notes', 1))[0] === 'of c');
+});
+
+it('an index of rooms of format 1 gives the answers that it gave then', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('room-index-2059ccb4'), folder.path);
+  const volume = await openNodeVolume({ directory: folder.path });
+  const store = openIndexStore({ ...createClientHost(), volume, logger: silentLogger });
+  await using _ = { [Symbol.asyncDispose]: () => store.close().then(() => volume.close()) };
+  const [events, rows] = [await store.open('events'), await store.open('rows')];
+  expect(events.checkpoint).toEqual({ next: 201 });
+  expect(await events.events('team/1', { after: -1, before: 150 }, 2, 'newest')).toEqual([
+    148, 149,
+  ]);
+  expect(await events.hasEvent('team/1', 20, 1020)).toBe(true);
+  expect(await events.countEvents('team/1', -1, 'ada', 1000)).toBe(95);
+  expect(await events.write('team/1', 'tab', 7)).toEqual({ offset: 199 });
+  expect(await events.deletedAt('gone')).toBe(200);
+  expect([await rows.row('team/1', 'kept'), await rows.row('team/1', 'removed')]).toEqual([
+    0,
+    undefined,
+  ]);
 });
 
 const PAGE = `

@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync } from 'node:child_process';
@@ -94,6 +94,32 @@ const MAKERS = {
       await bus.close();
     `);
     return broker.kill();
+  },
+
+  /** An index of events, and one of rows. Each has a deleted room. */
+  async 'room-index'() {
+    const directory = await mkdtemp(join(tmpdir(), 'odradek-index-'));
+    await runProgram(`
+      import { silentLogger as logger } from '@odradek/ports';
+      import { openIndexStore } from '@odradek/rooms/index-store';
+      import { openNodeVolume } from '@odradek/storage/node';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const volume = await openNodeVolume({ directory: ${JSON.stringify(directory)} });
+      const store = openIndexStore({ ...createClientHost(), volume, logger });
+      const [events, rows] = [await store.open('events'), await store.open('rows')];
+      for (let offset = 0; offset < 200; offset++)
+        events.addEvent(offset < 10 ? 'gone' : 'team/1', offset, 1000 + offset, offset % 2 ? 'ada' : 'bob');
+      events.addWrite('team/1', 'tab', 7, 199, false);
+      rows.addRow('team/1', 'kept', 0, 1000, false);
+      rows.addRow('team/1', 'removed', 1, 1001, true);
+      for (const index of [events, rows]) {
+        index.deleteRoom('gone', 200);
+        await index.advance({ next: 201 }, 0);
+      }
+      await store.close();
+      await volume.close();
+    `);
+    return takeFiles(directory);
   },
 
   /** Two users share a browser. Each has a draft and an unsent record. */
