@@ -1,0 +1,57 @@
+/** How far a server has read a partition, and whether the cluster still has the same log. */
+import { ErrorCode, batchesIn, type BatchView } from '@odradek/protocol';
+import type { PartitionClient } from './partition-client.ts';
+
+export interface Checkpoint {
+  readonly topicId: string | undefined;
+  readonly nextOffset: number;
+  /** Of the shared producer. Undefined if none of its batches was seen. */
+  readonly nextSequence: number | undefined;
+  readonly lastBatch: BatchMark | undefined;
+  readonly wallTimeMs: number;
+}
+
+interface BatchMark {
+  readonly baseOffset: number;
+  /** The fields that compaction leaves as they are. */
+  readonly identity: string;
+  readonly recordCount: number;
+  readonly maxTimestampMs: number;
+}
+
+export const NOTHING_READ: Checkpoint = {
+  topicId: undefined,
+  nextOffset: 0,
+  nextSequence: undefined,
+  lastBatch: undefined,
+  wallTimeMs: 0,
+};
+
+export const batchMarkOf = (batch: BatchView): BatchMark => ({
+  baseOffset: batch.baseOffset,
+  identity: `${batch.baseOffset} ${batch.lastOffsetDelta} ${batch.producerId} ${batch.baseSequence}`,
+  recordCount: batch.recordCount,
+  maxTimestampMs: batch.maxTimestampMs,
+});
+
+/** False after a restore from a backup or an unclean election has removed the last batch that was read. */
+export async function isInLog(
+  client: PartitionClient,
+  { lastBatch }: Checkpoint,
+): Promise<boolean> {
+  if (lastBatch === undefined) return true;
+  const data = await client.follow(lastBatch.baseOffset, 1, 0);
+  const [batch] = batchesIn(data?.records ?? new Uint8Array(0));
+  if (batch === undefined) {
+    if ((await client.offsetAt('end')) <= lastBatch.baseOffset) return false;
+    if ((await client.offsetAt('start')) > lastBatch.baseOffset) return true;
+    throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+  }
+  // Compaction has removed the batch.
+  if (batch.baseOffset > lastBatch.baseOffset) return true;
+  const found = batchMarkOf(batch);
+  return (
+    found.identity === lastBatch.identity &&
+    (found.recordCount < lastBatch.recordCount || found.maxTimestampMs === lastBatch.maxTimestampMs)
+  );
+}

@@ -1,0 +1,76 @@
+/** A Kafka record, with its room, author and origin taken from its key and headers. */
+import type { HeaderInput } from '@odradek/protocol';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import {
+  AUTHOR_HEADER,
+  MARK_HEADER,
+  WRITE_HEADER,
+  parseRecordKey,
+  type Mark,
+} from '../../records/keys.ts';
+import type { Position, RoomRecord } from '../../records/room-record.ts';
+import { encodeRecord } from '../../wire/records.ts';
+
+/** The writers of servers begin with this. Those of pages cannot. */
+export const SERVER_WRITER = '.';
+
+/** A page chooses its writer's id, so the id counts only together with the verified user. */
+export const writerKeyOf = (author: string | null, writerId: string): string =>
+  writerId.startsWith(SERVER_WRITER) ? writerId : `${author}|${writerId}`;
+
+export interface KafkaRecord extends Position {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers: readonly HeaderInput[];
+}
+
+export class LogRecord implements RoomRecord {
+  /** Empty if the record has no key. */
+  readonly room: string;
+  readonly key: string | null;
+  readonly value: Uint8Array | null;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly headers: HeaderInput[] = [];
+  readonly author: string | null = null;
+  /** A `Mark`, perhaps of a later version. */
+  readonly mark: string | undefined;
+  /** A result of `writerKeyOf`. Undefined if a Kafka program has written the record. */
+  readonly writer: string | undefined;
+  readonly sequence: number = -1;
+  #encoded: Uint8Array | undefined;
+
+  constructor(record: KafkaRecord, hasRows: boolean) {
+    const { room, key } =
+      record.key === null ? { room: '', key: null } : parseRecordKey(record.key);
+    this.room = room;
+    this.key = hasRows ? (key ?? '') : key;
+    this.value = record.value;
+    this.offset = record.offset;
+    this.timestampMs = record.timestampMs;
+    let write = '';
+    for (const header of record.headers) {
+      const { key: name, value } = header;
+      if (name === AUTHOR_HEADER) this.author = value && utf8Decode(value);
+      else if (name === WRITE_HEADER) write = value === null ? '' : utf8Decode(value);
+      else if (name === MARK_HEADER) this.mark = value === null ? '' : utf8Decode(value);
+      else this.headers.push(header);
+    }
+    const parts = write === '' ? null : /^([^:]+):(\d{1,15})$/.exec(write);
+    if (parts === null) return;
+    this.writer = writerKeyOf(this.author, parts[1]!);
+    this.sequence = Number(parts[2]);
+  }
+
+  /** As pages get it. */
+  get encoded(): Uint8Array {
+    return (this.#encoded ??= encodeRecord(this));
+  }
+}
+
+export const textHeader = (key: string, text: string): HeaderInput => ({
+  key,
+  value: utf8Encode(text),
+});
+
+export const markHeader = (mark: Mark): HeaderInput => textHeader(MARK_HEADER, mark);

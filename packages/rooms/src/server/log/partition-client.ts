@@ -1,0 +1,160 @@
+/** The requests for one partition. Each is tried once. */
+import { BrokerError, type Cluster } from '@odradek/client';
+import { fetchApi, lookUpOffsets, prepareCodecs, produceApi } from '@odradek/client/internals';
+import { ErrorCode, buildBatch, type FetchResponse, type RecordInput } from '@odradek/protocol';
+
+/** All servers append under this id. No cluster hands it out, because ids count up from far below. */
+export const SHARED_PRODUCER_ID = 0x1f_6f64_7261_6465;
+
+const PRODUCE_TIMEOUT_MS = 10_000;
+const READ_COMMITTED = 1;
+const ALL_REPLICAS = -1;
+/** All partitions share the connections for reads that do not wait. */
+const READS = 'room-reads';
+
+export type FetchedData = FetchResponse['responses'][number]['partitions'][number];
+
+export class PartitionClient {
+  readonly cluster: Cluster;
+  readonly topic: string;
+  readonly partition: number;
+  readonly #followLane: string;
+  readonly #appendLane: string;
+  #followedLeader: number | undefined;
+
+  constructor(cluster: Cluster, topic: string, partition: number) {
+    this.cluster = cluster;
+    this.topic = topic;
+    this.partition = partition;
+    this.#followLane = cluster.newLane('room-follow');
+    this.#appendLane = cluster.newLane('room-append');
+  }
+
+  /** Whether `follow` would use the same connection as the last time, and so continues in the same log. */
+  get isStillConnected(): boolean {
+    const leader = this.cluster.leaderOf(this.topic, this.partition);
+    return (
+      leader !== undefined &&
+      leader === this.#followedLeader &&
+      this.cluster.connectionTo(leader, this.#followLane) !== undefined
+    );
+  }
+
+  /** Fetches on a connection of its own, so it may wait for records. Undefined if the offset is not in the log. */
+  async follow(offset: number, maxBytes: number, waitMs: number): Promise<FetchedData | undefined> {
+    this.#followedLeader = this.#knownLeader() ?? (await this.#findLeader());
+    return this.#fetch(this.#followedLeader, this.#followLane, offset, maxBytes, waitMs);
+  }
+
+  /** Returns at least the batch at the offset. Undefined if the offset is not in the log. */
+  async read(offset: number, maxBytes: number): Promise<FetchedData | undefined> {
+    const leader = this.#knownLeader() ?? (await this.#findLeader());
+    return this.#fetch(leader, READS, offset, maxBytes, 0);
+  }
+
+  /** The start of the log, or its high watermark. */
+  async offsetAt(end: 'start' | 'end'): Promise<number> {
+    const wanted = {
+      topic: this.topic,
+      partition: this.partition,
+      timestamp: end === 'end' ? -1 : -2,
+    };
+    const [found] = (await this.#forgetting(lookUpOffsets(this.cluster, [wanted], false))).values();
+    if (found === undefined) throw this.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+    return found.offset;
+  }
+
+  /**
+   * Resolves with the offset of the batch. With `sequence`, that can also be the offset of another server's batch, which
+   * the broker has taken this one to be a duplicate of.
+   */
+  async append(records: readonly RecordInput[], sequence?: number): Promise<number> {
+    const batch = buildBatch({
+      records,
+      crc32c: this.cluster.host.crc32c,
+      ...(sequence !== undefined && {
+        producerId: SHARED_PRODUCER_ID,
+        producerEpoch: 0,
+        baseSequence: sequence,
+      }),
+    });
+    const leader = this.#knownLeader() ?? (await this.#findLeader());
+    const request = {
+      transactionalId: null,
+      acks: ALL_REPLICAS,
+      timeoutMs: PRODUCE_TIMEOUT_MS,
+      topicData: [{ name: this.topic, partitionData: [{ index: this.partition, records: batch }] }],
+    };
+    const { responses } = await this.#forgetting(
+      this.cluster.ask(leader, produceApi, request, { lane: this.#appendLane }),
+    );
+    const answer = responses[0]?.partitionResponses[0];
+    const code = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+    const isFromLeader = code === ErrorCode.NONE || code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (!isFromLeader) this.cluster.forgetLeaders(this.topic);
+    // A fetch may still wait at a former leader that does not answer.
+    else if (leader !== this.#followedLeader) this.cluster.closeLane(this.#followLane);
+    if (code !== ErrorCode.NONE) throw this.error(code, answer?.errorMessage);
+    return answer!.baseOffset;
+  }
+
+  error(code: number, detail?: string | null): BrokerError {
+    return new BrokerError(code, {
+      topic: this.topic,
+      partition: this.partition,
+      detail: detail ?? null,
+    });
+  }
+
+  async #fetch(
+    leader: number,
+    lane: string,
+    fetchOffset: number,
+    maxBytes: number,
+    maxWaitMs: number,
+  ): Promise<FetchedData | undefined> {
+    const { topic, partition, cluster } = this;
+    const currentLeaderEpoch = cluster.leader(topic, partition)?.epoch ?? -1;
+    const partitions = [
+      { partition, currentLeaderEpoch, fetchOffset, partitionMaxBytes: maxBytes },
+    ];
+    const request = {
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes,
+      isolationLevel: READ_COMMITTED,
+      topics: [{ topic, partitions }],
+      forgottenTopicsData: [],
+    };
+    const response = await this.#forgetting(
+      cluster.ask(leader, fetchApi, request, { lane, extraMs: maxWaitMs }),
+    );
+    const data = response.responses[0]?.partitions[0];
+    const code = response.errorCode || (data?.errorCode ?? ErrorCode.OFFSET_NOT_AVAILABLE);
+    if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return undefined;
+    if (code !== ErrorCode.NONE) {
+      cluster.forgetLeaders(topic);
+      throw this.error(code);
+    }
+    await prepareCodecs(cluster, response);
+    return data;
+  }
+
+  #knownLeader(): number | undefined {
+    return this.cluster.leaderOf(this.topic, this.partition);
+  }
+
+  async #findLeader(): Promise<number> {
+    const { topics } = await this.cluster.metadata({ topics: [this.topic] });
+    const leader = this.#knownLeader();
+    if (leader !== undefined) return leader;
+    throw this.error(topics[0]?.errorCode || ErrorCode.LEADER_NOT_AVAILABLE);
+  }
+
+  #forgetting<T>(request: Promise<T>): Promise<T> {
+    return request.catch((error: unknown) => {
+      this.cluster.forgetLeaders(this.topic);
+      throw error;
+    });
+  }
+}

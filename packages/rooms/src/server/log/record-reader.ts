@@ -1,0 +1,124 @@
+/** Reads single records of a partition by their offsets. The latest records come from memory. */
+import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
+import { LogRecord } from './log-record.ts';
+import type { PartitionClient } from './partition-client.ts';
+
+const RECENT_BYTES_MAX = 2 * 1024 * 1024;
+/** What the objects of a record need in memory, roughly. */
+const RECORD_OVERHEAD_BYTES = 400;
+/** One call reads about this much. */
+const READ_BYTES_MAX = 256 * 1024;
+const PARALLEL_FETCHES_MAX = 16;
+/** Offsets that are closer than this are read by one fetch. */
+const GAP_MAX = 32;
+const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
+
+export interface Read {
+  /** Without those that retention, compaction or erasure has removed. */
+  readonly records: LogRecord[];
+  /** How many of the offsets were looked for. At least one. */
+  readonly count: number;
+}
+
+export class RecordReader {
+  readonly #client: PartitionClient;
+  readonly #hasRows: boolean;
+  readonly #recent = new Map<number, LogRecord>();
+  /** The fetches whose bytes the recent records refer to, oldest first. */
+  #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
+  #recentBytes = 0;
+  #usualRecordBytes = 256;
+
+  constructor(client: PartitionClient, hasRows: boolean) {
+    this.#client = client;
+    this.#hasRows = hasRows;
+  }
+
+  remember(records: readonly LogRecord[], fetchedBytes: number): void {
+    const bytes = records.reduce(
+      (sum, { value }) => sum + RECORD_OVERHEAD_BYTES + (value?.length ?? 0),
+      fetchedBytes,
+    );
+    if (records.length === 0 || bytes > RECENT_BYTES_MAX) return;
+    for (const record of records) this.#recent.set(record.offset, record);
+    this.#fetches.push({ records, bytes });
+    for (this.#recentBytes += bytes; this.#recentBytes > RECENT_BYTES_MAX;) {
+      const oldest = this.#fetches.shift()!;
+      for (const { offset } of oldest.records) this.#recent.delete(offset);
+      this.#recentBytes -= oldest.bytes;
+    }
+  }
+
+  forget(): void {
+    this.#recent.clear();
+    this.#fetches = [];
+    this.#recentBytes = 0;
+  }
+
+  /** Reads the first of the offsets, which are ascending. */
+  async read(offsets: readonly number[]): Promise<Read> {
+    const runs: number[][] = [];
+    const reads: (Read | number[])[] = [];
+    for (const offset of offsets) {
+      const recent = this.#recent.get(offset);
+      const run = reads.at(-1);
+      if (recent !== undefined) reads.push({ records: [recent], count: 1 });
+      else if (Array.isArray(run) && offset - run.at(-1)! <= GAP_MAX) run.push(offset);
+      else if (runs.length === PARALLEL_FETCHES_MAX) break;
+      else reads.push((runs[runs.length] = [offset]));
+    }
+    const fetched = await Promise.all(runs.map((run) => this.#readRun(run)));
+    const records: LogRecord[] = [];
+    let [count, bytes] = [0, 0];
+    for (const wanted of reads) {
+      const read = Array.isArray(wanted) ? fetched.shift()! : wanted;
+      count += read.count;
+      for (const record of read.records) bytes += records[records.push(record) - 1]!.encoded.length;
+      if (bytes >= READ_BYTES_MAX || (Array.isArray(wanted) && read.count < wanted.length)) break;
+    }
+    return { records, count };
+  }
+
+  async readAll(offsets: readonly number[]): Promise<LogRecord[]> {
+    const records: LogRecord[] = [];
+    for (let at = 0; at < offsets.length;) {
+      const read = await this.read(offsets.slice(at, at + 1000));
+      records.push(...read.records);
+      at += read.count;
+    }
+    return records;
+  }
+
+  async #readRun(offsets: readonly number[]): Promise<Read> {
+    const client = this.#client;
+    const { compression, crc32c } = client.cluster.host;
+    const span = offsets.at(-1)! - offsets[0]!;
+    const maxBytes = Math.min(READ_BYTES_MAX, 1 + Math.ceil(2 * span * this.#usualRecordBytes));
+    const data = await client.read(offsets[0]!, maxBytes);
+    const wanted = new Set(offsets);
+    const records: LogRecord[] = [];
+    let end = data === undefined ? await client.offsetAt('start') : 0;
+    for (const batch of batchesIn(data?.records ?? new Uint8Array(0))) {
+      if (batch.baseOffset > offsets.at(-1)!) {
+        end = batch.baseOffset;
+        break;
+      }
+      if (!isCrcValid(batch, crc32c)) throw client.error(ErrorCode.CORRUPT_MESSAGE);
+      end = batch.nextOffset;
+      this.#usualRecordBytes = batch.sizeBytes / (batch.lastOffsetDelta + 1);
+      const views = recordsIn(
+        batch,
+        (...all) => compression.decompress(...all),
+        DECOMPRESSED_BYTES_MAX,
+      );
+      for (const view of views) {
+        if (wanted.has(view.offset)) records.push(new LogRecord(view, this.#hasRows));
+        if (view.offset >= offsets.at(-1)!) break;
+      }
+    }
+    const count = offsets.filter((offset) => offset < end).length;
+    // A new leader may not serve these records yet. That must not pass for their absence.
+    if (count === 0) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+    return { records, count };
+  }
+}

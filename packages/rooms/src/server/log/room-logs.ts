@@ -1,0 +1,105 @@
+/** All partitions that a server follows, and which of them has a room. */
+import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import type { IndexStore } from '../../index-store/partition-index.ts';
+import { partitionOfRoom } from '../../records/partition.ts';
+import { Appender, type AppenderOptions, type RoomLog } from '../writes/appender.ts';
+import type { ServerWriter } from '../writes/server-writer.ts';
+import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
+import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
+import { PartitionClient } from './partition-client.ts';
+
+/** A room of the state topic that no page can name. Its rows are the numbers of partitions, by topic id. */
+const PARTITION_COUNTS = '\u0000partitions';
+
+export type RoomLogsOptions = Pick<
+  FollowOptions,
+  'logger' | 'warnings' | 'beforeDelivery' | 'onGap'
+> &
+  AppenderOptions & {
+    readonly cluster: PartitionClient['cluster'];
+    readonly indexes: IndexStore;
+  };
+
+export class RoomLogs {
+  readonly #options: RoomLogsOptions;
+  readonly #topics = new Map<string, RoomLog[]>();
+  readonly #running: Promise<void>[] = [];
+  #stateTopic = '';
+  #isClosed = false;
+
+  constructor(options: RoomLogsOptions) {
+    this.#options = options;
+  }
+
+  /** The partition of the state topic. */
+  get state(): RoomLog {
+    return this.#topics.get(this.#stateTopic)![0]!;
+  }
+
+  /** Resolves when all partitions are read to their end. */
+  async open(
+    state: TopicFacts,
+    topics: readonly TopicFacts[],
+    writer: ServerWriter,
+  ): Promise<void> {
+    this.#stateTopic = state.name;
+    await this.#follow(state, 1);
+    await this.state.partition.whenCurrent();
+    for (const topic of topics)
+      await this.#follow(topic, await this.#partitionCount(topic, writer));
+    await this.#options.indexes.removeOthers();
+    await Promise.all(
+      [...this.#topics.values()].flat().map(({ partition }) => partition.whenCurrent()),
+    );
+  }
+
+  partitionsOf(topic: string): readonly RoomLog[] {
+    return this.#topics.get(topic)!;
+  }
+
+  of(topic: string, room: string): RoomLog {
+    const logs = this.partitionsOf(topic);
+    return logs[partitionOfRoom(room, logs.length)]!;
+  }
+
+  /** Resolves when nothing is added to the indexes any more. The caller closes the cluster meanwhile. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const { partition, appender } of [...this.#topics.values()].flat()) {
+      appender.close();
+      partition.changes.close();
+    }
+    await Promise.all(this.#running);
+  }
+
+  /** Added partitions would move rooms away from their records. So all servers keep the number that the first has seen. */
+  async #partitionCount(topic: TopicFacts, writer: ServerWriter): Promise<number> {
+    let count = topic.partitionCount;
+    await writer.change(this.state, PARTITION_COUNTS, `${topic.name}/${topic.id}`, (stored) => {
+      if (stored === undefined) return utf8Encode(String(topic.partitionCount));
+      count = Number(utf8Decode(stored));
+      return undefined;
+    });
+    if (count >= 1 && count <= topic.partitionCount) return count;
+    throw new RoomsConfigError(
+      `the rooms of ${topic.name} are in ${count} partitions, but it has ${topic.partitionCount}`,
+    );
+  }
+
+  async #follow(
+    { name, hasRows, tombstonesMs }: TopicFacts,
+    partitionCount: number,
+  ): Promise<void> {
+    const logs: RoomLog[] = [];
+    this.#topics.set(name, logs);
+    for (let number = 0; number < partitionCount; number++) {
+      const index = await this.#options.indexes.open(`${name}-${number}`);
+      const client = new PartitionClient(this.#options.cluster, name, number);
+      const options = { ...this.#options, client, index, hasRows, partitionCount, tombstonesMs };
+      const partition = new FollowedPartition(options);
+      logs.push({ partition, appender: new Appender(partition, this.#options) });
+      if (this.#isClosed) partition.changes.close();
+      this.#running.push(partition.run());
+    }
+  }
+}

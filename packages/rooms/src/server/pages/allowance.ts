@@ -1,0 +1,54 @@
+/** What a connection and its user have used of their limits. */
+import type { Clock } from '@odradek/ports';
+import type { Rates } from '../../app/limits.ts';
+
+export type RateName = Exclude<keyof Rates, 'rooms'>;
+
+/** For how many seconds a rate can be saved up. */
+const BURST_SECONDS: Readonly<Record<RateName, number>> = {
+  recordsPerSecond: 10,
+  signalsPerSecond: 2,
+  requestsPerSecond: 10,
+};
+
+export class Allowance {
+  rooms = 0;
+  readonly #rates: Rates;
+  readonly #clock: Clock;
+  readonly #ofUser: Allowance | undefined;
+  /** When each rate would have paid for everything that was taken. */
+  readonly #paidMs: Record<RateName, number> = {
+    recordsPerSecond: -Infinity,
+    signalsPerSecond: -Infinity,
+    requestsPerSecond: -Infinity,
+  };
+
+  constructor(rates: Rates, clock: Clock, ofUser?: Allowance) {
+    this.#rates = rates;
+    this.#clock = clock;
+    this.#ofUser = ofUser;
+  }
+
+  get mayJoin(): boolean {
+    return this.rooms < this.#rates.rooms && (this.#ofUser?.mayJoin ?? true);
+  }
+
+  addRooms(count: number): void {
+    this.rooms += count;
+    this.#ofUser?.addRooms(count);
+  }
+
+  /** How long until one more is within the limits. 0 if it is now. */
+  waitMs(rate: RateName): number {
+    const owedMs = this.#paidMs[rate] + 1000 / this.#rates[rate] - this.#clock.monotonicMs();
+    // The tolerance is for rounding, which would otherwise cost the last of a burst.
+    const ownMs = owedMs - 1000 * BURST_SECONDS[rate];
+    return Math.max(ownMs < 1e-3 ? 0 : ownMs, this.#ofUser?.waitMs(rate) ?? 0);
+  }
+
+  take(rate: RateName, count = 1): void {
+    const fromMs = Math.max(this.#paidMs[rate], this.#clock.monotonicMs());
+    this.#paidMs[rate] = fromMs + (1000 * count) / this.#rates[rate];
+    this.#ofUser?.take(rate, count);
+  }
+}

@@ -1,0 +1,84 @@
+/** Checks the shape of what a page has sent. Nothing else in the server trusts a page's types. */
+import { InvalidFrame } from '../../wire/frames.ts';
+import { PAGE_RECORDS_MAX, type FromPage } from '../../wire/messages.ts';
+
+type Check = (value: unknown) => boolean;
+
+const REMOVED_FIELDS_MAX = 256;
+
+const text =
+  (lengthMax: number): Check =>
+  (value) =>
+    typeof value === 'string' && value.length <= lengthMax;
+const integer =
+  (min: number, max: number): Check =>
+  (value) =>
+    Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
+const boolean: Check = (value) => typeof value === 'boolean';
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null;
+
+/** Fifteen digits, as in the header of a write. */
+const number = integer(0, 1e15 - 1);
+const name = text(1024);
+const anyText = text(Infinity);
+const position: Check = (value) =>
+  isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);
+const request = { id: number, room: name, topic: name };
+
+const FIELDS: {
+  readonly [Message in FromPage as Message['type']]: Record<Exclude<keyof Message, 'type'>, Check>;
+} = {
+  hello: {
+    version: number,
+    writer: (value) => typeof value === 'string' && /^[\w-]{1,40}$/.test(value),
+    user: optional(name),
+    token: optional(anyText),
+  },
+  token: { token: anyText },
+  ping: {},
+  pong: {},
+  join: { room: name },
+  leave: { room: name },
+  follow: { ...request, after: optional(position), last: optional(integer(0, PAGE_RECORDS_MAX)) },
+  older: {
+    ...request,
+    before: integer(0, Number.MAX_SAFE_INTEGER),
+    count: integer(1, PAGE_RECORDS_MAX),
+  },
+  count: request,
+  read: { id: number, offset: integer(-1, 1e15) },
+  cancel: { id: number },
+  check: { ...request, after: position },
+  write: {
+    sequence: number,
+    room: name,
+    topic: name,
+    isRepeated: optional(boolean),
+    removed: optional(
+      (value) => Array.isArray(value) && value.length <= REMOVED_FIELDS_MAX && value.every(name),
+    ),
+  },
+  watch: { room: name, isOn: boolean },
+  presence: { room: name, state: (value) => value === null || anyText(value) },
+  signal: { room: name, name: text(255), data: anyText },
+};
+
+/** Throws `InvalidFrame`. */
+export function checkMessage(message: unknown): FromPage {
+  if (
+    !isObject(message) ||
+    typeof message.type !== 'string' ||
+    !Object.hasOwn(FIELDS, message.type)
+  )
+    throw new InvalidFrame('the type of a message is unknown');
+  const fields: Record<string, Check> = FIELDS[message.type as FromPage['type']];
+  for (const field in fields)
+    if (!fields[field]!(message[field]))
+      throw new InvalidFrame(`\`${field}\` of ${message.type} is invalid`);
+  return message as FromPage;
+}

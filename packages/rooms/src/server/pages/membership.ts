@@ -1,0 +1,124 @@
+/**
+ * A room that a page has joined, and whether the page may read it. Nothing of the room is sent unless the state is
+ * 'granted'. While the rule is asked again, the room's subscriptions fall behind, and catch up afterwards.
+ */
+import { backoffMs } from '../waiting.ts';
+import { RuleFailed } from '../writes/write.ts';
+import { askReadRule, type Page } from './page.ts';
+
+const RETRY_MS_MAX = 10_000;
+
+/** Something that a page has asked for in a room. */
+export interface Request {
+  end(): void;
+}
+
+export class Membership {
+  readonly page: Page;
+  readonly room: string;
+  state: 'checking' | 'granted' | 'denied' | 'left' = 'checking';
+  /** By the id that the page has given them. */
+  readonly requests = new Map<number, Request>();
+  /** Why the state is 'denied'. */
+  #reason: string | undefined;
+  #told: 'granted' | 'denied' | undefined;
+  #version = 0;
+  readonly #onDecided: (membership: Membership) => void;
+
+  constructor(page: Page, room: string, onDecided: (membership: Membership) => void) {
+    this.page = page;
+    this.room = room;
+    this.#onDecided = onDecided;
+  }
+
+  get maySend(): boolean {
+    return this.state === 'granted' && !this.page.output.isBlocked;
+  }
+
+  /** False from a denial until the page is told that it has joined again. */
+  get acceptsRequests(): boolean {
+    return this.#told !== 'denied';
+  }
+
+  /** Asks the read rule. An answer to an earlier call does not count any more. */
+  check(): void {
+    const isAsking = this.state === 'checking' && this.#version > 0;
+    this.state = 'checking';
+    this.#version++;
+    // It rejects only when the connection closes.
+    if (!isAsking) this.#ask().catch(() => {});
+    else this.page.changes.notify();
+  }
+
+  /** For a page that joins a room a second time. */
+  tellAgain(): void {
+    this.#told = undefined;
+    this.check();
+  }
+
+  /** Whether the last decision has granted the right. It stays true after `leave`. */
+  get wasGranted(): boolean {
+    return this.#told === 'granted';
+  }
+
+  /** As `askReadRule`, but without asking if the answer is known. */
+  whyUnreadable(): Promise<string | undefined> {
+    if (this.state === 'granted') return Promise.resolve(undefined);
+    return this.state === 'denied'
+      ? Promise.resolve(this.#reason)
+      : askReadRule(this.page, this.room);
+  }
+
+  leave(): void {
+    this.state = 'left';
+    this.#version++;
+    this.#endRequests();
+  }
+
+  async #ask(): Promise<void> {
+    const { page, room } = this;
+    for (let failures = 0; this.state === 'checking';) {
+      const version = this.#version;
+      try {
+        const reason = await askReadRule(page, room);
+        if (version === this.#version) return this.#decide(reason);
+      } catch (error) {
+        if (!(error instanceof RuleFailed)) throw error;
+        if (version !== this.#version) continue;
+        if (failures++ === 0)
+          page.output.send({
+            type: 'delayed',
+            room,
+            errorName: 'RuleFailed',
+            reason: error.message,
+          });
+        // The page must hear that the waiting is over.
+        if (this.#told === 'granted') this.#told = undefined;
+        await page.changes.until(
+          () => version !== this.#version,
+          backoffMs(page.services.random, failures, RETRY_MS_MAX),
+        );
+      }
+    }
+  }
+
+  #decide(reason: string | undefined): void {
+    const { page, room } = this;
+    const state = reason === undefined ? 'granted' : 'denied';
+    [this.state, this.#reason] = [state, reason];
+    if (this.#told !== state)
+      page.output.send(
+        reason === undefined
+          ? { type: 'joined', room }
+          : { type: 'denied', room, errorName: 'NotAllowed', reason },
+      );
+    this.#told = state;
+    if (state === 'denied') this.#endRequests();
+    this.#onDecided(this);
+    page.changes.notify();
+  }
+
+  #endRequests(): void {
+    for (const request of this.requests.values()) request.end();
+  }
+}

@@ -1,0 +1,282 @@
+/** One page's connection, from its first byte to its end: frames, the greeting, backpressure and the heartbeat. */
+import type { Connection, TimerHandle } from '@odradek/ports';
+import { MalformedFrame } from '@odradek/protocol/core';
+import { FrameReader, InvalidFrame, type Frame } from '../../wire/frames.ts';
+import { PROTOCOL_VERSION, type FromPage, type MessageOf } from '../../wire/messages.ts';
+import type { Identify } from '../api.ts';
+import { writerKeyOf } from '../log/log-record.ts';
+import { Changes, fraction } from '../waiting.ts';
+import type { Writer } from '../writes/write.ts';
+import { Allowance } from './allowance.ts';
+import { checkMessage } from './check-message.ts';
+import { Output } from './output.ts';
+import { PageLogin, type Bye } from './page-login.ts';
+import { PageRooms } from './page-rooms.ts';
+import { pageLimitsOf } from './page-writes.ts';
+import type { Services } from './page.ts';
+
+const HELLO_BYTES_MAX = 16 * 1024;
+const MESSAGE_BYTES_MAX = 128 * 1024;
+/** A record that is somewhat too large gets a refusal, and does not end the connection. */
+const BODY_TOLERANCE_BYTES = 64 * 1024;
+const NAME_LENGTH_MAX = 255;
+const HELLO_TIMEOUT_MS = 10_000;
+const HEARTBEAT_MS = 25_000;
+/** While the page shows its presence somewhere. It is hidden after two heartbeats without an answer. */
+const PRESENCE_HEARTBEAT_MS = 3000;
+const SILENCE_MS_MAX = 60_000;
+
+/** The server's list of its pages. */
+export interface PageList {
+  readonly services: Services;
+  readonly ready: Promise<void>;
+  /** Undefined if the user has too many connections. The allowance is the user's. */
+  admit(
+    page: PageConnection,
+    userId: string,
+    writer: Writer,
+  ): { memberId: string; allowance: Allowance } | undefined;
+  remove(page: PageConnection): void;
+}
+
+export class PageConnection {
+  writer: Writer | undefined;
+  userId: string | undefined;
+  readonly #pages: PageList;
+  readonly #connection: Connection;
+  readonly #identify: Identify;
+  readonly #frames = new FrameReader({ messageBytes: HELLO_BYTES_MAX, bodyBytes: 0 });
+  readonly #output: Output;
+  readonly #changes: Changes;
+  #login: PageLogin | undefined;
+  #rooms: PageRooms | undefined;
+  #allowance: Allowance | undefined;
+  #isPaused = false;
+  #heardMs: number;
+  #recheckAtMs = Infinity;
+  #heartbeat: TimerHandle;
+
+  constructor(pages: PageList, connection: Connection, identify: Identify) {
+    const { clock } = pages.services;
+    this.#pages = pages;
+    this.#connection = connection;
+    this.#identify = identify;
+    this.#output = new Output(connection);
+    this.#changes = new Changes(clock);
+    this.#heardMs = clock.monotonicMs();
+    const late = (): void =>
+      this.end({ errorName: 'Unavailable', reason: 'the page has not said hello' });
+    this.#heartbeat = clock.setTimeout(late, HELLO_TIMEOUT_MS);
+  }
+
+  start(): void {
+    this.#connection.start({
+      onBytes: (chunk, isOwned) => {
+        this.#heard();
+        this.#frames.add(chunk, isOwned);
+        if (!this.#isPaused) this.#readFrames();
+      },
+      onDrain: () => {
+        this.#heard();
+        this.#output.isBlocked = false;
+        this.#changes.notify();
+      },
+      onClose: () => this.#release(),
+    });
+  }
+
+  /** Asks the rules again for one room. Without a room, it asks `authenticate` and the rules of all rooms. */
+  recheck(room: string | undefined): void {
+    if (room === undefined) this.#login?.check();
+    this.#rooms?.recheck(room);
+  }
+
+  end(bye: Bye): void {
+    if (this.#changes.isClosed) return;
+    this.#release();
+    this.#output.send({ type: 'bye', ...bye });
+    this.#output.flush();
+    // A page that does not read would keep the connection and its buffers for ever.
+    if (this.#output.isBlocked) this.#connection.destroy();
+    else this.#connection.close();
+  }
+
+  #release(): void {
+    if (this.#changes.isClosed) return;
+    this.#changes.close();
+    this.#pages.services.clock.clearTimeout(this.#heartbeat);
+    this.#login?.close();
+    this.#rooms?.close();
+    this.#pages.remove(this);
+  }
+
+  #heard(): void {
+    this.#heardMs = this.#pages.services.clock.monotonicMs();
+    if (!this.#changes.isClosed) this.#rooms?.presence.setHidden(false);
+  }
+
+  #readFrames(): void {
+    try {
+      while (!this.#changes.isClosed) {
+        const waitMs = this.#allowance?.waitMs('requestsPerSecond') ?? 0;
+        if (waitMs > 0 || this.#output.isBlocked) return this.#pause(waitMs);
+        const frame = this.#frames.next();
+        if (frame === undefined) return;
+        this.#handle(frame);
+      }
+    } catch (error) {
+      const isOfPage = error instanceof InvalidFrame || error instanceof MalformedFrame;
+      const { remoteAddress } = this.#connection;
+      this.#pages.services.warnings.warn('a message of a page cannot be served', {
+        remoteAddress,
+        error,
+      });
+      this.end(
+        isOfPage
+          ? { errorName: 'InvalidMessage', reason: error.message }
+          : { errorName: 'Unavailable', reason: 'the server has failed' },
+      );
+    }
+  }
+
+  /** Stops reading while the page is above its rate, or does not read the answers. */
+  #pause(waitMs: number): void {
+    this.#isPaused = true;
+    this.#connection.pause();
+    const changes = this.#changes;
+    (waitMs > 0 ? changes.pause(waitMs) : changes.until(() => !this.#output.isBlocked)).then(
+      () => {
+        this.#isPaused = false;
+        this.#heard();
+        this.#readFrames();
+        if (!this.#isPaused) this.#connection.resume();
+      },
+      () => {},
+    );
+  }
+
+  #handle({ message: unchecked, body }: Frame): void {
+    const message = checkMessage(unchecked);
+    if (message.type === 'hello' && this.#login === undefined) return this.#hello(message);
+    if (message.type === 'hello' || this.#rooms === undefined)
+      throw new InvalidFrame('a page says hello once, and then waits for the welcome');
+    // Writes and signals have rates of their own.
+    if (message.type !== 'write' && message.type !== 'signal')
+      this.#allowance!.take('requestsPerSecond');
+    if (message.type === 'token') return this.#login!.check(message.token);
+    if (message.type === 'ping') return this.#output.send({ type: 'pong' });
+    if (message.type === 'pong') return;
+    const wasShown = this.#rooms.presence.isShown;
+    this.#rooms.handle(message, body);
+    if (!wasShown && this.#rooms.presence.isShown) this.#beatLater();
+  }
+
+  #hello({ version, writer, user, token }: MessageOf<FromPage, 'hello'>): void {
+    if (version !== PROTOCOL_VERSION)
+      throw new InvalidFrame(
+        `the page speaks version ${version}, and the server ${PROTOCOL_VERSION}`,
+      );
+    const { services, ready } = this.#pages;
+    const askForToken = (): void => this.#output.send({ type: 'renew' });
+    const options = { services, identify: this.#identify, changes: this.#changes, askForToken };
+    const login = (this.#login = new PageLogin(
+      { ...options, end: (bye) => this.end(bye) },
+      token,
+      user,
+    ));
+    this.#beatLater();
+    ready
+      .then(() => {
+        login.check();
+        return login.user();
+      })
+      .then(({ id, name }) => {
+        if (this.#changes.isClosed) return;
+        this.#welcome(
+          login,
+          writer,
+          name == null ? { id } : { id, name: name.slice(0, NAME_LENGTH_MAX) },
+        );
+      })
+      .catch(() => this.end({ errorName: 'Unavailable', reason: 'the server is not ready' }));
+  }
+
+  #welcome(login: PageLogin, writerId: string, publicUser: { id: string; name?: string }): void {
+    const { services } = this.#pages;
+    const { app, clock, random } = services;
+    const writer = {
+      id: writerId,
+      key: writerKeyOf(publicUser.id, writerId),
+      mayBeRepeated: false,
+    };
+    const admission = this.#pages.admit(this, publicUser.id, writer);
+    if (admission === undefined) {
+      const reason = `a user may have ${app.limits.user.connections} connections`;
+      return this.end({ errorName: 'TooManyConnections', reason });
+    }
+    const { memberId } = admission;
+    const allowance = (this.#allowance = new Allowance(
+      app.limits.connection,
+      clock,
+      admission.allowance,
+    ));
+    const [output, changes] = [this.#output, this.#changes];
+    const page = {
+      services,
+      memberId,
+      publicUser,
+      output,
+      allowance,
+      changes,
+      user: () => login.user(),
+    };
+    this.#rooms = new PageRooms(page, writer);
+    output.writer = writer.key;
+    this.#frames.limits = {
+      messageBytes: MESSAGE_BYTES_MAX,
+      bodyBytes: app.limits.recordBytes + BODY_TOLERANCE_BYTES,
+    };
+    // Pages that have connected together are not checked together.
+    this.#recheckAtMs =
+      clock.monotonicMs() + app.limits.recheckIntervalMs * (1 - fraction(random) / 2);
+    this.#beatLater();
+    const rows = [...app.topics.values()].flatMap(({ name, keep }) =>
+      keep === 'latest' ? name : [],
+    );
+    const limits = pageLimitsOf(app.limits);
+    output.send({
+      type: 'welcome',
+      user: publicUser,
+      member: memberId,
+      rows,
+      heartbeatMs: HEARTBEAT_MS,
+      limits,
+    });
+  }
+
+  #beatLater(): void {
+    const { clock } = this.#pages.services;
+    const intervalMs = this.#rooms?.presence.isShown ? PRESENCE_HEARTBEAT_MS : HEARTBEAT_MS;
+    const delayMs = Math.max(0, Math.min(intervalMs, this.#recheckAtMs - clock.monotonicMs()));
+    clock.clearTimeout(this.#heartbeat);
+    this.#heartbeat = clock.setTimeout(() => this.#beat(), delayMs);
+  }
+
+  #beat(): void {
+    const { app, clock } = this.#pages.services;
+    const nowMs = clock.monotonicMs();
+    const silentMs = nowMs - this.#heardMs;
+    if (silentMs > SILENCE_MS_MAX) {
+      this.#release();
+      return this.#connection.destroy();
+    }
+    const presence = this.#rooms?.presence;
+    if (presence?.isShown && silentMs > 2 * PRESENCE_HEARTBEAT_MS) presence.setHidden(true);
+    if (this.#rooms !== undefined && !this.#output.isBlocked) this.#output.send({ type: 'ping' });
+    if (nowMs + 1 >= this.#recheckAtMs) {
+      this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
+      this.recheck(undefined);
+    }
+    this.#beatLater();
+  }
+}

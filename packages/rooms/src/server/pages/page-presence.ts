@@ -1,0 +1,258 @@
+/** A page's own presence and signals, and those of others on their way to it. */
+import { utf8Length } from '@odradek/protocol/core';
+import { InvalidFrame } from '../../wire/frames.ts';
+import type { FromPage, FromServer, MemberState, MessageOf } from '../../wire/messages.ts';
+import type { Signal } from '../peers/presence.ts';
+import type { Membership } from './membership.ts';
+import { askRule, type Page } from './page.ts';
+
+/** A page gets members and signals at most this often. What changes in between is sent together. */
+const INTERVAL_MS = 15;
+const MEMBERS_PER_MESSAGE = 100;
+/** Beyond this many waiting signals of a room, only the latest of each member and name is kept. */
+const SIGNALS_MAX = 256;
+/** Of the page's own signals that wait for a rule. */
+const UNDECIDED_MAX = 128;
+
+type Dropped = MessageOf<FromServer, 'dropped'>;
+
+interface Watch {
+  readonly membership: Membership;
+  readonly changed: Map<string, MemberState | undefined>;
+  /** The members that the page knows. One that comes and goes meanwhile is not mentioned. */
+  readonly known: Set<string>;
+  signals: Signal[];
+  isFirst: boolean;
+  readonly end: () => void;
+}
+
+export class PagePresence {
+  readonly #page: Page;
+  readonly #watches = new Map<string, Watch>();
+  readonly #unsent = new Set<Watch>();
+  /** What the page wants to show, by room. */
+  readonly #states = new Map<string, { readonly membership: Membership; readonly state: string }>();
+  readonly #deciding = new Map<string, Promise<void>>();
+  #undecided = 0;
+  #isSending = false;
+  #isHidden = false;
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  get isShown(): boolean {
+    return this.#states.size > 0;
+  }
+
+  /** Hides the page from others while it does not answer. */
+  setHidden(isHidden: boolean): void {
+    if (isHidden === this.#isHidden) return;
+    this.#isHidden = isHidden;
+    for (const room of this.#states.keys()) this.#show(room);
+  }
+
+  /** To be called when the state of a membership has changed. */
+  update({ room, state }: Membership): void {
+    if (state !== 'granted') {
+      this.#states.delete(room);
+      this.#unwatch(room);
+    }
+    this.#show(room);
+    const watch = this.#watches.get(room);
+    if (watch !== undefined) this.#sendSoon(watch);
+  }
+
+  set({ room, state }: MessageOf<FromPage, 'presence'>, membership: Membership | undefined): void {
+    if (!membership?.acceptsRequests) {
+      if (state !== null) this.#drop(room, 'presence', 'NotAllowed', 'the room is not joined');
+    } else if (state === null) this.#states.delete(room);
+    else if (this.#fits(room, 'presence', state)) this.#states.set(room, { membership, state });
+    this.#show(room);
+  }
+
+  watch({ room, isOn }: MessageOf<FromPage, 'watch'>, membership: Membership | undefined): void {
+    const { presence } = this.#page.services;
+    this.#unwatch(room);
+    if (!isOn || !membership?.acceptsRequests) return;
+    const watch: Watch = {
+      membership,
+      changed: new Map(presence.membersOf(room).map((member) => [member.id, member])),
+      known: new Set(),
+      signals: [],
+      isFirst: true,
+      end: presence.watch(room, {
+        onMember: (id, member) => {
+          if (member === undefined && !watch.known.has(id)) watch.changed.delete(id);
+          else watch.changed.set(id, member);
+          this.#sendSoon(watch);
+        },
+        onSignal: (signal) => {
+          if (signal.member === this.#page.memberId) return;
+          if (watch.signals.push(signal) > SIGNALS_MAX) watch.signals = latestOf(watch.signals);
+          this.#sendSoon(watch);
+        },
+      }),
+    };
+    this.#watches.set(room, watch);
+    this.#sendSoon(watch);
+  }
+
+  signal(message: MessageOf<FromPage, 'signal'>, membership: Membership | undefined): void {
+    const { room } = message;
+    const { allowance } = this.#page;
+    if (!membership?.acceptsRequests)
+      return this.#drop(room, 'signal', 'NotAllowed', 'the room is not joined');
+    if (allowance.waitMs('signalsPerSecond') > 0 || this.#undecided >= UNDECIDED_MAX)
+      return this.#drop(
+        room,
+        'signal',
+        'RateLimited',
+        'you send more signals a second than the app allows',
+      );
+    allowance.take('signalsPerSecond');
+    if (!this.#fits(room, 'signal', message.data)) return;
+    this.#undecided++;
+    const decided = (this.#deciding.get(room) ?? Promise.resolve())
+      .then(() => this.#decideSignal(message, membership))
+      .catch(() => this.#drop(room, 'signal', 'RuleFailed', 'a rule of the app has failed'))
+      .finally(() => {
+        this.#undecided--;
+        if (this.#deciding.get(room) === decided) this.#deciding.delete(room);
+      });
+    this.#deciding.set(room, decided);
+  }
+
+  async #decideSignal(
+    { room, name, data }: MessageOf<FromPage, 'signal'>,
+    membership: Membership,
+  ): Promise<void> {
+    const { services, changes, memberId, publicUser } = this.#page;
+    if (
+      !(await changes.until(
+        () => membership.state !== 'checking',
+        services.app.limits.ruleTimeoutMs,
+      ))
+    )
+      throw new Error('the read rule has not answered');
+    const { signals = false, params = {} } =
+      (membership.wasGranted && services.app.rulesOf(room)) || {};
+    const user = await this.#page.user();
+    const reason = await askRule(services, room, 'you may not send this signal', () =>
+      typeof signals === 'boolean'
+        ? signals
+        : signals(user, { room, params, name, data: JSON.parse(data) }),
+    );
+    if (reason !== undefined) this.#drop(room, 'signal', 'NotAllowed', reason);
+    else
+      services.presence.signal({
+        type: 'signal',
+        room,
+        member: memberId,
+        user: publicUser,
+        name,
+        data,
+      });
+  }
+
+  #show(room: string): void {
+    const { services, memberId, publicUser } = this.#page;
+    const wanted = this.#isHidden ? undefined : this.#states.get(room);
+    if (wanted === undefined) return services.presence.set(room, memberId, null);
+    if (wanted.membership.state !== 'granted') return;
+    if (services.app.rulesOf(room)!.presence)
+      return services.presence.set(room, memberId, {
+        id: memberId,
+        user: publicUser,
+        state: wanted.state,
+      });
+    this.#states.delete(room);
+    this.#drop(room, 'presence', 'NotAllowed', 'the app has no presence in this room');
+  }
+
+  /** Throws `InvalidFrame` if the text is not JSON. */
+  #fits(room: string, what: Dropped['what'], json: string): boolean {
+    const { signalBytes } = this.#page.services.app.limits;
+    if (utf8Length(json) > signalBytes) {
+      this.#drop(room, what, 'TooLarge', `a ${what} may have ${signalBytes} bytes`);
+      return false;
+    }
+    try {
+      JSON.parse(json);
+      return true;
+    } catch (cause) {
+      throw new InvalidFrame(`a ${what} is not JSON`, { cause });
+    }
+  }
+
+  #drop(
+    room: string,
+    what: Dropped['what'],
+    errorName: Dropped['errorName'],
+    reason: string,
+  ): void {
+    this.#page.allowance.take('requestsPerSecond');
+    this.#page.output.send({ type: 'dropped', room, what, errorName, reason });
+  }
+
+  #unwatch(room: string): void {
+    const watch = this.#watches.get(room);
+    if (watch === undefined) return;
+    watch.end();
+    this.#watches.delete(room);
+    this.#unsent.delete(watch);
+  }
+
+  #sendSoon(watch: Watch): void {
+    this.#unsent.add(watch);
+    if (this.#isSending) return;
+    this.#isSending = true;
+    // It rejects only when the connection closes.
+    this.#sendAll().catch(() => {});
+  }
+
+  async #sendAll(): Promise<void> {
+    const { changes, output, services } = this.#page;
+    while (this.#unsent.size > 0) {
+      await changes.until(() => !output.isBlocked);
+      await services.rechecks.beforeDelivery();
+      for (const watch of [...this.#unsent]) {
+        if (output.isBlocked) break;
+        this.#unsent.delete(watch);
+        if (watch.membership.state === 'granted') this.#send(watch);
+      }
+      await changes.pause(INTERVAL_MS);
+    }
+    this.#isSending = false;
+  }
+
+  #send(watch: Watch): void {
+    const { output } = this.#page;
+    const { room } = watch.membership;
+    while (watch.isFirst || watch.changed.size > 0) {
+      if (output.isBlocked) return void this.#unsent.add(watch);
+      const [set, left]: [MemberState[], string[]] = [[], []];
+      for (const [id, member] of watch.changed) {
+        if (set.length + left.length === MEMBERS_PER_MESSAGE) break;
+        watch.changed.delete(id);
+        if (member === undefined) watch.known.delete(id);
+        else watch.known.add(id);
+        if (member === undefined) left.push(id);
+        else set.push(member);
+      }
+      output.send({ type: 'members', room, set, left, ...(watch.isFirst && { isFirst: true }) });
+      watch.isFirst = false;
+    }
+    for (const signal of watch.signals.splice(0)) output.send(signal);
+  }
+}
+
+function latestOf(signals: readonly Signal[]): Signal[] {
+  const latest = new Map<string, Signal>();
+  for (const signal of signals) {
+    const kind = `${signal.member}|${signal.name}`;
+    latest.delete(kind);
+    latest.set(kind, signal);
+  }
+  return [...latest.values()].slice(-SIGNALS_MAX / 2);
+}

@@ -1,0 +1,94 @@
+/** The rooms of a page that has been welcomed. Passes each of its messages to the part that serves it. */
+import { problemOfRoom } from '../../records/keys.ts';
+import type { FromPage } from '../../wire/messages.ts';
+import type { Writer } from '../writes/write.ts';
+import { Membership } from './membership.ts';
+import { PagePresence } from './page-presence.ts';
+import { PageReads } from './page-reads.ts';
+import { PageWrites } from './page-writes.ts';
+import { askReadRule, type Page } from './page.ts';
+
+export type RoomMessage = Exclude<FromPage, { type: 'hello' | 'token' | 'ping' | 'pong' }>;
+
+export class PageRooms {
+  readonly presence: PagePresence;
+  readonly #page: Page;
+  readonly #memberships = new Map<string, Membership>();
+  readonly #reads: PageReads;
+  readonly #writes: PageWrites;
+
+  constructor(page: Page, writer: Writer) {
+    this.#page = page;
+    this.presence = new PagePresence(page);
+    this.#reads = new PageReads(page);
+    this.#writes = new PageWrites(
+      page,
+      writer,
+      (room) => this.#memberships.get(room)?.whyUnreadable() ?? askReadRule(page, room),
+    );
+  }
+
+  /** Throws `InvalidFrame` or `MalformedFrame`. */
+  handle(message: RoomMessage, body: Uint8Array): void {
+    const membership = 'room' in message ? this.#memberships.get(message.room) : undefined;
+    switch (message.type) {
+      case 'join':
+        return membership === undefined ? this.#join(message.room) : membership.tellAgain();
+      case 'leave':
+        return membership && this.#leave(membership);
+      case 'follow':
+      case 'older':
+      case 'count':
+        return this.#reads.begin(message, membership);
+      case 'read':
+        return this.#reads.markRead(message.id, message.offset);
+      case 'cancel':
+        return this.#reads.cancel(message.id);
+      case 'check':
+        return void this.#reads.check(message);
+      case 'write':
+        return this.#writes.add(message, body);
+      case 'watch':
+        return this.presence.watch(message, membership);
+      case 'presence':
+        return this.presence.set(message, membership);
+      case 'signal':
+        return this.presence.signal(message, membership);
+    }
+  }
+
+  /** Asks the rules again, for one room or all. */
+  recheck(room: string | undefined): void {
+    if (room === undefined) for (const membership of this.#memberships.values()) membership.check();
+    else this.#memberships.get(room)?.check();
+    this.#writes.decideAgain(room);
+  }
+
+  close(): void {
+    this.#writes.close();
+    for (const membership of this.#memberships.values()) this.#leave(membership);
+  }
+
+  #join(room: string): void {
+    const { output, allowance, services } = this.#page;
+    const problem = problemOfRoom(room);
+    if (problem !== undefined)
+      return output.send({ type: 'denied', room, errorName: 'InvalidRoom', reason: problem });
+    if (!allowance.mayJoin) {
+      const { connection, user } = services.app.limits;
+      const reason = `a connection may join ${connection.rooms} rooms, and a user ${user.rooms}: leave some`;
+      return output.send({ type: 'denied', room, errorName: 'TooManyRooms', reason });
+    }
+    allowance.addRooms(1);
+    const membership = new Membership(this.#page, room, (decided) => this.presence.update(decided));
+    this.#memberships.set(room, membership);
+    membership.check();
+  }
+
+  #leave(membership: Membership): void {
+    this.#memberships.delete(membership.room);
+    this.#page.allowance.addRooms(-1);
+    membership.leave();
+    this.presence.update(membership);
+  }
+}

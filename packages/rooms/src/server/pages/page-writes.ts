@@ -1,0 +1,180 @@
+/** The unanswered writes of one page. They pass its rate limit in order, and then wait in the lanes of their rooms. */
+import type { TimerHandle } from '@odradek/ports';
+import type { Limits } from '../../app/limits.ts';
+import { InvalidFrame } from '../../wire/frames.ts';
+import type { DelayName, FromPage, MessageOf, PageLimits } from '../../wire/messages.ts';
+import { decodeRecords } from '../../wire/records.ts';
+import type { Submitted } from '../writes/appender.ts';
+import type { Outcome, Writer } from '../writes/write.ts';
+import { judgeWrite, problemOfWrite, type PageWrite } from './judge-write.ts';
+import type { Page } from './page.ts';
+
+const HEADERS_MAX = 64;
+/** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
+const MARK_COST = 10;
+
+const REASONS: Readonly<Record<DelayName, string>> = {
+  RateLimited: 'you write more records a second than the app allows: they are written more slowly',
+  RuleFailed: 'a rule of the app has failed: the server tries again',
+  ClusterUnavailable: 'the server cannot store records now: it tries again',
+};
+
+export const pageLimitsOf = ({ recordBytes, signalBytes }: Limits): PageLimits => ({
+  recordBytes,
+  signalBytes,
+  unansweredWrites: 512,
+  unansweredBytes: Math.max(4 * 1024 * 1024, 4 * recordBytes),
+});
+
+interface Unanswered {
+  readonly write: PageWrite;
+  readonly bytes: number;
+  submitted?: Submitted;
+  toldDelay?: DelayName;
+}
+
+export class PageWrites {
+  readonly #page: Page;
+  readonly #writer: Writer;
+  readonly #whyUnreadable: (room: string) => Promise<string | undefined>;
+  readonly #unanswered = new Map<number, Unanswered>();
+  readonly #overRate: Unanswered[] = [];
+  #bytes = 0;
+  #timer: TimerHandle | undefined;
+
+  constructor(
+    page: Page,
+    writer: Writer,
+    whyUnreadable: (room: string) => Promise<string | undefined>,
+  ) {
+    this.#page = page;
+    this.#writer = writer;
+    this.#whyUnreadable = whyUnreadable;
+  }
+
+  /** Throws `InvalidFrame` or `MalformedFrame`. */
+  add(message: MessageOf<FromPage, 'write'>, body: Uint8Array): void {
+    const { app, rechecks } = this.#page.services;
+    const limits = pageLimitsOf(app.limits);
+    if (this.#unanswered.has(message.sequence))
+      throw new InvalidFrame('two writes have the same sequence');
+    if (
+      this.#unanswered.size >= limits.unansweredWrites ||
+      this.#bytes + body.length > limits.unansweredBytes
+    )
+      throw new InvalidFrame('too many writes are unanswered');
+    const [record] = decodeRecords(body, { recordsMax: 1, headersMax: 16 * HEADERS_MAX });
+    if (record === undefined) throw new InvalidFrame('a write has no record');
+    const { sequence, room, topic, isRepeated = false, removed } = message;
+    const { key, value, headers } = record;
+    const write = {
+      type: message.type,
+      sequence,
+      room,
+      topic,
+      isRepeated,
+      key,
+      value,
+      headers,
+      ...(removed && { removed }),
+    };
+    const entry: Unanswered = { write, bytes: body.length };
+    this.#unanswered.set(sequence, entry);
+    this.#bytes += entry.bytes;
+    const problem =
+      headers.length > HEADERS_MAX
+        ? ({
+            errorName: 'InvalidRecord',
+            reason: `a record may have ${HEADERS_MAX} headers`,
+          } as const)
+        : problemOfWrite(app, write);
+    if (problem !== undefined) {
+      this.#page.allowance.take('requestsPerSecond');
+      return this.#answer(entry, problem);
+    }
+    rechecks.expectRecord();
+    this.#overRate.push(entry);
+    if (this.#timer === undefined) this.#admit();
+  }
+
+  /** The rules are asked again for the writes that are not appended yet. */
+  decideAgain(room: string | undefined): void {
+    const lanes = new Set<string>();
+    for (const { write, submitted } of this.#unanswered.values()) {
+      const lane = `${write.topic}|${write.room}`;
+      if ((room === undefined || room === write.room) && !lanes.has(lane)) submitted?.decideAgain();
+      lanes.add(lane);
+    }
+  }
+
+  close(): void {
+    if (this.#timer !== undefined) this.#page.services.clock.clearTimeout(this.#timer);
+    for (const { submitted } of this.#unanswered.values()) submitted?.cancel();
+  }
+
+  #admit(): void {
+    const { allowance, services } = this.#page;
+    for (
+      this.#timer = undefined;
+      this.#overRate.length > 0;
+      this.#submit(this.#overRate.shift()!)
+    ) {
+      const waitMs = allowance.waitMs('recordsPerSecond');
+      if (waitMs > 0) {
+        this.#delayed(this.#overRate.at(-1)!, 'RateLimited');
+        this.#timer = services.clock.setTimeout(() => this.#admit(), waitMs);
+        return;
+      }
+      allowance.take('recordsPerSecond');
+    }
+  }
+
+  #submit(entry: Unanswered): void {
+    const page = this.#page;
+    const { write } = entry;
+    const { partition, appender } = page.services.logs.of(write.topic, write.room);
+    entry.submitted = appender.submit({
+      writer: this.#writer,
+      sequence: write.sequence,
+      room: write.room,
+      key: write.key,
+      author: page.publicUser.id,
+      isRepeated: write.isRepeated === true,
+      needsPrevious: partition.hasRows,
+      whyForbidden: async () => {
+        const reason = await this.#whyUnreadable(write.room);
+        return reason === undefined ? undefined : { errorName: 'NotAllowed', reason };
+      },
+      decide: (previous) => judgeWrite(page, write, previous),
+      onDelay: (errorName) => this.#delayed(entry, errorName),
+      onOutcome: (outcome) => {
+        if ('reason' in outcome && write.isRepeated)
+          page.allowance.take('recordsPerSecond', MARK_COST);
+        this.#answer(entry, outcome);
+      },
+    });
+  }
+
+  #delayed(entry: Unanswered, errorName: DelayName): void {
+    if (entry.toldDelay === errorName) return;
+    entry.toldDelay = errorName;
+    const { room, sequence } = entry.write;
+    this.#page.output.send({
+      type: 'delayed',
+      room,
+      sequence,
+      errorName,
+      reason: REASONS[errorName],
+    });
+  }
+
+  #answer({ write: { sequence }, bytes }: Unanswered, outcome: Outcome): void {
+    this.#unanswered.delete(sequence);
+    this.#bytes -= bytes;
+    this.#page.output.send(
+      'offset' in outcome
+        ? { type: 'written', sequence, ...outcome }
+        : { type: 'refused', sequence, ...outcome },
+    );
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
+ * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
+ */
+import type { Position } from '../../../records/room-record.ts';
+import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../../wire/messages.ts';
+import type { RoomListener } from '../../log/followed-partition.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
+
+/** What may arrive during the last step of catching up. With more there is another step. */
+const HELD_MAX = 256;
+const HELD_BYTES_MAX = 256 * 1024;
+
+type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
+
+export class Subscription extends RoomRead implements RoomListener {
+  readonly #last: number | undefined;
+  readonly #unlisten: () => void;
+  #isLive = false;
+  /** The page has all records of the room up to this offset. */
+  #after = -1;
+  #held: { readonly records: LogRecord[]; bytes: number } | undefined;
+
+  constructor(parts: ReadParts, after: Position | undefined, last: number | undefined) {
+    super(parts);
+    this.#last = last;
+    this.#unlisten = parts.partition.listen(parts.membership.room, this);
+    this.begin((attempt) => this.#start(attempt, after, undefined));
+  }
+
+  override end(): void {
+    this.#unlisten();
+    super.end();
+  }
+
+  onRecord(record: LogRecord): void {
+    const { id, membership } = this.parts;
+    if (this.#isLive && membership.maySend) {
+      membership.page.output.sendRecords(id, [record]);
+      this.#after = record.offset;
+    } else if (this.#isLive) {
+      this.#isLive = false;
+      this.begin((attempt) => this.#catchUp(attempt, undefined));
+    } else if (this.#held !== undefined) {
+      this.#held.bytes += record.value?.length ?? 0;
+      const isTooMuch =
+        this.#held.records.push(record) > HELD_MAX || this.#held.bytes > HELD_BYTES_MAX;
+      if (isTooMuch || !membership.maySend) this.#held = undefined;
+    }
+  }
+
+  onDeleted(): void {
+    [this.#isLive, this.#held] = [false, undefined];
+    this.begin((attempt) => this.#start(attempt, undefined, 'deleted'));
+  }
+
+  async #start(
+    attempt: Attempt,
+    after: Position | undefined,
+    known: ResetCause | undefined,
+  ): Promise<void> {
+    const { id, membership, partition } = this.parts;
+    const { room, page } = membership;
+    const cause = known ?? (after && (await attempt.step(() => this.#whyUnusable(after))));
+    if (cause !== undefined)
+      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause }));
+    const isResumed = after !== undefined && cause === undefined;
+    const last = this.#last;
+    this.#after = isResumed ? after.offset : -1;
+    if (partition.hasRows || last === undefined || (isResumed && last === 0))
+      return this.#catchUp(attempt, {});
+    const [end, offsets] = await attempt.step(() => {
+      const range = { after: this.#after, before: partition.nextOffset };
+      return Promise.all([
+        range.before,
+        partition.ask((index) => index.events(room, range, last + 1, 'newest')),
+      ]);
+    });
+    const hasOlder = offsets.length > last;
+    if (isResumed && hasOlder)
+      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause: 'behind' }));
+    await attempt.sendAll(hasOlder ? offsets.slice(1) : offsets);
+    this.#after = end - 1;
+    await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
+  }
+
+  async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
+    const { membership, partition } = this.parts;
+    // The page may come from a server that is ahead of this one.
+    if (offset >= partition.nextOffset) await partition.sync();
+    if (offset >= partition.nextOffset) return 'changed';
+    const [deletedAt, isThere] = await partition.ask((index) =>
+      Promise.all([
+        index.deletedAt(membership.room),
+        partition.hasRows || index.hasEvent(membership.room, offset, timestampMs),
+      ]),
+    );
+    return deletedAt > offset ? 'deleted' : isThere ? undefined : 'changed';
+  }
+
+  /** With `live`, the page is told when it has caught up. */
+  async #catchUp(
+    attempt: Attempt,
+    live: { readonly hasOlder?: boolean } | undefined,
+  ): Promise<void> {
+    const { id, membership } = this.parts;
+    const { output } = membership.page;
+    for (let isDone = false; !isDone;) {
+      const { offsets, reached, isAll, digest } = await attempt.step(() => this.#missed());
+      await attempt.sendAll(offsets);
+      this.#after = reached;
+      if (!isAll) continue;
+      await attempt.whenAllowed(() => {
+        if (live !== undefined)
+          output.send({ type: 'live', id, ...live, ...(digest !== undefined && { digest }) });
+        live = undefined;
+        if (this.#held === undefined) return;
+        output.sendRecords(id, this.#held.records);
+        this.#after = this.#held.records.at(-1)?.offset ?? reached;
+        [isDone, this.#isLive, this.#held] = [true, true, undefined];
+      });
+    }
+  }
+
+  /** Looks up what the page lacks at this moment. What arrives from now on is held. */
+  async #missed(): Promise<{
+    offsets: ArrayLike<number>;
+    reached: number;
+    isAll: boolean;
+    digest?: number;
+  }> {
+    const { membership, partition } = this.parts;
+    const range = { after: this.#after, before: partition.nextOffset };
+    this.#held = { records: [], bytes: 0 };
+    if (partition.hasRows) {
+      const rows = await partition.ask((index) => index.rows(membership.room, range.after));
+      return { ...rows, reached: range.before - 1, isAll: true };
+    }
+    const offsets = await partition.ask((index) =>
+      index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),
+    );
+    const isAll = offsets.length < PAGE_RECORDS_MAX;
+    return { offsets, reached: isAll ? range.before - 1 : offsets.at(-1)!, isAll };
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * The topic in which servers tell each other of rechecks, members and signals. A server has one message on its way at a
+ * time, and sends the next when it has read that one back. What accumulates meanwhile goes into one message.
+ */
+import { Fetched } from '@odradek/client/internals';
+import { ErrorCode, utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import type { PartitionClient } from '../log/partition-client.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
+import { Changes, backoffMs } from '../waiting.ts';
+
+/** The key of the servers' messages. Records with other keys are not for this class. */
+const KEY = 'server';
+const FETCH_BYTES = 1024 * 1024;
+const FETCH_WAIT_MS = 10_000;
+const READ_BACK_MS = 5000;
+const RETRY_MS_MAX = 1000;
+const FAILURES_BEFORE_WARNING = 5;
+
+export interface Sender {
+  readonly server: string;
+  /** Counts the messages of the server. A message can arrive twice. */
+  readonly number: number;
+}
+
+/** A part of the server that has fields in the messages. */
+export interface Participant<Fields extends object> {
+  /** Returns what has accumulated. If more is left, it calls `send` again. */
+  collect(): Fields;
+  /** Gets the messages of all servers, also its own. */
+  receive(message: Fields & Sender): void;
+  /** Messages may have been missed. */
+  onGap(): void;
+}
+
+export class ControlChannel {
+  readonly serverId: string;
+  /** Notified when `confirmed` changes. */
+  readonly changes: Changes;
+  /** The last own message that was read back. All messages that were acknowledged before `sentMs` have been received. */
+  confirmed = { number: 0, sentMs: -Infinity };
+  readonly #client: PartitionClient;
+  readonly #warnings: RareWarnings;
+  readonly #participants: Participant<object>[] = [];
+  #sent = this.confirmed;
+  #unconfirmed: Uint8Array | undefined;
+  #isWanted = false;
+  #nextOffset: number | undefined;
+
+  constructor(serverId: string, client: PartitionClient, warnings: RareWarnings) {
+    this.serverId = serverId;
+    this.#client = client;
+    this.#warnings = warnings;
+    this.changes = new Changes(client.cluster.host.clock);
+  }
+
+  /** When the message that is on its way, or else the last one, was sent. */
+  get lastSentMs(): number {
+    return this.#sent.sentMs;
+  }
+
+  add<Fields extends object>(participant: Participant<Fields>): void {
+    this.#participants.push(participant as Participant<object>);
+  }
+
+  /** Asks for a message, even if nothing has accumulated. Returns the number that it will have. */
+  send(): number {
+    const { number } = this.#sent;
+    if (!this.#isWanted) {
+      this.#isWanted = true;
+      this.changes.notify();
+    }
+    return number + 1;
+  }
+
+  /** Runs until `changes` is closed. */
+  async run(): Promise<void> {
+    await Promise.all([this.#repeat(() => this.#read()), this.#repeat(() => this.#write())]);
+  }
+
+  async #repeat(step: () => Promise<void>): Promise<void> {
+    const { topic, cluster } = this.#client;
+    for (let failures = 0; !this.changes.isClosed;) {
+      try {
+        if (failures > 0)
+          await this.changes.pause(backoffMs(cluster.host.random, failures, RETRY_MS_MAX));
+        await step();
+        failures = 0;
+      } catch (error) {
+        if (++failures >= FAILURES_BEFORE_WARNING && !this.changes.isClosed)
+          this.#warnings.warn('pages get no records until the servers can use their topic again', {
+            topic,
+            error,
+          });
+      }
+    }
+  }
+
+  async #write(): Promise<void> {
+    const { clock } = this.#client.cluster.host;
+    if (this.confirmed === this.#sent) {
+      await this.changes.until(() => this.#isWanted && this.#nextOffset !== undefined);
+      this.#isWanted = false;
+      this.#sent = { number: this.#sent.number + 1, sentMs: clock.monotonicMs() };
+      const sender: Sender = { server: this.serverId, number: this.#sent.number };
+      const parts = this.#participants.map((participant) => participant.collect());
+      this.#unconfirmed = utf8Encode(JSON.stringify(Object.assign({}, ...parts, sender)));
+    }
+    await this.#client.append([
+      { key: utf8Encode(KEY), value: this.#unconfirmed!, timestampMs: clock.wallTimeMs() },
+    ]);
+    if (!(await this.changes.until(() => this.confirmed === this.#sent, READ_BACK_MS)))
+      throw this.#client.error(
+        ErrorCode.REQUEST_TIMED_OUT,
+        'the server cannot read its own message',
+      );
+  }
+
+  async #read(): Promise<void> {
+    const { cluster, topic } = this.#client;
+    const offset = this.#nextOffset;
+    const data =
+      offset === undefined
+        ? undefined
+        : await this.#client.follow(offset, FETCH_BYTES, FETCH_WAIT_MS);
+    if (data === undefined) {
+      this.#nextOffset = await this.#client.offsetAt('end');
+      if (offset !== undefined) for (const participant of this.#participants) participant.onGap();
+      return this.changes.notify();
+    }
+    for (const fetched = new Fetched(data.records ?? new Uint8Array(0), null); !fetched.isRead;) {
+      const { records, nextOffset } = fetched.read(cluster.host, topic, 0, this.#nextOffset!);
+      this.#nextOffset = nextOffset;
+      for (const { key, value } of records)
+        if (key !== null && value !== null) this.#receive(utf8Decode(key), value);
+    }
+    this.changes.notify();
+  }
+
+  #receive(key: string, value: Uint8Array): void {
+    if (key !== KEY) return;
+    try {
+      const message = JSON.parse(utf8Decode(value)) as Sender;
+      if (typeof message.server !== 'string' || typeof message.number !== 'number')
+        throw new TypeError('it names no server');
+      for (const participant of this.#participants) participant.receive(message);
+      if (message.server === this.serverId && message.number === this.#sent.number)
+        this.confirmed = this.#sent;
+    } catch (error) {
+      this.#warnings.warn('a record in the topic of the servers is not understood', {
+        topic: this.#client.topic,
+        error,
+      });
+      for (const participant of this.#participants) participant.onGap();
+    }
+  }
+}

@@ -1,0 +1,236 @@
+/**
+ * Who is in which room, on all servers, and the signals between them. A server that knows of no other server writes
+ * none of this to the control topic.
+ */
+import type { Clock, TimerHandle } from '@odradek/ports';
+import type { FromServer, MemberState, MessageOf } from '../../wire/messages.ts';
+import type { ControlChannel, Sender } from './control-channel.ts';
+
+const HEARTBEAT_MS = 2000;
+/** The members of a server end after it has been silent for this long. */
+const SILENCE_MS_MAX = 6000;
+/** Of JSON in one message, for members and again for signals. A character can take three bytes. */
+const CHARACTERS_MAX = 128 * 1024;
+const SIGNAL_AGE_MS_MAX = 5000;
+
+export type Signal = MessageOf<FromServer, 'signal'>;
+
+export interface Watcher {
+  /** Undefined if the member has left. */
+  onMember(id: string, member: MemberState | undefined): void;
+  onSignal(signal: Signal): void;
+}
+
+type Change = readonly [room: string, id: string, member: MemberState | null];
+
+interface Fields {
+  readonly members?: readonly Change[];
+  readonly signals?: readonly Signal[];
+  /** The servers that are asked to send all their members. */
+  readonly resend?: readonly string[];
+  /** The sender has not told of its changes for a while. It sends all its members, and the earlier ones are void. */
+  readonly wasAlone?: boolean;
+}
+
+interface Peer {
+  number: number;
+  heardMs: number;
+  readonly members: Map<string, Change>;
+}
+
+export class Presence {
+  readonly #channel: ControlChannel;
+  readonly #clock: Clock;
+  readonly #rooms = new Map<
+    string,
+    { members: Map<string, MemberState>; watchers: Set<Watcher> }
+  >();
+  readonly #peers = new Map<string, Peer>();
+  /** The maps of changes have the key `id|room`. */
+  readonly #own = new Map<string, Change>();
+  readonly #unsent = new Map<string, Change>();
+  readonly #resend = new Set<string>();
+  #signals: { readonly signal: Signal; readonly atMs: number; readonly size: number }[] = [];
+  #signalCharacters = 0;
+  #wasAlone = false;
+  #timer: TimerHandle | undefined;
+
+  constructor(channel: ControlChannel, clock: Clock) {
+    this.#channel = channel;
+    this.#clock = clock;
+    channel.add<Fields>({
+      collect: () => this.#collect(),
+      receive: (message) => this.#receive(message),
+      onGap: () => [...this.#peers.keys()].forEach((server) => this.#forget(server)),
+    });
+  }
+
+  get hasPeers(): boolean {
+    return this.#peers.size > 0;
+  }
+
+  membersOf(room: string): MemberState[] {
+    return [...(this.#rooms.get(room)?.members.values() ?? [])];
+  }
+
+  /** Returns a function that ends the watching. */
+  watch(room: string, watcher: Watcher): () => void {
+    this.#open(room).watchers.add(watcher);
+    return () => {
+      this.#rooms.get(room)?.watchers.delete(watcher);
+      this.#closeIfEmpty(room);
+    };
+  }
+
+  /** Shows, changes or removes a member of this server. */
+  set(room: string, id: string, member: MemberState | null): void {
+    if (member === null && !this.#own.has(keyOf([room, id, null]))) return;
+    const change: Change = [room, id, member];
+    this.#apply(change, this.#own);
+    if (!this.hasPeers) return;
+    this.#unsent.set(keyOf(change), change);
+    this.#channel.send();
+  }
+
+  signal(signal: Signal): void {
+    this.#pass(signal);
+    if (!this.hasPeers) return;
+    const size = JSON.stringify(signal).length;
+    this.#signals.push({ signal, atMs: this.#clock.monotonicMs(), size });
+    this.#signalCharacters += size;
+    if (this.#signalCharacters > CHARACTERS_MAX) this.#coalesceSignals();
+    this.#channel.send();
+  }
+
+  close(): void {
+    if (this.#timer !== undefined) this.#clock.clearTimeout(this.#timer);
+  }
+
+  /** Keeps the latest signal of each member, room and name, and of those the newest that fill half a message. */
+  #coalesceSignals(): void {
+    const seen = new Set<string>();
+    this.#signalCharacters = 0;
+    this.#signals = this.#signals
+      .toReversed()
+      .filter(({ signal: { member, room, name }, size }) => {
+        const kind = `${member}|${room}|${name}`;
+        if (seen.has(kind) || this.#signalCharacters + size > CHARACTERS_MAX / 2) return false;
+        seen.add(kind);
+        this.#signalCharacters += size;
+        return true;
+      })
+      .toReversed();
+  }
+
+  #collect(): Fields {
+    const wasAlone = this.#wasAlone;
+    if (wasAlone) this.#sendAllMembers();
+    this.#wasAlone = false;
+    const members: Change[] = [];
+    let characters = 0;
+    for (const [key, change] of this.#unsent) {
+      characters += JSON.stringify(change).length;
+      if (characters > CHARACTERS_MAX) break;
+      members.push(change);
+      this.#unsent.delete(key);
+    }
+    if (this.#unsent.size > 0) this.#channel.send();
+    const oldestMs = this.#clock.monotonicMs() - SIGNAL_AGE_MS_MAX;
+    const signals = this.#signals
+      .splice(0)
+      .flatMap(({ signal, atMs }) => (atMs < oldestMs ? [] : signal));
+    this.#signalCharacters = 0;
+    const resend = [...this.#resend];
+    this.#resend.clear();
+    return {
+      ...(members.length > 0 && { members }),
+      ...(signals.length > 0 && { signals }),
+      ...(resend.length > 0 && { resend }),
+      ...(wasAlone && { wasAlone }),
+    };
+  }
+
+  #receive({
+    server,
+    number,
+    members = [],
+    signals = [],
+    resend = [],
+    wasAlone,
+  }: Fields & Sender): void {
+    if (server === this.#channel.serverId) return;
+    let peer = this.#peers.get(server);
+    if (peer !== undefined && number <= peer.number) return;
+    if (peer?.number !== number - 1) {
+      if (!this.hasPeers) this.#wasAlone = true;
+      this.#forget(server);
+      this.#peers.set(server, (peer = { number, heardMs: 0, members: new Map() }));
+      this.#resend.add(server);
+      this.#channel.send();
+      this.#beatLater();
+    }
+    [peer.number, peer.heardMs] = [number, this.#clock.monotonicMs()];
+    if (wasAlone) this.#removeMembers(peer.members);
+    for (const change of members) this.#apply(change, peer.members);
+    for (const signal of signals) this.#pass(signal);
+    if (!resend.includes(this.#channel.serverId)) return;
+    this.#sendAllMembers();
+    this.#channel.send();
+  }
+
+  #sendAllMembers(): void {
+    for (const [key, change] of this.#own) this.#unsent.set(key, change);
+  }
+
+  #beatLater(): void {
+    if (this.#channel.changes.isClosed) return;
+    this.#timer ??= this.#clock.setTimeout(() => {
+      this.#timer = undefined;
+      for (const [server, { heardMs }] of this.#peers)
+        if (this.#clock.monotonicMs() - heardMs > SILENCE_MS_MAX) this.#forget(server);
+      this.#channel.send();
+      if (this.hasPeers) this.#beatLater();
+    }, HEARTBEAT_MS);
+  }
+
+  #forget(server: string): void {
+    const peer = this.#peers.get(server);
+    if (peer !== undefined) this.#removeMembers(peer.members);
+    this.#peers.delete(server);
+  }
+
+  #removeMembers(ofServer: Map<string, Change>): void {
+    for (const [room, id] of ofServer.values()) this.#apply([room, id, null], ofServer);
+  }
+
+  #apply(change: Change, ofServer: Map<string, Change>): void {
+    const [room, id, member] = change;
+    const { members, watchers } = this.#open(room);
+    if (member === null) {
+      ofServer.delete(keyOf(change));
+      members.delete(id);
+    } else {
+      ofServer.set(keyOf(change), change);
+      members.set(id, member);
+    }
+    for (const watcher of watchers) watcher.onMember(id, member ?? undefined);
+    this.#closeIfEmpty(room);
+  }
+
+  #pass(signal: Signal): void {
+    for (const watcher of this.#rooms.get(signal.room)?.watchers ?? []) watcher.onSignal(signal);
+  }
+
+  #open(room: string): { members: Map<string, MemberState>; watchers: Set<Watcher> } {
+    const entry = this.#rooms.get(room) ?? { members: new Map(), watchers: new Set() };
+    this.#rooms.set(room, entry);
+    return entry;
+  }
+
+  #closeIfEmpty(room: string): void {
+    const entry = this.#rooms.get(room);
+    if (entry?.members.size === 0 && entry.watchers.size === 0) this.#rooms.delete(room);
+  }
+}
+
+const keyOf = ([room, id]: Change): string => `${id}|${room}`;

@@ -1,0 +1,58 @@
+/**
+ * Brings a `recheck` to all servers, without knowing who they are.
+ *
+ * A server delivers a record only if it has read all rechecks up to `LEASE_MS` before the record arrived. `recheck`
+ * waits for that long after its message is in the topic. So a record that is written afterwards is delivered only by
+ * servers that have seen the message. A server that is cut off or was frozen delivers nothing until it has caught up.
+ */
+import { OutcomeUnknown } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
+import type { RecheckOptions } from '../api.ts';
+import type { ControlChannel } from './control-channel.ts';
+
+const LEASE_MS = 500;
+/** For clocks that run at different speeds. */
+const MARGIN_MS = 10;
+const TIMEOUT_MS = 60_000;
+/** More than these in one message become one recheck of everybody. */
+const SELECTIONS_MAX = 1000;
+
+export class Rechecks {
+  readonly #channel: ControlChannel;
+  readonly #clock: Clock;
+  #waiting: RecheckOptions[] = [];
+
+  constructor(channel: ControlChannel, clock: Clock, apply: (selection: RecheckOptions) => void) {
+    this.#channel = channel;
+    this.#clock = clock;
+    channel.add<{ rechecks?: readonly RecheckOptions[] }>({
+      collect: () => (this.#waiting.length === 0 ? {} : { rechecks: this.#waiting.splice(0) }),
+      receive: ({ rechecks = [] }) => rechecks.forEach(apply),
+      onGap: () => apply({}),
+    });
+  }
+
+  async announce(selection: RecheckOptions): Promise<void> {
+    if (this.#waiting.push(selection) > SELECTIONS_MAX) this.#waiting = [{}];
+    const { changes } = this.#channel;
+    const number = this.#channel.send();
+    if (!(await changes.until(() => this.#channel.confirmed.number >= number, TIMEOUT_MS)))
+      throw new OutcomeUnknown(
+        'the cluster cannot be reached: the recheck takes effect when it is back',
+      );
+    await changes.pause(LEASE_MS + MARGIN_MS);
+  }
+
+  /** Renews the lease in good time, because a record is expected. */
+  expectRecord(): void {
+    if (this.#clock.monotonicMs() - this.#channel.lastSentMs > LEASE_MS / 2) this.#channel.send();
+  }
+
+  /** Resolves when what has arrived by now may be delivered. Undefined if it may at once. */
+  beforeDelivery(): Promise<void> | undefined {
+    const sinceMs = this.#clock.monotonicMs() - LEASE_MS;
+    const isCovered = (): boolean => this.#channel.confirmed.sentMs >= sinceMs;
+    this.expectRecord();
+    return isCovered() ? undefined : this.#channel.changes.until(isCovered).then(() => {});
+  }
+}

@@ -1,0 +1,138 @@
+/** Assembles a room server, starts its parts, and stops them. */
+import { AuthenticationFailed } from '@odradek/client';
+import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
+import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
+import { listRooms } from './list-rooms.ts';
+import {
+  RoomsConfigError,
+  controlTopicOf,
+  createTopics,
+  stateTopicOf,
+  type TopicFacts,
+} from './log/create-topics.ts';
+import { PartitionClient } from './log/partition-client.ts';
+import { RoomLogs } from './log/room-logs.ts';
+import { Pages } from './pages/pages.ts';
+import { ControlChannel } from './peers/control-channel.ts';
+import { Presence } from './peers/presence.ts';
+import { Rechecks } from './peers/rechecks.ts';
+import { RareWarnings } from './rare-warnings.ts';
+import { TrustedRoom, topicOf } from './server-room.ts';
+import { backoffMs, type Changes } from './waiting.ts';
+import { ServerWriter } from './writes/server-writer.ts';
+
+const SERVER_ID_LENGTH = 11;
+const START_RETRY_MS_MAX = 1000;
+const FAILURES_BEFORE_WARNING = 8;
+/** How long a server that stops tries to tell the others that its members are gone. */
+const FAREWELL_MS = 500;
+const LISTED_ROOMS_DEFAULT = 100;
+
+export function startRoomServer(options: RoomServerOptions): RoomServer {
+  const { app, cluster, indexes, logger } = options;
+  const { clock, random } = cluster.host;
+  const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
+  const warnings = new RareWarnings(logger, clock);
+  const channel = new ControlChannel(
+    serverId,
+    new PartitionClient(cluster, controlTopicOf(app.name), 0),
+    warnings,
+  );
+  const rechecks = new Rechecks(channel, clock, (selection) => pages.recheck(selection));
+  const presence = new Presence(channel, clock);
+  const serverWriter = new ServerWriter(serverId, clock);
+  const logs: RoomLogs = new RoomLogs({
+    cluster,
+    indexes,
+    logger,
+    warnings,
+    beforeDelivery: () => (pages.hasReaders ? rechecks.beforeDelivery() : undefined),
+    onGap: () => pages.disconnectAll('the server reads a log again'),
+    hasPeers: () => presence.hasPeers,
+    writerOf: (key) => pages.writerOf(key),
+  });
+  const services = { app, clock, random, warnings, logs, presence, rechecks, serverWriter };
+
+  // `recheck` needs only the control topic, so it does not wait until the index is built.
+  const topicsExist = whenTopicsExist(options, channel.changes, warnings);
+  const ready = topicsExist.then(async (topics) => {
+    void channel.run();
+    const first = channel.send();
+    const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
+    await logs.open(
+      state,
+      topics.filter(({ name }) => app.topics.has(name)),
+      serverWriter,
+    );
+    await channel.changes.until(() => channel.confirmed.number >= first);
+  });
+  // The host decides what a failed start means.
+  ready.catch(() => {});
+  const pages: Pages = new Pages(services, serverId, ready);
+
+  const close = async (): Promise<void> => {
+    pages.close();
+    if (presence.hasPeers) {
+      const last = channel.send();
+      await channel.changes.until(() => channel.confirmed.number >= last, FAREWELL_MS);
+    }
+    channel.changes.close();
+    presence.close();
+    serverWriter.close();
+    const stopped = logs.close();
+    cluster.close();
+    await ready.catch(() => {});
+    await Promise.all([indexes.close(), stopped]);
+  };
+  let closing: Promise<void> | undefined;
+  return {
+    app,
+    ready,
+    accept: (connection, identify) => pages.accept(connection, identify),
+    room: (name) => new TrustedRoom(name, services, cluster, ready),
+    async recheck(selection = {}) {
+      const checked = checkedSelection(selection);
+      await topicsExist;
+      await rechecks.announce(checked);
+    },
+    async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
+      const { name } = topicOf(services, topic);
+      await ready;
+      return listRooms(logs.partitionsOf(name), after, count);
+    },
+    close: () => (closing ??= close()),
+  };
+}
+
+async function whenTopicsExist(
+  { app, cluster, replicationFactor, logger }: RoomServerOptions,
+  changes: Changes,
+  warnings: RareWarnings,
+): Promise<readonly TopicFacts[]> {
+  for (let failures = 1; ; failures++) {
+    try {
+      return await createTopics(app, cluster, replicationFactor, logger);
+    } catch (error) {
+      if (error instanceof RoomsConfigError || error instanceof AuthenticationFailed) throw error;
+      await changes.pause(backoffMs(cluster.host.random, failures, START_RETRY_MS_MAX));
+      if (failures >= FAILURES_BEFORE_WARNING)
+        warnings.warn('rooms wait for the cluster', { error });
+    }
+  }
+}
+
+/** A misspelt field or a numeric id would match nobody, and leave the right in force. */
+function checkedSelection(selection: RecheckOptions): RecheckOptions {
+  const isValid =
+    typeof selection === 'object' &&
+    Object.entries(selection).every(
+      ([name, value]) =>
+        ['user', 'room'].includes(name) &&
+        (value === undefined || (typeof value === 'string' && value.length <= 255)),
+    );
+  if (!isValid)
+    throw new RangeError(
+      'recheck takes { user, room }: the id of a user and the name of a room, as strings',
+    );
+  return { ...selection };
+}

@@ -1,0 +1,151 @@
+/** A room as the app's own server code uses it. */
+import {
+  Admin,
+  BrokerError,
+  SchemaMismatch,
+  toRecord,
+  type Cluster,
+  type Topic,
+} from '@odradek/client';
+import { ErrorCode } from '@odradek/protocol/core';
+import type { AnyTopic } from '../app/rules.ts';
+import { problemOfRoom } from '../records/keys.ts';
+import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
+import type { OnlineMember, ServerMessage, ServerRecord, ServerRoom } from './api.ts';
+import type { RoomLog } from './writes/appender.ts';
+import { problemOfContent } from './pages/judge-write.ts';
+import type { Services } from './pages/page.ts';
+
+const LAST_DEFAULT = 50;
+const ROWS_PER_STEP = 500;
+/** Asks an Odradek broker to remove the records in front of deletion marks from its files. */
+const ERASE_KEY = 'odradek.erase.request';
+
+export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
+  const name = typeof topic === 'string' ? topic : topic.name;
+  const found = app.topics.get(name);
+  if (found === undefined)
+    throw new RangeError(`the app has no topic ${JSON.stringify(name)}: add it to \`topics\``);
+  return found;
+}
+
+export class TrustedRoom implements ServerRoom {
+  readonly name: string;
+  readonly #services: Services;
+  readonly #cluster: Cluster;
+  readonly #ready: Promise<void>;
+
+  constructor(name: string, services: Services, cluster: Cluster, ready: Promise<void>) {
+    const problem =
+      typeof name === 'string' ? problemOfRoom(name) : 'the name of a room must be a string';
+    if (problem !== undefined) throw new RangeError(problem);
+    this.name = name;
+    this.#services = services;
+    this.#cluster = cluster;
+    this.#ready = ready;
+  }
+
+  async publish<V>(
+    to: Topic<string, V, unknown, unknown> | string,
+    message: ServerMessage<NoInfer<V>>,
+  ): Promise<{ readonly offset: number }> {
+    const { logs, serverWriter, rechecks } = this.#services;
+    const topic = topicOf(this.#services, to);
+    const { key = null, author = null } = message;
+    const { value = null, headers = [] } = await toRecord(topic, message);
+    const problem = problemOfContent(topic, { key, value, headers });
+    if (problem !== undefined) throw new SchemaMismatch(problem);
+    if (author !== null && typeof author !== 'string')
+      throw new RangeError('`author` must be the id of a user');
+    await this.#ready;
+    rechecks.expectRecord();
+    const log = logs.of(topic.name, this.name);
+    return {
+      offset: await serverWriter.append(log, { room: this.name, key, author }, { value, headers }),
+    };
+  }
+
+  async read<V>(
+    from: Topic<never, never, unknown, V> | string,
+    {
+      last = LAST_DEFAULT,
+      before = Number.MAX_SAFE_INTEGER,
+    }: { readonly last?: number; readonly before?: number } = {},
+  ): Promise<ServerRecord<V>[]> {
+    const topic = topicOf(this.#services, from);
+    if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
+      throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
+    await this.#ready;
+    const { partition } = this.#services.logs.of(topic.name, this.name);
+    await partition.sync();
+    const offsets = await partition.ask(async (index) =>
+      partition.hasRows
+        ? Array.from((await index.rows(this.name, -1)).offsets)
+        : index.events(this.name, { after: -1, before }, last, 'newest'),
+    );
+    const records = (await partition.readAll(offsets)).filter(({ room }) => room === this.name);
+    return Promise.all(
+      records.map(async ({ offset, timestampMs, author, key, value }) => ({
+        offset,
+        timestampMs,
+        author,
+        key,
+        value: (value && (await topic.value.decode(value))) as V,
+      })),
+    );
+  }
+
+  members(): OnlineMember[] {
+    const members = this.#services.presence.membersOf(this.name);
+    return members.map(({ id, user, state }) => ({ id, user, state: JSON.parse(state) }));
+  }
+
+  async delete(): Promise<{ readonly isErased: boolean }> {
+    const { app, logs } = this.#services;
+    await this.#ready;
+    const all = [
+      ...Array.from(app.topics.keys(), (topic) => logs.of(topic, this.name)),
+      logs.state,
+    ];
+    const erased = await Promise.all(all.map((log) => this.#deleteIn(log)));
+    return { isErased: erased.every(Boolean) };
+  }
+
+  async #deleteIn(log: RoomLog): Promise<boolean> {
+    const { serverWriter, clock } = this.#services;
+    const { partition } = log;
+    const room = this.name;
+    await partition.sync();
+    // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
+    const rows = partition.hasRows
+      ? Array.from((await partition.ask((index) => index.rows(room, -1))).offsets)
+      : [];
+    for (let at = 0; at < rows.length;) {
+      const { records, count } = await partition.read(room, rows.slice(at, at + ROWS_PER_STEP));
+      const tombstone = { value: null, headers: [] };
+      // A Kafka program's row whose key is only the room has the key '' here.
+      await Promise.all(
+        records.map(({ key }) =>
+          serverWriter.append(log, { room, key: key || null, author: null }, tombstone),
+        ),
+      );
+      at += count;
+    }
+    await serverWriter.append(
+      log,
+      { room, key: '', author: null },
+      { value: null, headers: [], mark: 'deleted' },
+    );
+    try {
+      const request = String(Math.round(clock.wallTimeMs()));
+      await new Admin(this.#cluster).alterConfig(
+        { topic: partition.client.topic },
+        { [ERASE_KEY]: request },
+      );
+      return true;
+    } catch (error) {
+      if (error instanceof BrokerError && error.code === ErrorCode.INVALID_CONFIG) return false;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,78 @@
+/** Waiting for a change or a time, in a way that leaves no timer behind when the server or a connection ends. */
+import { ClientClosed } from '@odradek/client';
+import type { Clock, Random } from '@odradek/ports';
+
+/** Wakes those who wait for some state to change. After `close`, waiting rejects with `ClientClosed`. */
+export class Changes {
+  readonly #clock: Clock;
+  #waiters: Set<() => void> | undefined;
+  #isClosed = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Resolves with true when `isDone` holds after a change, and with false after `timeoutMs`. */
+  until(isDone: () => boolean, timeoutMs = Infinity): Promise<boolean> {
+    if (this.#isClosed) return Promise.reject(closed());
+    if (isDone()) return Promise.resolve(true);
+    return new Promise((resolve, reject) => {
+      const waiters = (this.#waiters ??= new Set());
+      const end = (result: boolean): void => {
+        waiters.delete(check);
+        if (timer !== undefined) this.#clock.clearTimeout(timer);
+        if (this.#isClosed) reject(closed());
+        else resolve(result);
+      };
+      const check = (): void => {
+        if (this.#isClosed || isDone()) end(true);
+      };
+      const timer =
+        timeoutMs === Infinity ? undefined : this.#clock.setTimeout(() => end(false), timeoutMs);
+      waiters.add(check);
+    });
+  }
+
+  async pause(delayMs: number): Promise<void> {
+    await this.until(() => false, delayMs);
+  }
+
+  notify(): void {
+    if (this.#waiters !== undefined) for (const check of this.#waiters) check();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.notify();
+  }
+}
+
+const closed = (): ClientClosed => new ClientClosed('the room server or the connection is closed');
+
+/** A number from 0 to below 1. */
+export const fraction = (random: Random): number => random.uint32() / 2 ** 32;
+
+/** The pause after `failures` failures in a row: from about 100 ms up to `maxMs`. */
+export const backoffMs = (random: Random, failures: number, maxMs: number): number =>
+  Math.min(maxMs, 50 * 2 ** Math.min(failures, 20)) * (0.75 + fraction(random) / 4);
+
+/** Calls code of the app. Rejects if it throws, or has not answered in time. */
+export async function callApp<T>(
+  clock: Clock,
+  timeoutMs: number,
+  call: () => T | PromiseLike<T>,
+): Promise<T> {
+  const result = call();
+  if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
+  return new Promise((resolve, reject) => {
+    const late = (): void => reject(new Error(`no answer within ${timeoutMs} ms`));
+    const timer = clock.setTimeout(late, timeoutMs);
+    void Promise.resolve(result)
+      .then(resolve, reject)
+      .finally(() => clock.clearTimeout(timer));
+  });
+}

@@ -1,0 +1,263 @@
+/**
+ * Appends the decided writes of a partition, one batch at a time.
+ *
+ * All servers use the same producer id, with the sequence number that follows the last batch which they have read. So
+ * the broker appends a batch only if its server has seen all batches of all servers. Of two competing batches it
+ * appends one, and refuses the other or takes it for a duplicate. The response therefore proves nothing: a write is done
+ * when the follower reads its record. Until then it is sent again, whatever has happened to earlier attempts.
+ */
+import { Admin, BrokerError } from '@odradek/client';
+import { ErrorCode, incrementSequence, type RecordInput } from '@odradek/protocol';
+import { recordKeyOf } from '../../records/keys.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { markHeader, type LogRecord } from '../log/log-record.ts';
+import { SHARED_PRODUCER_ID } from '../log/partition-client.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
+import { backoffMs, fraction } from '../waiting.ts';
+import { Lane, rowOf, type LaneOptions, type Pending } from './lane.ts';
+import { RowQueues } from './row-queues.ts';
+import type { Write, Writer } from './write.ts';
+
+const BATCH_BYTES_MAX = 512 * 1024;
+const RECORD_OVERHEAD_BYTES = 32;
+const RETRY_MS_MAX = 2000;
+/** How long to wait for the batch that has won, before asking the broker for the sequence number. */
+const WINNER_WAIT_MS = 1000;
+/** After this many such waits, the number that the log has shown is doubted. Replication never takes that long. */
+const WAITS_BEFORE_DOUBT = 60;
+/** With other servers, a server pauses after this many batches in a row. The nearest would otherwise always win. */
+const WINS_BEFORE_PAUSE = 3;
+const PAUSE_MS_MAX = 100;
+const FAILURES_BEFORE_NOTICE = 3;
+
+const CONFLICTS: ReadonlySet<number> = new Set([
+  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
+  ErrorCode.UNKNOWN_PRODUCER_ID,
+]);
+const TOO_LARGE: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+]);
+
+export interface AppenderOptions {
+  readonly warnings: RareWarnings;
+  readonly hasPeers: () => boolean;
+  /** The writer with this key, if it is connected to this server. */
+  readonly writerOf: (key: string) => Writer | undefined;
+}
+
+/** A partition, as the server reads and writes it. */
+export interface RoomLog {
+  readonly partition: FollowedPartition;
+  readonly appender: Appender;
+}
+
+/** A write that was handed to an appender. */
+export interface Submitted {
+  cancel(): void;
+  decideAgain(): void;
+}
+
+export class Appender {
+  readonly #partition: FollowedPartition;
+  readonly #options: AppenderOptions;
+  readonly #laneOptions: LaneOptions;
+  readonly #lanes = new Map<string, Lane>();
+  /** The lanes that may have something to append, in the order of their turns. */
+  readonly #decided = new Set<Lane>();
+  #isAppending = false;
+  #batchBytesMax = BATCH_BYTES_MAX;
+  #restarts = 0;
+  #wins = 0;
+  #losses = 0;
+  #waitsInVain = 0;
+  /** Set while the broker has forgotten the producer, and accepts only 0. The value is the number that was refused. */
+  #forgottenAt: number | undefined;
+
+  constructor(partition: FollowedPartition, options: AppenderOptions) {
+    this.#partition = partition;
+    this.#options = options;
+    this.#laneOptions = {
+      partition,
+      rows: new RowQueues(),
+      onDecided: (lane) => this.#wake(lane),
+      onEmpty: (lane) => {
+        this.#lanes.delete(lane.name);
+        this.#decided.delete(lane);
+      },
+    };
+    partition.onApplied = (record) => this.#applied(record);
+  }
+
+  submit(write: Write): Submitted {
+    const name = `${write.writer.key}|${write.room}`;
+    const lane = this.#lanes.get(name) ?? new Lane(name, this.#laneOptions);
+    this.#lanes.set(name, lane);
+    const pending = lane.add(write);
+    return { cancel: () => lane.end(pending), decideAgain: () => lane.decideAgain(pending) };
+  }
+
+  close(): void {
+    for (const lane of this.#lanes.values())
+      while (lane.writes.length > 0) lane.end(lane.writes.at(-1)!);
+  }
+
+  #applied(record: LogRecord): void {
+    // Before the write itself ends, because that gives the next write of the row its turn.
+    const deciding =
+      record.mark === undefined ? this.#laneOptions.rows.first(rowOf(record)) : undefined;
+    const isItself =
+      deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
+    if (deciding?.write.needsPrevious && !isItself) deciding.lane.decideAgain(deciding);
+    if (record.writer !== undefined) {
+      const name = `${record.writer}|${record.room}`;
+      const writer = this.#lanes.get(name)?.landed(record)
+        ? undefined
+        : this.#options.writerOf(record.writer);
+      if (writer !== undefined) {
+        writer.mayBeRepeated = true;
+        this.#lanes.get(name)?.decideAgain();
+      }
+    }
+    if (record.mark === 'deleted')
+      for (const lane of this.#lanes.values())
+        if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
+  }
+
+  #wake(lane: Lane): void {
+    this.#decided.add(lane);
+    if (this.#isAppending) return;
+    this.#isAppending = true;
+    // It rejects only when the server closes.
+    this.#appendAll().catch(() => {});
+  }
+
+  async #appendAll(): Promise<void> {
+    const { changes, client } = this.#partition;
+    for (let failures = 0; ;) {
+      await this.#partition.whenCurrent();
+      if (this.#restarts !== this.#partition.restarts) {
+        this.#restarts = this.#partition.restarts;
+        for (const lane of this.#lanes.values()) lane.decideAgain();
+      }
+      const batch = this.#nextBatch();
+      if (batch.length === 0) break;
+      try {
+        await this.#append(batch);
+        failures = 0;
+      } catch (error) {
+        if (error instanceof BrokerError && TOO_LARGE.has(error.code)) {
+          this.#tooLarge(batch, error);
+          continue;
+        }
+        if (++failures >= FAILURES_BEFORE_NOTICE && !changes.isClosed) {
+          const { topic, partition } = client;
+          this.#options.warnings.warn('writes to rooms wait for the cluster', {
+            topic,
+            partition,
+            error,
+          });
+          for (const { write } of batch) write.onDelay('ClusterUnavailable', error);
+        }
+        await changes.pause(backoffMs(client.cluster.host.random, failures, RETRY_MS_MAX));
+      }
+    }
+    this.#isAppending = false;
+    this.#wins = 0;
+  }
+
+  #nextBatch(): Pending[] {
+    const batch: Pending[] = [];
+    let bytes = 0;
+    for (const lane of [...this.#decided]) {
+      this.#decided.delete(lane);
+      if (lane.writes[0]?.record !== undefined) this.#decided.add(lane);
+      for (const pending of lane.writes) {
+        if (pending.record === undefined) break;
+        bytes += sizeOf(pending.record);
+        if (bytes > this.#batchBytesMax && batch.length > 0) return batch;
+        batch.push(pending);
+        // The writes behind a deletion must see the empty room.
+        if (pending.write.key === '') return batch;
+      }
+    }
+    return batch;
+  }
+
+  /** Resolves when the log shows which batch has got the sequence number, or when it is worth trying again. */
+  async #append(batch: readonly Pending[]): Promise<void> {
+    const partition = this.#partition;
+    const { clock } = partition.client.cluster.host;
+    const { nextSequence, restarts } = partition;
+    const hasMoved = (): boolean =>
+      partition.nextSequence !== nextSequence || partition.restarts !== restarts;
+    const [timestampMs, startMs] = [clock.wallTimeMs(), clock.monotonicMs()];
+    const records = batch.map(({ record }) => ({ ...record, timestampMs }));
+    const sequence = nextSequence === this.#forgottenAt ? 0 : (nextSequence ?? 0);
+    try {
+      const offset = await partition.client.append(records, sequence);
+      // If this times out, the caller sends a batch with the same number. That is harmless.
+      if (
+        !(await partition.changes.until(
+          () => hasMoved() || partition.nextOffset > offset,
+          10 * WINNER_WAIT_MS,
+        ))
+      )
+        return;
+    } catch (error) {
+      if (!(error instanceof BrokerError && CONFLICTS.has(error.code))) throw error;
+    }
+    if (!(await partition.changes.until(hasMoved, WINNER_WAIT_MS)))
+      return this.#findSequence(hasMoved);
+    [this.#waitsInVain, this.#forgottenAt] = [0, undefined];
+    const [{ lane }] = batch as [Pending];
+    await this.#giveWay(lane.writes[0] !== batch[0], clock.monotonicMs() - startMs);
+  }
+
+  async #giveWay(hasWon: boolean, roundMs: number): Promise<void> {
+    [this.#wins, this.#losses] = hasWon ? [this.#wins + 1, 0] : [0, this.#losses + 1];
+    const { changes, client } = this.#partition;
+    // After a loss there is chance in the pause, so that of several losers each wins some time.
+    const rounds = hasWon
+      ? Number(this.#wins % WINS_BEFORE_PAUSE === 0 && this.#options.hasPeers())
+      : fraction(client.cluster.host.random) / this.#losses ** 2;
+    if (rounds * roundMs >= 0.5) await changes.pause(Math.min(PAUSE_MS_MAX, rounds * roundMs));
+  }
+
+  /** The broker expects another number than the log shows: retention has removed the last batch, or it has forgotten it. */
+  async #findSequence(hasMoved: () => boolean): Promise<void> {
+    const partition = this.#partition;
+    const { cluster, topic, partition: number } = partition.client;
+    await partition.sync();
+    const producers = await new Admin(cluster).describeProducers([{ topic, partition: number }]);
+    const shared = producers.find(({ producerId }) => producerId === SHARED_PRODUCER_ID);
+    if (hasMoved()) return;
+    this.#forgottenAt = shared === undefined ? partition.nextSequence : undefined;
+    if (shared === undefined) return;
+    if (partition.nextSequence !== undefined && ++this.#waitsInVain < WAITS_BEFORE_DOUBT) return;
+    // The broker's number may include a batch that this server has not read. So it is used only for a mark.
+    const timestampMs = cluster.host.clock.wallTimeMs();
+    const mark = {
+      key: recordKeyOf('', ''),
+      value: null,
+      headers: [markHeader('sequence')],
+      timestampMs,
+    };
+    await partition.client.append([mark], incrementSequence(shared.lastSequence, 1));
+    await partition.changes.until(hasMoved, WINNER_WAIT_MS);
+  }
+
+  #tooLarge(batch: readonly Pending[], error: BrokerError): void {
+    const [first] = batch as [Pending];
+    if (batch.length === 1)
+      first.lane.end(first, { errorName: 'RecordTooLarge', reason: error.message });
+    else this.#batchBytesMax /= 2;
+  }
+}
+
+const sizeOf = ({ key, value, headers = [] }: Omit<RecordInput, 'timestampMs'>): number =>
+  headers.reduce(
+    (sum, header) => sum + 3 * header.key.length + (header.value?.length ?? 0),
+    RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
+  );

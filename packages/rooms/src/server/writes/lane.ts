@@ -1,0 +1,176 @@
+/**
+ * The writes of one writer to one room and topic. They are decided and appended in order. A write that has to wait holds
+ * up only its lane.
+ */
+import type { RecordInput } from '@odradek/protocol';
+import { AUTHOR_HEADER, WRITE_HEADER, recordKeyOf } from '../../records/keys.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { markHeader, textHeader, type LogRecord } from '../log/log-record.ts';
+import { backoffMs } from '../waiting.ts';
+import type { RowQueues } from './row-queues.ts';
+import { RuleFailed, type Accepted, type Outcome, type Refused, type Write } from './write.ts';
+
+const RETRY_MS_MAX = 10_000;
+const REFUSED_EARLIER: Refused = {
+  errorName: 'NotAllowed',
+  reason: 'a server has refused this write before',
+};
+
+export interface Pending {
+  readonly write: Write;
+  readonly lane: Lane;
+  /** What to append. The writes that have it are the first of their lane. */
+  record: Omit<RecordInput, 'timestampMs'> | undefined;
+  /** Set if `record` is a mark that makes this refusal final. */
+  refusal: Refused | undefined;
+  /** Increases whenever a decision that is being made becomes void. */
+  version: number;
+}
+
+export interface LaneOptions {
+  readonly partition: FollowedPartition;
+  readonly rows: RowQueues<Pending>;
+  readonly onDecided: (lane: Lane) => void;
+  readonly onEmpty: (lane: Lane) => void;
+}
+
+type Decision = { isFinal: true; outcome: Outcome } | (Accepted & { refusal?: Refused });
+
+export const rowOf = ({ room, key }: Pick<Write, 'room' | 'key'>): string => `${room}|${key}`;
+
+export class Lane {
+  readonly name: string;
+  readonly writes: Pending[] = [];
+  readonly #options: LaneOptions;
+  #isDeciding = false;
+
+  constructor(name: string, options: LaneOptions) {
+    this.name = name;
+    this.#options = options;
+  }
+
+  add(write: Write): Pending {
+    const pending = { write, lane: this, record: undefined, refusal: undefined, version: 0 };
+    this.writes.push(pending);
+    this.#wake();
+    return pending;
+  }
+
+  /** Without an outcome the write is cancelled. A batch that is on its way may still contain it. */
+  end(pending: Pending, outcome?: Outcome): void {
+    const at = this.writes.indexOf(pending);
+    if (at < 0) return;
+    this.writes.splice(at, 1);
+    pending.version++;
+    this.#leaveRow(pending);
+    if (this.writes.length === 0) this.#options.onEmpty(this);
+    else this.#wake();
+    if (outcome !== undefined) pending.write.onOutcome(outcome);
+  }
+
+  /** Voids the decision of a write, by default the first, and those of all later ones. The write keeps its turn. */
+  decideAgain(from = this.writes[0]): void {
+    for (const pending of this.writes.slice(this.writes.indexOf(from!))) {
+      pending.version++;
+      pending.record = pending.refusal = undefined;
+      if (pending !== from) this.#leaveRow(pending);
+    }
+    this.#wake();
+  }
+
+  /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
+  landed({ sequence, offset, mark }: LogRecord): boolean {
+    const at = this.writes.findIndex(({ write }) => write.sequence === sequence);
+    const pending = this.writes[at];
+    if (pending !== undefined)
+      this.end(pending, mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : { offset });
+    return at === 0;
+  }
+
+  #leaveRow(pending: Pending): void {
+    if (!this.#options.partition.hasRows) return;
+    const next = this.#options.rows.leave(rowOf(pending.write), pending);
+    if (next !== undefined) next.lane.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isDeciding) return;
+    this.#isDeciding = true;
+    // It rejects only when the server closes.
+    this.#decideAll().catch(() => {});
+  }
+
+  async #decideAll(): Promise<void> {
+    const { partition, rows, onDecided } = this.#options;
+    for (let failures = 0; ;) {
+      // This also leaves the call in which the follower is in the middle of a batch.
+      await partition.whenCurrent();
+      const pending = this.writes.find(({ record }) => record === undefined);
+      if (pending === undefined) break;
+      const { version, write } = pending;
+      const hasTurn = (): boolean =>
+        version === pending.version && rows.enter(rowOf(write), pending);
+      try {
+        const decision = await this.#decide(write, hasTurn);
+        failures = 0;
+        if (version !== pending.version) continue;
+        if (decision === undefined) {
+          if (!hasTurn()) break;
+        } else if ('isFinal' in decision) this.end(pending, decision.outcome);
+        else {
+          [pending.record, pending.refusal] = [recordOf(write, decision), decision.refusal];
+          onDecided(this);
+        }
+      } catch (error) {
+        if (version !== pending.version) continue;
+        this.#leaveRow(pending);
+        write.onDelay(error instanceof RuleFailed ? 'RuleFailed' : 'ClusterUnavailable', error);
+        const pauseMs = backoffMs(partition.client.cluster.host.random, ++failures, RETRY_MS_MAX);
+        await partition.changes.until(() => version !== pending.version, pauseMs);
+      }
+    }
+    this.#isDeciding = false;
+  }
+
+  /** Undefined if an earlier write to the same row has to end first. */
+  async #decide(write: Write, hasTurn: () => boolean): Promise<Decision | undefined> {
+    const { partition } = this.#options;
+    const { room, writer, sequence } = write;
+    const mayBeElsewhere = write.isRepeated || writer.mayBeRepeated;
+    const earlier = mayBeElsewhere
+      ? await partition.ask((index) => index.write(room, writer.key, sequence))
+      : undefined;
+    if (typeof earlier === 'object') return { isFinal: true, outcome: earlier };
+    const forbidden = await write.whyForbidden?.();
+    const needsPrevious = write.needsPrevious && forbidden === undefined;
+    if (partition.hasRows && forbidden === undefined && !hasTurn()) return undefined;
+    const previous = needsPrevious ? await partition.row(room, write.key!) : undefined;
+    const decision = forbidden ?? (await write.decide(previous));
+    // The rules are asked only for the reason. To accept the write now would put it behind later ones.
+    if (earlier !== undefined)
+      return { isFinal: true, outcome: 'reason' in decision ? decision : REFUSED_EARLIER };
+    if ('value' in decision) return decision;
+    // Another server may be about to append the earlier attempt. The mark takes its sequence number, or comes too late.
+    if ('reason' in decision && mayBeElsewhere)
+      return { value: null, headers: [], mark: 'refused', refusal: decision };
+    // No append proves that this was the latest row. A newer one voids the decision.
+    if (needsPrevious) await partition.sync();
+    return { isFinal: true, outcome: decision };
+  }
+}
+
+function recordOf(
+  write: Write,
+  { value, headers, mark }: Accepted,
+): Omit<RecordInput, 'timestampMs'> {
+  return {
+    key: recordKeyOf(write.room, mark === undefined ? write.key : ''),
+    value,
+    headers: [
+      ...headers,
+      ...(mark === undefined ? [] : [markHeader(mark)]),
+      ...(write.author === null ? [] : [textHeader(AUTHOR_HEADER, write.author)]),
+      textHeader(WRITE_HEADER, `${write.writer.id}:${write.sequence}`),
+    ],
+  };
+}

@@ -1,0 +1,55 @@
+/** A write on its way into the log. */
+import type { Content } from '../../records/room-record.ts';
+import type { Mark } from '../../records/keys.ts';
+import type { DelayName, RefusalName } from '../../wire/messages.ts';
+import type { LogRecord } from '../log/log-record.ts';
+
+/** The source of writes: a page's outbox on one connection, or the server's own code. */
+export interface Writer {
+  /** In the header of its records. */
+  readonly id: string;
+  /** A result of `writerKeyOf`. */
+  readonly key: string;
+  /**
+   * Set when a record of this writer has reached the log on another way. The page may then have repeated any write that
+   * arrives here as new.
+   */
+  mayBeRepeated: boolean;
+}
+
+export interface Refused {
+  readonly errorName: RefusalName;
+  readonly reason: string;
+}
+
+export type Outcome = { readonly offset: number } | Refused;
+
+export interface Accepted extends Omit<Content, 'key'> {
+  readonly mark?: Mark;
+}
+
+export interface Write {
+  readonly writer: Writer;
+  readonly sequence: number;
+  readonly room: string;
+  readonly key: string | null;
+  readonly author: string | null;
+  readonly isRepeated: boolean;
+  /** Whether `decide` needs the row that the write replaces. */
+  readonly needsPrevious: boolean;
+  /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
+  whyForbidden?(): Promise<Refused | undefined>;
+  /**
+   * Called again whenever what it has seen may be outdated. An outcome ends the write without a record. If it rejects,
+   * the write waits.
+   */
+  decide(previous: LogRecord | undefined): Promise<Accepted | Outcome>;
+  onDelay(errorName: DelayName, error: unknown): void;
+  /** Called once, unless the write is cancelled. */
+  onOutcome(outcome: Outcome): void;
+}
+
+/** A rule of the app has thrown or has not answered. `cause` says more, and stays on the server. */
+export class RuleFailed extends Error {
+  override readonly name = 'RuleFailed';
+}
