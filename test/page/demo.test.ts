@@ -162,6 +162,7 @@ describe('the demo', () => {
     await site.release('A new version');
     await page.reload();
     expect(await page.title()).not.toBe('A new version');
+    await page.waitForSelector('#update');
     // Chromium does not activate the new service worker while the old one has requests to answer.
     await page.evaluate(() => {
       const fetchForEver = (): void => void fetch('./icon.svg').then(fetchForEver);
