@@ -214,8 +214,12 @@ export class BrokerNode {
   }
 }
 
-const traceLogger = (
-  { trace, machine, onBrokenInvariant }: BrokerNodeOptions,
+export const traceLogger = (
+  {
+    trace,
+    machine,
+    onBrokenInvariant,
+  }: Pick<BrokerNodeOptions, 'trace' | 'machine' | 'onBrokenInvariant'>,
   process: Process,
 ): Logger => {
   const log = (level: string) => (message: string, fields?: LogFields) => {

@@ -1,0 +1,58 @@
+import { topic } from '@odradek/client';
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import { defineApp } from './define-app.ts';
+
+const notes = topic<string, { text: string }>('my-notes', { keep: 'latest' });
+const valid = {
+  topics: [notes],
+  authenticate: () => ({ id: 'ann' }),
+  rooms: { all: { read: () => true } },
+};
+
+describe('defineApp', () => {
+  it('applies the first pattern that matches, and knows the types of users, parameters and values', () => {
+    const app = defineApp({
+      topics: { notes },
+      authenticate: () => ({ id: 'ann', isAdmin: true }),
+      rooms: {
+        'team/all': { read: () => true, presence: true },
+        'team/:id': {
+          read: (user, { id }) => user.isAdmin && id.length > 0,
+          write: {
+            notes(_, { value, previous }) {
+              expectTypeOf(value).toEqualTypeOf<{ text: string } | null>();
+              return previous?.value.text !== 'locked';
+            },
+          },
+        },
+      },
+    });
+    expect(app.rulesOf('team/all')).toMatchObject({ params: {}, presence: true, signals: true });
+    expect(app.rulesOf('team/7')).toMatchObject({
+      params: { id: '7' },
+      presence: false,
+      signals: false,
+    });
+    expect([...app.rulesOf('team/7')!.write.keys()]).toEqual(['my-notes']);
+    for (const room of ['team', 'team/', 'team/7/8', 'teams/7'])
+      expect(app.rulesOf(room)).toBeUndefined();
+  });
+
+  it.each([
+    [{ room: {} }, /`room` is unknown/],
+    [{ rooms: {} }, /at least one pattern/],
+    [{ rooms: { 'team/*': { read: () => true } } }, /use :name/],
+    [{ rooms: { all: {} } }, /must be functions/],
+    [
+      { rooms: { all: { read: () => true, write: { notes: () => true } } } },
+      /`notes` is unknown: use my-notes/,
+    ],
+    [{ topics: ['notes'] }, /results of topic/],
+    [{ topics: [topic('a', { merge: 'fields' })] }, /keep: 'latest'/],
+    [{ topics: [topic('a', { key: 'bytes' })] }, /must be strings/],
+    [{ limits: { user: { room: 1 } } }, /limits.user.room is unknown/],
+    [{ limits: { recordBytes: 0 } }, /use 1 to/],
+  ])('refuses %j', (options, error) => {
+    expect(() => defineApp({ ...valid, ...options } as typeof valid)).toThrow(error);
+  });
+});
