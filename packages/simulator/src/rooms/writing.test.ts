@@ -1,7 +1,7 @@
 /** Tests that the writes of pages are judged by the rules, and take effect once and in order, on any number of servers. */
 import { refuse } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
-import { messages, numbers, startTestWorld, tasks } from '../testing/test-app.ts';
+import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
 import { WirePage } from '../testing/wire-page.ts';
 
 const ROOM = 'team/1';
