@@ -138,6 +138,11 @@ export const CAMPAIGNS = [
     rounds: 1,
   },
   {
+    name: 'frameworks',
+    what: 'rooms in Express, Fastify, Hono, Next.js and Vite, with the installed package',
+    test: 'test/rooms/frameworks.campaign.ts',
+  },
+  {
     name: 'installations',
     what: 'the package in all runtimes, bundlers and test runners; writes the table of docs/installation.md',
     test: 'test/installations/',

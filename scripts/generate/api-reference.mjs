@@ -52,6 +52,12 @@ const ENTRIES = [
     ],
   },
   {
+    title: 'odradek/rooms',
+    file: 'rooms.md',
+    path: NODE_ENTRIES.rooms,
+    intro: 'Rooms: the rules of an app with many users, and what its pages and its server can do.',
+  },
+  {
     title: 'odradek/tanstack-db',
     file: 'tanstack-db.md',
     path: PAGE_ENTRIES['tanstack-db'],

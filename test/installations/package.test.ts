@@ -92,7 +92,7 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     const program = `
       import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url);
-      for (const name of ['odradek', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/testing', 'odradek/transactions', 'odradek/outbox', 'odradek/assignors', 'odradek/console', 'odradek/kafkajs-socket', 'odradek/kafkajs-page-bundle']) {
+      for (const name of ['odradek', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/rooms', 'odradek/testing', 'odradek/transactions', 'odradek/outbox', 'odradek/assignors', 'odradek/console', 'odradek/kafkajs-socket', 'odradek/kafkajs-page-bundle']) {
         const [imported, required] = [await import(name), require(name)];
         for (const key of Object.keys(required))
           if (imported[key] !== required[key]) throw new Error(name + ' exports two different ' + key);
@@ -128,6 +128,23 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
     `;
     const { output } = installation.run(process.execPath, ['-e', program]);
     expect(output).toBe('undefined false\nstring true\n');
+  });
+
+  it('loads the code for rooms only for an app', () => {
+    const program = `
+      const { startTestBroker } = require('odradek/testing');
+      const isForRooms = (file) => /odradek-rooms|odradek\\.mark/.test(require('node:fs').readFileSync(file, 'utf8'));
+      const report = async (options) => {
+        const broker = await startTestBroker(options);
+        console.log(Object.keys(require.cache).some(isForRooms));
+        await broker.stop();
+      };
+      report({}).then(() => {
+        const { defineApp } = require('odradek/rooms');
+        return report({ app: defineApp({ topics: [], authenticate() {}, rooms: { a: { read() {} } } }) });
+      });
+    `;
+    expect(installation.run(process.execPath, ['-e', program]).output).toBe('false\ntrue\n');
   });
 
   it.each(['node16', 'nodenext', 'bundler'])(

@@ -9,22 +9,26 @@ import {
   formatListener,
   parseBrokerConfig,
   type AdvertisedListener,
+  type ConfigEntry,
   type ListenerConfig,
   type ParsedBrokerConfig,
 } from '@odradek/broker';
 import {
+  ROOMS_ONLY,
   describeOpenings,
   exposuresOf,
   openingsOf,
   restrictionsOf,
+  ruleOf,
   unusedSecurity,
   type Entrance,
+  type ServerConfig,
   type ServerKind,
 } from '@odradek/broker/entrances';
 import type { Clock, Endpoint, Listener, Logger } from '@odradek/ports';
 import { listenHttp } from './entrances/listen-http.ts';
 import { EVERY_INTERFACE, listenPort } from './entrances/listen-port.ts';
-import type { AmqpAcceptor } from './entrances/web-listener.ts';
+import type { OtherServers } from './entrances/web-listener.ts';
 import type { ReadBuffers } from './read-buffers.ts';
 import {
   BrokerConfigError,
@@ -41,17 +45,18 @@ export interface OpenListener {
 }
 
 /** Opens the entrances of a listener. They pass each connection to the broker, or to the gateway. */
-export const openListener = async (options: {
-  readonly config: ListenerConfig;
-  /** Those of all listeners. */
-  readonly entrances: readonly Entrance[];
-  readonly broker: ServedBroker;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly buffers: ReadBuffers;
-  readonly certificates: ListenerCertificates | undefined;
-  readonly amqp?: AmqpAcceptor | undefined;
-}): Promise<OpenListener> => {
+export const openListener = async (
+  options: OtherServers & {
+    readonly config: ListenerConfig;
+    /** Those of all listeners. */
+    readonly entrances: readonly Entrance[];
+    readonly broker: ServedBroker;
+    readonly clock: Clock;
+    readonly logger: Logger;
+    readonly buffers: ReadBuffers;
+    readonly certificates: ListenerCertificates | undefined;
+  },
+): Promise<OpenListener> => {
   const { config, broker, logger, buffers, certificates } = options;
   const entrances = options.entrances.filter((it) => it.listener === config);
   const kafka = entrances.find(({ name }) => name === 'kafka');
@@ -127,16 +132,30 @@ const ownAddress = (): string =>
     .flatMap((addresses) => addresses ?? [])
     .find((it) => !it.internal && it.family === 'IPv4')?.address ?? hostname();
 
+/** The entries, behind the defaults that keep the pages of an app from everything but its rooms. */
+export const entriesWithDefaults = ({
+  entries,
+  app,
+}: Pick<StartBrokerOptions, 'entries' | 'app'>): readonly ConfigEntry[] =>
+  app === undefined
+    ? entries
+    : [
+        { key: ROOMS_ONLY, value: 'true', origin: 'the app' },
+        { key: 'odradek.websocket.allowed.origins', value: '', origin: 'the app' },
+        ...entries,
+      ];
+
 /**
  * Parses the configuration, and writes warnings to the log.
  *
  * @throws BrokerConfigError when the configuration is invalid
  */
 export const checkConfig = (
-  { entries, logger }: Pick<StartBrokerOptions, 'entries' | 'logger'>,
+  options: Pick<StartBrokerOptions, 'entries' | 'logger' | 'app'>,
   server: ServerKind,
-): ParsedBrokerConfig => {
-  const parsed = parseBrokerConfig(entries);
+): ServerConfig => {
+  const { logger, app } = options;
+  const parsed = { ...parseBrokerConfig(entriesWithDefaults(options)), hasApp: app !== undefined };
   const errors = parsed.problems.filter((it) => it.severity === 'error');
   if (errors.length > 0) {
     throw new BrokerConfigError(
@@ -156,15 +175,26 @@ export const checkConfig = (
 export const withoutLoginIn = (parsed: ParsedBrokerConfig, server: ServerKind): readonly string[] =>
   describeOpenings(openingsOf(parsed, server));
 
-export const addressesOf = (listeners: readonly OpenListener[]): RunningBroker['addresses'] => {
-  const first = (transport: 'tcp' | 'websocket'): OpenListener | undefined =>
-    listeners.find(({ config }) => LISTENER_PROTOCOLS[config.protocol].transport === transport);
-  const http = first('websocket');
+export const addressesOf = (
+  listeners: readonly OpenListener[],
+  entrances: readonly Entrance[],
+): RunningBroker['addresses'] => {
+  const firstWith = (name: Entrance['name']): OpenListener | undefined =>
+    listeners.find(({ config }) =>
+      entrances.some((it) => it.name === name && it.listener === config),
+    );
+  const urlOf = (name: 'kafkaOverWebSocket' | 'rooms'): string | undefined => {
+    const found = firstWith(name);
+    if (found === undefined) return undefined;
+    const scheme = found.config.protocol.endsWith('WSS') ? 'wss' : 'ws';
+    return formatListener({ name: scheme, ...found.listener.address }) + ruleOf({ name }).paths[0];
+  };
+  const rooms = urlOf('rooms');
+  const http = firstWith('console') ?? firstWith('rooms') ?? firstWith('health');
   return {
-    kafka: first('tcp')?.listener.address,
+    kafka: firstWith('kafka')?.listener.address,
     http: http?.listener.address,
-    websocket:
-      http &&
-      `${http.config.protocol.endsWith('WSS') ? 'wss' : 'ws'}://${formatListener({ name: 'x', ...http.listener.address }).slice('x://'.length)}/kafka`,
+    websocket: urlOf('kafkaOverWebSocket'),
+    ...(rooms !== undefined && { rooms }),
   };
 };

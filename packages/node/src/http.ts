@@ -209,7 +209,7 @@ function send(response: ServerResponse, request: IncomingMessage, reply: HttpRep
   response.end(request.method === 'HEAD' ? undefined : body);
 }
 
-function refuseUpgrade(socket: Socket): void {
+export function refuseUpgrade(socket: Socket): void {
   socket.on('error', () => socket.destroy());
   socket.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
   socket.destroySoon();

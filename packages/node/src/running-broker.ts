@@ -4,6 +4,8 @@
  */
 import type { ConfigEntry } from '@odradek/broker';
 import type { Dial, Endpoint, Logger, Volume } from '@odradek/ports';
+import type { App } from '@odradek/rooms/app';
+import type { HostedRooms } from './rooms/api.ts';
 
 export type { ConfigEntry } from '@odradek/broker';
 
@@ -16,6 +18,10 @@ export interface StartBrokerOptions {
   /** Keeps all data in memory. The folder of `log.dirs` is not used. */
   readonly memory: boolean;
   readonly logger: Logger;
+  /** Runs the rooms of this app. */
+  readonly app?: App | undefined;
+  /** For the rooms, in place of `logger`. */
+  readonly roomsLogger?: Logger | undefined;
   /** Opens the data folder. Tests use it for disks that fail on command. */
   readonly openVolume?: (directory: string) => Promise<Volume>;
 }
@@ -29,13 +35,17 @@ export interface RunningBroker {
      * listener.
      */
     readonly http: Endpoint | undefined;
-    /** For example "ws://127.0.0.1:9094/kafka". */
+    /** For example "ws://127.0.0.1:9094/kafka". Undefined if no listener has this path. */
     readonly websocket: string | undefined;
+    /** For example "ws://127.0.0.1:9094/bus". Undefined without an app. */
+    readonly rooms?: string | undefined;
     /** The address for AMQP. Undefined unless `amqp.port` is set. */
     readonly amqp?: Endpoint | undefined;
     /** The address for ZooKeeper's clients. Undefined unless `zookeeper.port` is set. */
     readonly zookeeper?: Endpoint | undefined;
   };
+  /** Undefined without an app. */
+  readonly rooms?: HostedRooms | undefined;
   /** Who reaches what without a login, for example "this machine reaches Kafka, /kafka, /metrics". */
   readonly withoutLogin?: readonly string[];
   /** Connects within this process to the first TCP listener, without a login and as `User:ANONYMOUS`. */

@@ -22,6 +22,9 @@ const TIMEOUT_MS = 5_000;
 const BYTES_MAX = 1024 * 1024;
 const KEYS_MAX = 1_000;
 
+/** Nothing is known about a token, because the keys cannot be read. */
+export class KeysUnavailable extends Error {}
+
 export class SigningKeys {
   readonly #url: URL;
   readonly #ages: Ages;
@@ -81,7 +84,7 @@ export class SigningKeys {
       this.#failure = undefined;
     } catch (error) {
       const isFirst = this.#failure === undefined;
-      this.#failure = new Error(
+      this.#failure = new KeysUnavailable(
         `the keys at sasl.oauthbearer.jwks.endpoint.url cannot be read: ${(error as Error).message}`,
       );
       if (isFirst) this.#onProblem?.(this.#failure.message);

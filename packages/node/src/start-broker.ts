@@ -4,21 +4,22 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker, parseVoters, type BrokerConfig } from '@odradek/broker';
-import { entrancesOf } from '@odradek/broker/entrances';
+import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
 import type { BufferPool, Dial, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume } from '@odradek/storage/node';
 import { createNodeCompression } from '@odradek/compression/node';
-import type { BrokerAmqp } from './amqp/broker-amqp.ts';
 import {
   addressesOf,
   checkConfig,
+  entriesWithDefaults,
   openListener,
   readCertificates,
   warnAboutLocalhost,
   withoutLoginIn,
   type OpenListener,
 } from './broker-listeners.ts';
+import { createServers, type Servers } from './broker-servers.ts';
 import {
   createNodeClock,
   createNodeCrc32c,
@@ -37,7 +38,6 @@ import {
   type StartBrokerOptions,
 } from './running-broker.ts';
 import type { ListenerCertificates } from './tls/listener-certificates.ts';
-import type { BrokerZooKeeper } from './zookeeper/broker-zookeeper.ts';
 
 /**
  * Starts a broker from configuration entries, as the command `odradek up` does. Resolves when the broker accepts
@@ -62,11 +62,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   const dialPeer = (path?: string): Dial =>
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
   let broker: Broker | undefined;
-  let amqp: BrokerAmqp | undefined;
-  let zookeeper: BrokerZooKeeper | undefined;
+  let servers: Servers = {};
   try {
     broker = new Broker({
-      entries: options.entries,
+      entries: entriesWithDefaults(options),
       volume,
       clock,
       random,
@@ -82,21 +81,9 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       linkRunners: linkRunners(parsed.config['odradek.link.allowed.token.urls']),
     });
     const { logger } = options;
-    const parts = {
-      parsed,
-      entrances,
-      broker,
-      clock,
-      random,
-      logger,
-      certificates,
-      peerListener,
-      dialPeer,
-    };
-    if (parsed.config['amqp.port'] !== null)
-      amqp = new (await import('./amqp/broker-amqp.ts')).BrokerAmqp(parts);
-    if (parsed.config['zookeeper.port'] !== null)
-      zookeeper = new (await import('./zookeeper/broker-zookeeper.ts')).BrokerZooKeeper(parts);
+    const parts = { parsed, entrances, broker, clock, random, logger, certificates, peerListener };
+    servers = await createServers({ ...parts, dialPeer }, options);
+    const { amqp, zookeeper, rooms, peerClients } = servers;
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
     // early wait.
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
@@ -112,6 +99,8 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
           certificates,
           entrances,
           amqp,
+          rooms,
+          peerClients,
         }),
       );
     if (broker.isMember) {
@@ -122,9 +111,16 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     certificates?.watch(broker.settings);
     await amqp?.open(listeners);
     await tree?.serving;
+    if (rooms !== undefined) {
+      const { advertised } =
+        listeners.find(({ config }) => config === peerListener) ?? listeners[0]!;
+      const folder = options.memory ? undefined : dataFolder(parsed.config);
+      await rooms.openInBroker({ broker, peerClients, listener: advertised }, folder);
+      // The app's topics may need members of the cluster that start later.
+      if (!broker.isMember) await Promise.race([rooms.ready, broker.stopped]);
+    }
   } catch (error) {
-    await amqp?.close();
-    await zookeeper?.close();
+    for (const server of [servers.rooms, servers.amqp, servers.zookeeper]) await server?.close();
     for (const { listener } of listeners) await listener.close();
     // A broker that waits for its listeners holds logs and timers, which `stop` releases. A failed broker has already
     // released them.
@@ -134,7 +130,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   }
   warnAboutLocalhost(listeners, options.logger);
   return {
-    ...running(broker, listeners, volume, certificates, { amqp, zookeeper }),
+    ...running(broker, listeners, volume, certificates, servers, entrances),
     withoutLogin: withoutLoginIn(parsed, 'broker'),
     async dialInProcess() {
       const [near, own] = localConnection('127.0.0.1');
@@ -182,15 +178,18 @@ const running = (
   listeners: readonly OpenListener[],
   volume: Volume,
   certificates: ListenerCertificates | undefined,
-  { amqp, zookeeper }: { amqp: BrokerAmqp | undefined; zookeeper: BrokerZooKeeper | undefined },
+  { amqp, zookeeper, rooms }: Servers,
+  entrances: readonly Entrance[],
 ): RunningBroker => {
   // Runs after the broker has stopped. The data folder is closed last.
   const closeAll = async (): Promise<void> => {
     certificates?.close();
+    await rooms?.close();
     await amqp?.close();
     await zookeeper?.close();
     await Promise.all(listeners.map((it) => it.listener.close()));
     await volume.close();
+    if (rooms?.failure !== undefined) throw rooms.failure;
   };
   const stopped = broker.stopped.then(closeAll, async (error: unknown) => {
     await closeAll();
@@ -200,6 +199,8 @@ const running = (
   stopped.catch(() => {});
   let stopping: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
+    // Pages go first, while their last writes can still be stored.
+    if (rooms !== undefined) await rooms.close();
     // The AMQP server needs the broker to store its last messages and acknowledgements.
     if (amqp !== undefined) await amqp.close();
     // ZooKeeper's clients move to other brokers while this one hands over its partitions.
@@ -207,9 +208,11 @@ const running = (
     await broker.stop();
     await stopped;
   };
+  rooms?.onFailure(() => (stopping ??= stop()));
   return {
+    rooms,
     addresses: {
-      ...addressesOf(listeners),
+      ...addressesOf(listeners, entrances),
       ...(amqp && { amqp: amqp.address }),
       ...(zookeeper && { zookeeper: zookeeper.address }),
     },

@@ -5,6 +5,8 @@ const { enableCompileCache } = require('node:module');
 
 // Node 22 and later can store compiled code for later starts. With Node 20, the package does this for brokers.
 enableCompileCache?.();
-if (enableCompileCache === undefined && process.argv[2] === 'up')
+// An app imports the package itself, and must get the same classes as the broker.
+const hasApp = process.argv.some((it) => it.startsWith('--app'));
+if (enableCompileCache === undefined && process.argv[2] === 'up' && !hasApp)
   require('./code-cache.cjs').runCommand();
 else require('../lib/node/command.cjs');

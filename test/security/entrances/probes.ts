@@ -9,11 +9,12 @@ import * as amqplib from 'amqplib';
 import type { Administrator, Right } from './administrator.ts';
 import * as readers from './readers.ts';
 import type { Login, Reader } from './readers.ts';
+import { roomReader } from './rooms.ts';
 import { ADMIN, PAGE_ORIGIN, type Servers } from './servers.ts';
 import { dialWorker } from './worker-runtime.ts';
 
 export interface Probe {
-  readonly administrator: Administrator;
+  readonly administrator: Pick<Administrator, 'allow' | 'withdrawAll'>;
   readonly rights: readonly Right[];
   /** Absent if the entrance has no records, but only lets a client in or not. */
   readonly data?: { create(): Promise<void>; write(text: string): Promise<void> };
@@ -93,6 +94,18 @@ const metricsOf =
     open: (login) => readers.httpReader(urlOf(servers[server].http!, '/metrics'), login),
   });
 
+const roomsOf =
+  (server: 'broker' | 'gateway'): CreateProbe =>
+  (servers, name) => ({
+    administrator: servers.rooms,
+    rights: [],
+    data: { create: async () => {}, write: (text) => servers.rooms.write(name, text) },
+    async open(login) {
+      const token = login && (login.token ?? (await servers.tokenOf(login.user, 2 ** 31)));
+      return roomReader(servers.rooms.urls[server], token, name);
+    },
+  });
+
 /** These entrances have no place for a token. So a client that has only a token is nobody. */
 const nameOf = (login: Login | undefined): string | undefined =>
   login?.token === undefined ? login?.user : undefined;
@@ -123,6 +136,8 @@ export const PROBES: Readonly<Partial<Record<`${ServerKind} ${EntranceName}`, Cr
     ...topicAt(administrators.worker, name),
     open: (login) => readers.kafkaReader(dialWorker(worker), login, name),
   }),
+  'broker rooms': roomsOf('broker'),
+  'gateway rooms': roomsOf('gateway'),
   'broker amqp': (servers, name) => ({
     ...queueAt(servers, name),
     open: (login) => readers.amqpReader(servers.broker.amqp!.port, login, name),

@@ -16,6 +16,7 @@ import { connectAs, plainUsers } from '../../support/plain-users.ts';
 import { WireClient } from '../../support/wire-client.ts';
 import { Administrator } from './administrator.ts';
 import { logIn } from './readers.ts';
+import { startRooms } from './rooms.ts';
 import { dialWorker } from './worker-runtime.ts';
 
 export const ADMIN = 'admin';
@@ -35,13 +36,16 @@ export async function startServers(users: readonly string[]) {
     'sasl.jaas.config': plainUsers([ADMIN, ...users]),
     'connection.failed.authentication.delay.ms': '0',
   };
+  const tokens = {
+    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwks).href,
+    'sasl.oauthbearer.expected.audience': 'odradek',
+    'sasl.oauthbearer.clock.skew.seconds': '0',
+  };
   const secured = {
     ...AMQP_CONFIG,
     ...rules,
     'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
-    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwks).href,
-    'sasl.oauthbearer.expected.audience': 'odradek',
-    'sasl.oauthbearer.clock.skew.seconds': '0',
+    ...tokens,
     'ssl.keystore.location': store,
     'ssl.truststore.location': authority.certificate,
     'ssl.principal.mapping.rules': 'RULE:^CN=(.*)$/$1/',
@@ -90,6 +94,7 @@ export async function startServers(users: readonly string[]) {
   const worker = await startInWorker({
     config: { ...rules, listeners: 'SASL_WS://:443', 'sasl.enabled.mechanisms': 'PLAIN' },
   });
+  const rooms = await startRooms(ADMIN, tokens);
   const clients = {
     broker: await connectAs(ADMIN, broker.addresses.kafka!.port),
     cluster: await connectAs(ADMIN, members[0]!.addresses.kafka!.port),
@@ -102,6 +107,7 @@ export async function startServers(users: readonly string[]) {
     gateway: gateway.addresses,
     amqpGateway: amqpGateway.addresses[0]!,
     worker,
+    rooms,
     peerUrl: `wss://127.0.0.1:${peerPorts[0]}`,
     administrators: {
       broker: new Administrator(clients.broker),
@@ -131,7 +137,7 @@ export async function startServers(users: readonly string[]) {
         .sign(privateKey),
     async stop(): Promise<void> {
       for (const client of Object.values(clients)) client.close();
-      await Promise.all([gateway.stop(), amqpGateway.stop(), worker.stop()]);
+      await Promise.all([gateway.stop(), amqpGateway.stop(), worker.stop(), rooms.stop()]);
       await Promise.all([broker, ...members].map((it) => it.dispose()));
       await authority[Symbol.asyncDispose]();
     },

@@ -12,12 +12,24 @@ export interface Entrance<Name extends EntranceName = EntranceName> {
   readonly port: number;
 }
 
-export function entrancesOf(parsed: ParsedBrokerConfig, server: ServerKind): readonly Entrance[] {
-  const { config, listeners } = parsed;
+export interface ServerConfig extends ParsedBrokerConfig {
+  /** Whether the server runs the rooms of an app. */
+  readonly hasApp?: boolean;
+}
+
+export const ROOMS_ONLY = 'odradek.websocket.rooms.only';
+
+export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly Entrance[] {
+  const { config, listeners, hasApp = false } = parsed;
   const [tcp, webSockets] = [listeners.filter(isTcp), listeners.filter((it) => !isTcp(it))];
   const [amqpPort, zookeeperPort] = [config['amqp.port'], config['zookeeper.port']];
   const peer = findPeerListener(parsed);
-  const peerOfAmqp = amqpPort === null ? undefined : peer;
+  const peerOfServers = amqpPort !== null || hasApp ? peer : undefined;
+  const forAll = webSockets.filter(
+    ({ name }) => !configOfListener(config, parsed.listenerEntries, name)[ROOMS_ONLY],
+  );
+  // Pages stay away from the listener for brokers, unless there is no other.
+  const forPages = webSockets.filter((it) => it !== peer || webSockets.length === 1);
   const at = (found: readonly (ListenerConfig | undefined)[], ownPort?: number | null) =>
     found.flatMap((listener) =>
       listener === undefined || ownPort === null
@@ -26,17 +38,18 @@ export function entrancesOf(parsed: ParsedBrokerConfig, server: ServerKind): rea
     );
   const places: Record<EntranceName, readonly Omit<Entrance, 'name'>[]> = {
     kafka: at(tcp),
-    kafkaOverWebSocket: at(webSockets),
+    kafkaOverWebSocket: at(forAll),
+    rooms: at(hasApp ? forPages : []),
     amqp:
       server === 'amqpGateway' ? at(tcp) : at([named(tcp, config['amqp.listener.name'])], amqpPort),
-    amqpOverWebSocket: at(amqpPort === null ? [] : webSockets),
+    amqpOverWebSocket: at(amqpPort === null ? [] : forAll),
     zookeeper: at([named(listeners, config['zookeeper.listener.name'])], zookeeperPort),
     peer: at([peer]),
-    peerClient: at([peerOfAmqp]),
-    peerTicket: at(peerOfAmqp?.protocol === 'WS' ? [peerOfAmqp] : []),
-    metrics: at(webSockets),
+    peerClient: at([peerOfServers]),
+    peerTicket: at(peerOfServers?.protocol === 'WS' ? [peerOfServers] : []),
+    metrics: at(forAll),
     health: at(webSockets),
-    console: at(webSockets),
+    console: at(forAll),
   };
   return (Object.keys(ENTRANCES) as EntranceName[])
     .filter((name) => ruleOf({ name }).servers.includes(server))
@@ -72,7 +85,7 @@ export function admitsAnonymous(entrance: Entrance, parsed: ParsedBrokerConfig):
   const { name, protocol } = entrance.listener;
   const { isEncrypted, isSasl } = LISTENER_PROTOCOLS[protocol];
   const { identity } = ruleOf(entrance);
-  if (identity === 'namedByBroker') return false;
+  if (identity === 'namedByBroker' || identity === 'app') return false;
   if (identity === 'broker') return !isEncrypted;
   const own = configOfListener(parsed.config, parsed.listenerEntries, name);
   if (isEncrypted && own['ssl.client.auth'] === 'required') return false;

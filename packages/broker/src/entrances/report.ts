@@ -1,8 +1,9 @@
 /** Says who can reach what without a login, for the start of a server and for `odradek doctor`. */
-import { LISTENER_PROTOCOLS, formatListener, type ParsedBrokerConfig } from '../config/index.ts';
+import { LISTENER_PROTOCOLS, configOfListener, formatListener } from '../config/index.ts';
+import type { ParsedBrokerConfig } from '../config/index.ts';
 import { isLoopbackHost } from '../security/host.ts';
 import { ANONYMOUS, formatPrincipal, parseSuperUsers } from '../security/principal.ts';
-import { admitsAnonymous, entrancesOf, ruleOf, type Entrance } from './plan.ts';
+import { ROOMS_ONLY, admitsAnonymous, entrancesOf, ruleOf, type Entrance } from './plan.ts';
 import type { EntranceName, ServerKind } from './table.ts';
 
 /** An address that shows data without a login. */
@@ -63,6 +64,30 @@ export function exposuresOf(parsed: ParsedBrokerConfig, server: ServerKind): rea
       advice: 'use WSS for the listener for brokers (docs/security.md)',
     });
   return exposures;
+}
+
+/** How the users of an app could get at records without its rules. */
+export function waysAroundRules(parsed: ParsedBrokerConfig, server: ServerKind): readonly string[] {
+  const entrances = entrancesOf({ ...parsed, hasApp: true }, server);
+  const hasAcls = parsed.config['authorizer.class.name'] !== null;
+  return entrances.flatMap((entrance) => {
+    const { name, listener } = entrance;
+    const address = formatListener(listener);
+    const isOpen = admitsAnonymous(entrance, parsed);
+    const sharesPort = entrances.some((it) => it.name === 'rooms' && it.listener === listener);
+    if (name === 'peer' && isOpen && sharesPort)
+      return `${address} also accepts brokers without a login: let your proxy pass on only /bus, or use WSS`;
+    if (hasAcls || (name !== 'kafka' && name !== 'kafkaOverWebSocket')) return [];
+    if (name === 'kafkaOverWebSocket' && isOpen)
+      return `whoever reaches ${address} can read and write all rooms at /kafka: keep it away from the app's users, or remove ${ROOMS_ONLY}=false`;
+    const own = configOfListener(parsed.config, parsed.listenerEntries, listener.name);
+    const takesTokens =
+      LISTENER_PROTOCOLS[listener.protocol].isSasl &&
+      own['sasl.enabled.mechanisms'].includes('OAUTHBEARER');
+    return takesTokens
+      ? `a page's token is also a login at ${address}, where it can read and write all rooms unless ACLs exist: set authorizer.class.name`
+      : [];
+  });
 }
 
 /** What earlier versions let in with this configuration, and what to set now. docs/upgrading.md says the same. */

@@ -23,15 +23,17 @@ export interface EntranceRule {
    * - `certificate`: the client's certificate, or else ANONYMOUS. A listener with SASL cannot have this entrance.
    * - `broker`: the certificate of a broker, or the token of a page. Without TLS, everybody is taken for a broker.
    * - `namedByBroker`: the user that a broker names. The broker has a certificate, or confirms it at its own address.
+   * - `app`: the user that the app's `authenticate` returns, whatever login the listener demands.
    * - `unknown`: nobody is asked.
    */
-  readonly identity: 'login' | 'certificate' | 'broker' | 'namedByBroker' | 'unknown';
+  readonly identity: 'login' | 'certificate' | 'broker' | 'namedByBroker' | 'app' | 'unknown';
   /**
    * - `ofEachRequest`: the rights of the access table (security/access/table.ts).
+   * - `ofTheApp`: what the app's rules allow.
    * - An operation: this right on the cluster.
    * - `none`: the entrance shows nothing of the cluster's data.
    */
-  readonly right: 'ofEachRequest' | Operation | 'none';
+  readonly right: 'ofEachRequest' | 'ofTheApp' | Operation | 'none';
 }
 
 const WITH_HTTP: readonly ServerKind[] = ['broker', 'gateway'];
@@ -52,6 +54,15 @@ export const ENTRANCES = {
     servers: ['broker', 'gateway', 'durableObject'],
     identity: 'login',
     right: 'ofEachRequest',
+  },
+  // `attach` opens the same entrance in the app's own HTTP server.
+  rooms: {
+    title: '/bus',
+    transport: 'webSocket',
+    paths: ['/bus'],
+    servers: WITH_HTTP,
+    identity: 'app',
+    right: 'ofTheApp',
   },
   amqp: {
     title: 'AMQP',

@@ -1,12 +1,14 @@
 /** A setting about security is honoured or refused. This module finds those that a server could not honour. */
 import { LISTENER_PROTOCOLS, formatListener, keyBehind } from '../config/index.ts';
 import type { ParsedBrokerConfig } from '../config/index.ts';
+import { ROOMS_ONLY, type ServerConfig } from './plan.ts';
 
 const NOT_IN_DURABLE_OBJECT: readonly (readonly [prefix: string, reason: string])[] = [
   ['ssl.', 'Cloudflare ends TLS before the request arrives'],
   ['odradek.http.', "the application's routes decide which host names reach it"],
   ['odradek.peer.', 'it accepts no other brokers'],
   ['odradek.gateway.', 'it is not a gateway'],
+  [ROOMS_ONLY, 'it has no rooms'],
 ];
 
 /** Reasons why a broker in a Durable Object must not start with this configuration. */
@@ -26,10 +28,12 @@ export function unhonouredInDurableObject(parsed: ParsedBrokerConfig): readonly 
 }
 
 /** Settings that seem to demand a login or a certificate, although no listener asks for one. */
-export function unusedSecurity(parsed: ParsedBrokerConfig): readonly string[] {
+export function unusedSecurity(parsed: ServerConfig): readonly string[] {
   const traits = parsed.listeners.map(({ protocol }) => LISTENER_PROTOCOLS[protocol]);
   const given = givenKeys(parsed);
-  const login = given.find((key) => LOGIN_KEYS.includes(key));
+  const login = given.find(
+    (key) => LOGIN_KEYS.includes(key) && !(parsed.hasApp && key === TOKEN_KEYS),
+  );
   const problems: string[] = [];
   if (login !== undefined && !traits.some(({ isSasl }) => isSasl))
     problems.push(
@@ -48,10 +52,12 @@ export function unusedSecurity(parsed: ParsedBrokerConfig): readonly string[] {
   return problems;
 }
 
+/** Rooms verify the tokens of pages with these keys, on any listener. */
+const TOKEN_KEYS = 'sasl.oauthbearer.jwks.endpoint.url';
 const LOGIN_KEYS = [
   'sasl.enabled.mechanisms',
   'sasl.jaas.config',
-  'sasl.oauthbearer.jwks.endpoint.url',
+  TOKEN_KEYS,
   'odradek.gateway.forward.logins',
 ];
 

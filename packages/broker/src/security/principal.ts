@@ -24,8 +24,8 @@ export class ClientLogin {
 export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' };
 
 /**
- * The principal with which a broker's AMQP server stores its definitions. It has all rights. No client can have this
- * principal, because the principals of clients have the type User.
+ * The principal with which a broker's AMQP server stores its definitions, and its room server reads and writes. It has
+ * all rights. No client can have this principal, because the principals of clients have the type User.
  */
 export const AMQP_SERVER: Principal = { type: 'Broker', name: 'amqp' };
 

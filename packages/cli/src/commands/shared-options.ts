@@ -19,3 +19,6 @@ export const logLevelOption = (): Option =>
     '--log-level <level>',
     `lowest level of messages to log: ${LOG_LEVELS.join(', ')} (default: ODRADEK_LOG_LEVEL, or info)`,
   ).argParser(oneOf(LOG_LEVELS));
+
+export const appOption = (): Option =>
+  new Option('--app <file>', 'serve the rooms of the app that this module exports, at /bus');

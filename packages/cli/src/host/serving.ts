@@ -1,10 +1,11 @@
 /**
- * Two helpers for the commands that run a server (`odradek up`, `odradek gateway` and `odradek amqp`). One creates the
- * logger, and the other keeps the server running until the process receives a signal.
+ * Helpers for the commands that run a server (`odradek up`, `odradek gateway` and `odradek amqp`). They create the
+ * logger, load an app, and keep the server running until the process receives a signal.
  */
 import { createNodeLogger } from '@odradek/node';
 import type { RunningBroker } from '@odradek/node';
 import type { Logger } from '@odradek/ports';
+import type { App } from '@odradek/rooms/app';
 import { LOG_LEVELS } from '../commands/up/options.ts';
 import type { UpOptions } from '../commands/up/options.ts';
 import { EXIT_OK, UsageError } from './world.ts';
@@ -21,6 +22,9 @@ export function createLogger({ logLevel, quiet }: LogOptions, { environment }: W
     );
   return createNodeLogger({ level: logLevel ?? fromEnvironment ?? (quiet ? 'warn' : 'info') });
 }
+
+export const loadApp = async ({ app }: Pick<UpOptions, 'app'>): Promise<App | undefined> =>
+  app === undefined ? undefined : (await import('./app-file.ts')).importApp(app);
 
 /** The first signal stops the broker cleanly. The second one ends the process at once. */
 export async function untilStopped(

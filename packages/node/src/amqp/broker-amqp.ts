@@ -3,16 +3,15 @@ import { AmqpServer } from '@odradek/amqp';
 import { LISTENER_PROTOCOLS } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
 import type { Entrance } from '@odradek/broker/entrances';
-import type { Clock, Connection, Dial, Endpoint, Listener, Logger, Random } from '@odradek/ports';
+import type { Clock, Connection, Endpoint, Listener, Logger, Random } from '@odradek/ports';
 import type { OpenListener } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import type { AmqpAcceptor } from '../entrances/web-listener.ts';
-import type { HttpHandler } from '../http.ts';
+import type { PeerClients } from '../own-cluster/peer-clients.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import type { ListenerCertificates } from '../tls/listener-certificates.ts';
 import { createBrokerBackend } from './broker-backend.ts';
 import { hostOf, openLogins, saslLogins } from './logins.ts';
-import { PeerClients } from './peer-clients.ts';
 
 export interface BrokerAmqpOptions {
   readonly parsed: ParsedBrokerConfig;
@@ -24,13 +23,12 @@ export interface BrokerAmqpOptions {
   readonly certificates: ListenerCertificates | undefined;
   /** Undefined for a standalone broker. */
   readonly peerListener: ListenerConfig | undefined;
-  readonly dialPeer: (path: string) => Dial;
+  readonly peerClients: PeerClients | undefined;
 }
 
 export class BrokerAmqp implements AmqpAcceptor {
   readonly #options: BrokerAmqpOptions;
   readonly #entrance: Entrance;
-  readonly #peerClients: PeerClients;
   #server: AmqpServer | undefined;
   #listener: Listener | undefined;
 
@@ -38,7 +36,6 @@ export class BrokerAmqp implements AmqpAcceptor {
   constructor(options: BrokerAmqpOptions) {
     this.#options = { ...options, logger: options.logger.child({ protocol: 'amqp' }) };
     this.#entrance = entranceOf(options);
-    this.#peerClients = new PeerClients(this.#options);
   }
 
   get address(): Endpoint | undefined {
@@ -47,7 +44,7 @@ export class BrokerAmqp implements AmqpAcceptor {
 
   /** Call this when the broker runs. */
   async open(listeners: readonly OpenListener[]): Promise<void> {
-    const { parsed, broker, certificates, peerListener } = this.#options;
+    const { parsed, broker, certificates, peerListener, peerClients } = this.#options;
     const { name } = this.#entrance.listener;
     const inner = listeners.find(({ config }) => config.name === (peerListener?.name ?? name))!;
     this.#listener = await listenPort(this.#entrance, {
@@ -61,7 +58,7 @@ export class BrokerAmqp implements AmqpAcceptor {
       ...this.#options,
       backend: createBrokerBackend({
         broker,
-        peerClients: this.#peerClients,
+        peerClients,
         listener: inner.advertised,
       }),
       mayCreate: () => broker.settings.broker['auto.create.topics.enable'],
@@ -85,12 +82,6 @@ export class BrokerAmqp implements AmqpAcceptor {
     logger.warn(`connection refused: ${reason}`, { remoteAddress: connection.remoteAddress });
     connection.destroy();
   }
-
-  acceptPeerClient(connection: Connection, url: string, listenerName: string): void {
-    void this.#peerClients.accept(connection, url, listenerName);
-  }
-
-  readonly redeemTicket: HttpHandler = (request) => this.#peerClients.redeem(request);
 
   async close(): Promise<void> {
     await this.#listener?.close();

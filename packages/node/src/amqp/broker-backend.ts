@@ -3,47 +3,18 @@
  * client acts either on behalf of a logged-in AMQP user or as the AMQP server itself.
  */
 import type { Backend, Rights, User } from '@odradek/amqp';
-import {
-  Operation,
-  ResourceType,
-  type AccessService,
-  type AdvertisedListener,
-  type Broker,
-} from '@odradek/broker';
-import { Cluster } from '@odradek/client';
-import type { Dial } from '@odradek/ports';
-import { createClientHost } from '../client-host.ts';
-import { localConnection } from '../local-connection.ts';
-import { SERVER_HOST, principalOf, type PeerClients } from './peer-clients.ts';
+import { Operation, ResourceType, type AccessService } from '@odradek/broker';
+import type { Cluster } from '@odradek/client';
+import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
+import { principalOf } from '../own-cluster/peer-clients.ts';
 
-export interface BrokerBackendOptions {
-  readonly broker: Broker;
-  /** In a cluster, the listener for brokers. Metadata then contains the addresses at which brokers reach each other. */
-  readonly listener: AdvertisedListener;
-  readonly peerClients: PeerClients;
-}
-
-export function createBrokerBackend({
-  broker,
-  listener,
-  peerClients,
-}: BrokerBackendOptions): Backend {
-  const host = createClientHost();
-  const connect = (user: User | undefined): Cluster => {
-    const client = { user: user?.name ?? null, host: user?.host ?? SERVER_HOST };
-    const dial: Dial = async (endpoint, signal) => {
-      const isOwn = endpoint.host === listener.host && endpoint.port === listener.port;
-      if (broker.isMember && !isOwn) return peerClients.dialAs(client)(endpoint, signal);
-      const [near, own] = localConnection(client.host);
-      broker.acceptAs(principalOf(client), own, listener.name);
-      return near;
-    };
-    return new Cluster({ ...host, dial }, { bootstrap: [listener], clientId: 'odradek-amqp' });
-  };
+export function createBrokerBackend(own: OwnCluster): Backend {
+  const connect = (user: User | undefined): Cluster =>
+    connectToOwnCluster(own, 'odradek-amqp', user && { user: user.name, host: user.host });
   return {
     connectAs: connect,
     connectAsServer: () => connect(undefined),
-    rights: rightsIn(broker.access!),
+    rights: rightsIn(own.broker.access!),
   };
 }
 

@@ -20,7 +20,8 @@ export class HttpGuard {
   async refusalOf(name: EntranceName, request: HttpRequest): Promise<HttpReply | undefined> {
     const { right, title } = ruleOf({ name });
     if (right === 'none') return undefined;
-    if (right === 'ofEachRequest') throw new Error(`${title} does not answer HTTP requests`);
+    if (right === 'ofEachRequest' || right === 'ofTheApp')
+      throw new Error(`${title} does not answer HTTP requests`);
     const { broker, config, tls } = this.#listener;
     const peerCertificate = tls?.certificateOf(request.socket as TLSSocket);
     if (typeof peerCertificate === 'string') return text(403, peerCertificate);

@@ -2,11 +2,14 @@
 import { ENTRANCES, ruleOf, type Entrance, type EntranceOver } from '@odradek/broker/entrances';
 import type { Listener } from '@odradek/ports';
 import { isLoopback } from '@odradek/transport/websocket';
-import { createHttpServer, type HttpHandler } from '../http.ts';
+import { createHttpServer, refuseUpgrade, type HttpHandler } from '../http.ts';
 import { createBrokerRoutes } from '../routes.ts';
 import { HttpGuard } from './http-guard.ts';
 import { allowedHostsOf, type WebListener } from './web-listener.ts';
 import { acceptorOf } from './web-sockets.ts';
+
+/** For other brokers and for health checks, when pages have used up `max.connections`. */
+const SPARE_CONNECTIONS = 1_000;
 
 export const listenHttp = async (
   entrances: readonly Entrance[],
@@ -31,12 +34,16 @@ export const listenHttp = async (
       : [...ENTRANCES.health.paths, ...ENTRANCES.peerTicket.paths],
     logger,
     tls,
+    ...(listener.rooms && {
+      maxConnections: listener.broker.settings.broker['max.connections'] + SPARE_CONNECTIONS,
+    }),
     routes: routesOf(entrances, listener),
     onUpgrade: (request, socket, head) => {
       const [path = ''] = request.url?.split('?', 1) ?? [];
-      // The acceptor for Kafka's protocol refuses an unknown path with an explanation.
-      const acceptor = acceptors.get(path) ?? acceptors.get(ENTRANCES.kafkaOverWebSocket.paths[0])!;
-      acceptor.handleUpgrade(request, socket, head);
+      // The first acceptor refuses an unknown path with an explanation.
+      const acceptor = acceptors.get(path) ?? acceptors.values().next().value;
+      if (acceptor === undefined) refuseUpgrade(socket);
+      else acceptor.handleUpgrade(request, socket, head);
     },
   });
   return {
@@ -52,7 +59,7 @@ function routesOf(
   entrances: readonly Entrance[],
   listener: WebListener,
 ): Readonly<Record<string, HttpHandler>> {
-  const { broker, amqp } = listener;
+  const { broker, rooms, peerClients } = listener;
   const guard = new HttpGuard(listener);
   const facts = (): Readonly<Record<string, unknown>> => ({
     nodeId: broker.nodeId,
@@ -62,17 +69,17 @@ function routesOf(
   const handlers: Readonly<Record<string, HttpHandler | undefined>> = {
     ...createBrokerRoutes({
       live: () => ({ isHealthy: broker.state !== 'failed', details: facts() }),
-      ready: () => ({ isHealthy: broker.isReady, details: facts() }),
+      ready: () => ({ isHealthy: broker.isReady && rooms?.isReady !== false, details: facts() }),
       async problems(request) {
         // The problems name topics and servers.
         const refusal = await guard.refusalOf('metrics', request);
         return refusal === undefined
-          ? broker.problems()
+          ? [...broker.problems(), ...(rooms?.isReady === false ? ['the rooms are starting'] : [])]
           : [`not shown: ${String(refusal.body).trim()}`];
       },
       metrics: () => broker.metrics(),
     }),
-    [ENTRANCES.peerTicket.paths[0]]: amqp?.redeemTicket,
+    [ENTRANCES.peerTicket.paths[0]]: peerClients && ((request) => peerClients.redeem(request)),
   };
   return Object.fromEntries(
     entrances

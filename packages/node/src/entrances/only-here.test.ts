@@ -11,6 +11,7 @@ it('only the code for entrances opens ports and paths', () => {
     .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))
     .filter((name) => LISTENS.test(readFileSync(new URL(name, SOURCES), 'utf8')));
   expect(listening.toSorted()).toEqual([
+    'entrances/attach.ts',
     'entrances/listen-http.ts',
     'entrances/listen-port.ts',
     'entrances/web-sockets.ts',

@@ -4,19 +4,31 @@ import { hostname } from 'node:os';
 import type { ListenerConfig } from '@odradek/broker';
 import type { Clock, Connection, Logger, PeerCertificate } from '@odradek/ports';
 import type { ServerTls } from '@odradek/transport/tls';
-import { isLoopback } from '@odradek/transport/websocket';
-import type { HttpHandler } from '../http.ts';
+import { isLoopback, type WebSocketAcceptorOptions } from '@odradek/transport/websocket';
+import type { PeerClients } from '../own-cluster/peer-clients.ts';
 import type { ServedBroker } from '../served-broker.ts';
 
 export interface AmqpAcceptor {
   accept(connection: Connection, listenerName: string): void;
-  /** Takes the connection of another broker's AMQP server. */
-  acceptPeerClient(connection: Connection, url: string, listenerName: string): void;
-  /** Tells another broker for which user this broker's AMQP server has issued a ticket. */
-  readonly redeemTicket: HttpHandler;
 }
 
-export interface WebListener {
+export type PageAcceptorOptions = Omit<WebSocketAcceptorOptions, 'path' | 'boundHost' | 'clock'>;
+
+export interface RoomsAcceptor {
+  /** Whether the room server has read the app's topics. */
+  readonly isReady: boolean;
+  optionsFor(listener: WebListener): PageAcceptorOptions;
+}
+
+/** The servers that stand on a broker or a gateway. */
+export interface OtherServers {
+  readonly amqp?: AmqpAcceptor | undefined;
+  readonly rooms?: RoomsAcceptor | undefined;
+  /** Takes the connections of these servers in other brokers. */
+  readonly peerClients?: PeerClients | undefined;
+}
+
+export interface WebListener extends OtherServers {
   readonly config: ListenerConfig;
   readonly host: string;
   readonly broker: ServedBroker;
@@ -25,7 +37,6 @@ export interface WebListener {
   readonly tls: ServerTls | undefined;
   /** Returns the certificate of another broker, or the reason why a client must not join the cluster. */
   readonly certificateOfBroker: (socket: Socket) => PeerCertificate | string | undefined;
-  readonly amqp?: AmqpAcceptor | undefined;
 }
 
 /** The names that the header Host may have. With TLS, a browser already refuses a name that the certificate lacks. */

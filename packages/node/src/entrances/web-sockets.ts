@@ -33,6 +33,7 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
     showsProgress: true,
     onConnection: (connection) => listener.broker.accept(connection, listener.config.name),
   }),
+  rooms: (listener) => listener.rooms!.optionsFor(listener),
   amqpOverWebSocket: (listener) => ({
     ...forClients(listener),
     subprotocol: 'amqp',
@@ -57,12 +58,12 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
       },
     };
   },
-  peerClient: ({ amqp, config, certificateOfBroker, logger }) => ({
+  peerClient: ({ peerClients, config, certificateOfBroker, logger }) => ({
     ...forBrokers({ logger }),
-    // Pages have no AMQP server.
+    // Pages have neither an AMQP server nor a room server.
     allowedOrigins: [],
     certificateOf: certificateOfBroker,
-    onConnection: (connection, { url }) => amqp!.acceptPeerClient(connection, url!, config.name),
+    onConnection: (connection, { url }) => void peerClients!.accept(connection, url!, config.name),
   }),
 };
 

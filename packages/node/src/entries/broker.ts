@@ -1,17 +1,23 @@
 /** The module `odradek/broker` for Node, Bun and Deno. It starts a broker within the process of the application. */
 import { LISTENER_PROTOCOLS, parseBrokerConfig, type ConfigEntry } from '@odradek/broker';
-import type { Bus, ConnectOptions } from '@odradek/client';
+import type { Bus, ConnectOptions, SaslOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
 import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
-import { createClientHost } from '../client-host.ts';
-import { applyListenerFlags } from '../listener-flags.ts';
+import type { App } from '@odradek/rooms/app';
+import { createClientHost, type ClientTls } from '../client-host.ts';
+import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
+import { createNodeLogger } from '../logger.ts';
+import type { HostedRooms } from '../rooms/api.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
 
 export { BrokerConfigError } from '../running-broker.ts';
 export { createNodeLogger } from '../logger.ts';
 export type { LogLevel, NodeLoggerOptions } from '../logger.ts';
+export type { AttachOptions, AttachableServer, HostedRooms } from '../rooms/api.ts';
 
 export interface BrokerOptions {
+  /** A result of `defineApp` of `odradek/rooms`. The broker then runs its rooms. */
+  readonly app?: App;
   /**
    * The folder for the data. It is created if necessary, and only one broker at a time can use it. Without it all data
    * is in memory, and is lost when the broker stops.
@@ -31,17 +37,21 @@ export interface BrokerOptions {
   readonly port?: number;
   /**
    * The port for WebSocket clients, the console and metrics. 0 chooses a free port. Without it the broker does not
-   * listen for HTTP.
+   * listen for HTTP, unless `config` makes it a member of a cluster. With an app, the port has only `/bus` and the
+   * health checks by default.
    */
   readonly httpPort?: number;
   /** Other configuration with Kafka's keys, for example `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
-  /** The log, for example `createNodeLogger()`, which writes to standard error. Without it nothing is logged. */
+  /**
+   * The log, for example `createNodeLogger()`, which writes to standard error. Without it only the warnings and errors of
+   * an app's rooms are logged there.
+   */
   readonly logger?: Logger;
 }
 
-/** A broker within this process. Leaving the scope of `await using` stops it. */
-export interface EmbeddedBroker {
+/** A broker within this process. Leaving the scope of `await using` stops it. The functions for rooms need an app. */
+export interface EmbeddedBroker extends HostedRooms {
   /** The address for clients, for example "127.0.0.1:41234". */
   readonly brokers: string;
   /** The address for HTTP, for example "http://127.0.0.1:9094". Undefined without `httpPort`. */
@@ -64,7 +74,8 @@ export interface EmbeddedBroker {
 const LOOPBACK = '127.0.0.1';
 
 /**
- * Starts a broker within this process. Any Kafka client can connect to it. Resolves when it accepts requests.
+ * Starts a broker within this process. Any Kafka client can connect to it. Resolves when it accepts requests. A member
+ * of a cluster waits for a majority of the voters, so start the members at the same time.
  *
  * @throws BrokerConfigError when `config` is invalid
  * @throws TransportError when a port is in use
@@ -82,12 +93,13 @@ const LOOPBACK = '127.0.0.1';
  * ```
  */
 export const startBroker = async ({
+  app,
   dataDir,
   host,
-  port = 0,
+  port,
   httpPort,
   config = {},
-  logger = silentLogger,
+  logger,
 }: BrokerOptions = {}): Promise<EmbeddedBroker> => {
   const origin = 'startBroker';
   const entries = Object.entries(config).map(([key, value]) => ({
@@ -96,8 +108,14 @@ export const startBroker = async ({
     origin,
   }));
   if (dataDir !== undefined) entries.push({ key: 'log.dirs', value: dataDir, origin });
-  const all = applyListenerFlags(entries, { host, port, httpPort: httpPort ?? false });
-  const running = await startConfigured({ entries: all, memory: dataDir === undefined, logger });
+  const all = applyListenerFlags(entries, { host, ...portsOf(entries, port, httpPort) });
+  const running = await startConfigured({
+    entries: all,
+    memory: dataDir === undefined,
+    logger: logger ?? silentLogger,
+    app,
+    roomsLogger: app && (logger ?? warningsLogger()),
+  });
   // If `config` has only secured WebSocket listeners, the added port is secured too. The program itself needs no login.
   const isPortSecured =
     'listeners' in config && !tcpProtocolIn(entries) && tcpProtocolIn(all) !== 'PLAINTEXT';
@@ -105,19 +123,96 @@ export const startBroker = async ({
     isPortSecured && options?.sasl === undefined
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
-  const { kafka, http, websocket, amqp, zookeeper } = running.addresses;
+  const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
+  const { attach, room, recheck, listRooms } = running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
   return {
     brokers,
-    url: http && `${websocket?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
+    url:
+      http && `${(websocket ?? rooms)?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
     ...(amqp && { amqp: addressOf(amqp) }),
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
     connect: (options) => connect({ host: hostFor(options), brokers, ...options }),
+    attach,
+    room,
+    recheck,
+    listRooms,
     stop: running.stop,
     stopped: running.stopped,
     [Symbol.asyncDispose]: running.stop,
   };
 };
+
+export interface GatewayOptions {
+  /** The addresses of the cluster, for example "kafka-1:9092,kafka-2:9092". */
+  readonly brokers: ConnectOptions['brokers'];
+  /** A result of `defineApp` of `odradek/rooms`. */
+  readonly app: App;
+  /** The folder for the index of the rooms. Without it, each start reads the app's topics into a temporary folder. */
+  readonly dataDir?: string;
+  /** The login at the cluster. It needs the rights to create, describe, read and write the app's topics. */
+  readonly sasl?: SaslOptions;
+  /** Connects to the cluster over TLS, as with `connect`. */
+  readonly tls?: boolean | ClientTls;
+  /** A broker's keys for tokens (`sasl.oauthbearer.*`), `max.connections` and `default.replication.factor`. */
+  readonly config?: Readonly<Record<string, string | number | boolean>>;
+  /** The log. Without it, warnings and errors go to standard error. */
+  readonly logger?: Logger;
+}
+
+/** The rooms of an app within this process, in front of a cluster. Leaving the scope of `await using` stops them. */
+export interface EmbeddedGateway extends HostedRooms {
+  /** Resolves when the gateway has read the app's topics. Pages wait until then. If it rejects, the gateway stops. */
+  readonly ready: Promise<void>;
+  /** Disconnects the pages, and stores the index. Further calls return the same promise. */
+  stop(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/**
+ * Runs the rooms of an app in front of Apache Kafka or of Odradek's brokers. It starts no broker and opens no port:
+ * pages come through `attach`. Resolves when the app's topics exist. It reads them in the background, for which
+ * `recheck` does not wait.
+ *
+ * @throws NoBrokerReachable when no address can be reached
+ * @throws BrokerConfigError when `app` or `config` is invalid
+ * @throws VolumeError when `dataDir` cannot be used, for example because another gateway uses it
+ */
+export const startGateway = async (options: GatewayOptions): Promise<EmbeddedGateway> =>
+  (await import('../rooms/start-rooms-gateway.ts')).startRoomsGateway(
+    options,
+    options.logger ?? warningsLogger(),
+  );
+
+/** A page is not told why its WebSocket is refused or a rule fails, so the developer needs these lines. */
+const warningsLogger = (): Logger => createNodeLogger({ level: 'warn' });
+
+const needsApp = (): never => {
+  throw new TypeError('this broker has no rooms: pass `app` to startBroker');
+};
+const WITHOUT_APP: HostedRooms = {
+  attach: needsApp,
+  room: needsApp,
+  recheck: async () => needsApp(),
+  listRooms: async () => needsApp(),
+};
+
+/** The members of a cluster reach each other over HTTP: at the configured listeners, or at the port of their voter. */
+function portsOf(
+  entries: readonly ConfigEntry[],
+  port: number | undefined,
+  httpPort: number | undefined,
+): ListenerFlags {
+  if (httpPort === undefined && entries.some(({ key }) => key === 'controller.quorum.voters')) {
+    const { config, layers, voters } = parseBrokerConfig(entries);
+    const own = voters.find(({ id }) => id === config['node.id']);
+    if (voters.some((voter) => voter !== own))
+      return layers.given.has('listeners')
+        ? { port: port ?? (tcpProtocolIn(entries) === undefined ? 0 : undefined) }
+        : { port: port ?? 0, httpPort: own?.port ?? 0 };
+  }
+  return { port: port ?? 0, httpPort: httpPort ?? false };
+}
 
 const tcpProtocolIn = (entries: readonly ConfigEntry[]): string | undefined =>
   parseBrokerConfig(entries).listeners.find(

@@ -9,6 +9,7 @@ import type { Cluster } from '@odradek/client/cluster';
 import {
   addressesOf,
   checkConfig,
+  entriesWithDefaults,
   openListener,
   readCertificates,
   warnAboutLocalhost,
@@ -18,10 +19,16 @@ import {
 import { createNodeClock, createNodeCryptography, createNodeRandom } from '../host.ts';
 import { ReadBuffers } from '../read-buffers.ts';
 import type { RunningBroker, StartBrokerOptions } from '../running-broker.ts';
+import type { RoomHost } from '../rooms/room-host.ts';
 import { createTokenVerifier } from '../token-verifier.ts';
 import { createUpstream } from './cluster-upstream.ts';
 
-export interface StartGatewayOptions extends Pick<StartBrokerOptions, 'entries' | 'logger'> {
+export interface StartGatewayOptions extends Pick<
+  StartBrokerOptions,
+  'entries' | 'logger' | 'app'
+> {
+  /** The folder for the index of the app's rooms. Default: a temporary one. */
+  readonly dataDir?: string | undefined;
   /** Returns a client of the cluster: with the gateway's own login, or with another one. The gateway closes it. */
   readonly connect: (sasl?: SaslOptions) => Cluster;
   /** Access rules for clients, as `odradek acl list --json` prints them. */
@@ -30,7 +37,7 @@ export interface StartGatewayOptions extends Pick<StartBrokerOptions, 'entries' 
 
 export interface RunningGateway extends Pick<
   RunningBroker,
-  'addresses' | 'withoutLogin' | 'stop' | 'stopped'
+  'addresses' | 'rooms' | 'withoutLogin' | 'stop' | 'stopped'
 > {
   readonly gateway: Gateway;
 }
@@ -42,12 +49,21 @@ export interface RunningGateway extends Pick<
  * @throws TransportError when a port is in use
  */
 export async function startGateway(options: StartGatewayOptions): Promise<RunningGateway> {
-  const { entries, logger, connect, acls } = options;
+  const { logger, connect, acls, app } = options;
   const parsed = checkConfig(options, 'gateway');
+  const entrances = entrancesOf(parsed, 'gateway');
+  const rooms: RoomHost | undefined =
+    app &&
+    new (await import('../rooms/room-host.ts')).RoomHost({
+      app,
+      parsed,
+      server: 'gateway',
+      logger,
+    });
   const clock = createNodeClock();
   const certificates = await readCertificates(parsed, undefined, clock, logger);
   const gateway = new Gateway({
-    entries,
+    entries: entriesWithDefaults(options),
     upstream: createUpstream(connect()),
     connectAs: (login) => createUpstream(connect(saslOf(login))),
     acls,
@@ -61,9 +77,11 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
   const listeners: OpenListener[] = [];
   const closeListeners = async (): Promise<void> => {
     certificates?.close();
+    await rooms?.close();
     await Promise.all(listeners.map(({ listener }) => listener.close()));
   };
   try {
+    await rooms?.openInGateway(connect(), options.dataDir);
     for (const config of parsed.listeners)
       listeners.push(
         await openListener({
@@ -73,7 +91,8 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
           logger,
           buffers,
           certificates,
-          entrances: entrancesOf(parsed, 'gateway'),
+          entrances,
+          rooms,
         }),
       );
   } catch (error) {
@@ -84,15 +103,22 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
   gateway.open(listeners.map(({ advertised }) => advertised));
   certificates?.watch(gateway.settings);
   warnAboutLocalhost(listeners, logger);
-  const stopped = gateway.stopped.then(closeListeners);
+  const stopped = gateway.stopped.then(async () => {
+    await closeListeners();
+    if (rooms?.failure !== undefined) throw rooms.failure;
+  });
+  const stop = async (): Promise<void> => {
+    if (rooms !== undefined) await rooms.close();
+    await gateway.stop();
+    await stopped;
+  };
+  rooms?.onFailure(stop);
   return {
     gateway,
-    addresses: addressesOf(listeners),
+    addresses: addressesOf(listeners, entrances),
+    rooms,
     withoutLogin: withoutLoginIn(parsed, 'gateway'),
-    stop: async () => {
-      await gateway.stop();
-      await stopped;
-    },
+    stop,
     stopped,
   };
 }

@@ -97,6 +97,8 @@ export interface RoomServer {
    * Rejects if waiting cannot help, for example because a topic has the wrong `cleanup.policy`.
    */
   readonly ready: Promise<void>;
+  /** Comes before `ready`: the topics exist and fit the app, so `recheck` works. Rejects as `ready` does. */
+  readonly hasTopics: Promise<unknown>;
   /** Serves a page. The host has checked its origin. Pages that come before `ready` wait. */
   accept(connection: Connection, identify: Identify): void;
   /** Throws RangeError for an invalid name. */

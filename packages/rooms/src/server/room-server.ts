@@ -88,6 +88,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
   return {
     app,
     ready,
+    hasTopics: topicsExist,
     accept: (connection, identify) => pages.accept(connection, identify),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
     async recheck(selection = {}) {

@@ -28,6 +28,11 @@ export interface NodeVolumeOptions {
   readonly fs?: NodeFs;
 }
 
+/**
+ * A folder within a volume's folder, for what can be rebuilt from the volume's files. The volume and its backups do not
+ * see it, and a restore removes it.
+ */
+export const DERIVED_FOLDER = '~derived';
 export const LOCK_FILE_DEFAULT = 'odradek.pid';
 /** The highest default of `openFilesMax`. */
 export const OPEN_FILES_MAX_DEFAULT = 16_384;

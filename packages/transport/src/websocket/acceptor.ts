@@ -1,8 +1,8 @@
 /**
- * Accepts WebSocket connections on the port of an HTTP server. These connections carry Kafka's protocol in binary
- * messages.
+ * Accepts WebSocket connections on the port of an HTTP server. These connections carry a stream of bytes in
+ * binary messages.
  */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock, Connection, PeerCertificate } from '@odradek/ports';
 import type { WebSocket, WebSocketServer } from 'ws';
@@ -22,6 +22,12 @@ export interface WebSocketAcceptorOptions {
   readonly path: string;
   /** The server confirms this subprotocol if a client requests it. Default: 'kafka'. */
   readonly subprotocol?: string;
+  /** Whether a client must request the subprotocol. Default: false. */
+  readonly needsSubprotocol?: boolean;
+  /** Replaces the checks of Host and Origin. */
+  readonly checkHeaders?: (headers: IncomingHttpHeaders) => CheckResult;
+  /** Returns a reason if the server cannot take a connection now. */
+  readonly whyUnavailable?: () => string | undefined;
   /** Web pages that may connect, for example 'https://app.example.com'. See createOriginCheck. */
   readonly allowedOrigins: readonly string[];
   /** Whether pages of the server's own origin must be in `allowedOrigins`, too. */
@@ -37,7 +43,7 @@ export interface WebSocketAcceptorOptions {
   /** Default: 10,000. */
   readonly maxConnections?: number;
   readonly clock: Clock;
-  /** The interval of the pings. Default: 20 seconds. */
+  /** The interval of the pings. Infinity sends none, for a protocol with a heartbeat of its own. Default: 20 seconds. */
   readonly heartbeatIntervalMs?: number;
   /** How long to wait after `close` until the other end has received everything and closes, too. Default: 5 seconds. */
   readonly closeGraceMs?: number;
@@ -58,6 +64,8 @@ export interface WebSocketAcceptor {
   readonly connectionCount: number;
   /** Rejects new connections from now on. Open connections stay open, and their heartbeat continues. */
   close(): void;
+  /** Closes the connections that are open now. */
+  closeConnections(): void;
 }
 
 interface Rejection {
@@ -92,6 +100,8 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
   const checkCapacity = (): Rejection | undefined => {
     const status = '503 Service Unavailable';
     if (isClosed) return { status, reason: 'the broker is stopping' };
+    const reason = options.whyUnavailable?.();
+    if (reason !== undefined) return { status, reason };
     if (heartbeat.connections.size + upgrading < connectionsMax) return undefined;
     return { status, reason: `${connectionsMax} connections are open, which is the limit` };
   };
@@ -117,7 +127,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
   return {
     handleUpgrade(request, socket, head) {
       // From here on nothing else handles errors of the socket.
-      socket.on('error', () => socket.destroy());
+      socket.on('error', destroyThis);
       const remoteAddress = addressOf(socket);
       const rejection = checkRequest(request) ?? checkCapacity();
       if (rejection !== undefined) {
@@ -161,7 +171,15 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     close() {
       isClosed = true;
     },
+    closeConnections() {
+      for (const connection of heartbeat.connections) connection.close();
+    },
   };
+}
+
+/** A closure would keep the request in memory for as long as the socket. */
+function destroyThis(this: Socket): void {
+  this.destroy();
 }
 
 const connectionsMaxDefault = 10_000;
@@ -179,19 +197,27 @@ function createRequestCheck({
   isOriginListed = false,
   boundHost,
   allowedHosts,
+  checkHeaders,
+  subprotocol,
+  needsSubprotocol = false,
 }: WebSocketAcceptorOptions): (request: IncomingMessage) => Rejection | undefined {
   const checkOrigin = createOriginCheck(allowedOrigins, { mustBeListed: isOriginListed });
   const checkHost = createHostCheck(boundHost, allowedHosts);
   const checkListed = createOriginCheck(allowedOrigins, { mustBeListed: true });
   const isLocal = isLoopback(boundHost);
-  return ({ headers: { host, origin }, url = '' }) => {
+  return ({ headers, url = '' }) => {
+    const { host, origin } = headers;
     if (url.split('?', 1)[0] !== path)
       return {
         status: '404 Not Found',
-        reason: `there is no WebSocket at this path; Kafka's protocol is at ${path}`,
+        reason: `there is no WebSocket at this path; ${subprotocol ?? "Kafka's protocol"} is at ${path}`,
       };
-    const results = [checkOrigin(origin, host)];
-    if (isLocal || !checkListed(origin, host).allowed) results.unshift(checkHost(host));
+    const requested = headers['sec-websocket-protocol']?.split(',').map((it) => it.trim()) ?? [];
+    if (needsSubprotocol && !requested.includes(subprotocol!))
+      return { status: '400 Bad Request', reason: `${path} needs the subprotocol ${subprotocol}` };
+    const results = [checkHeaders?.(headers) ?? checkOrigin(origin, host)];
+    if (checkHeaders === undefined && (isLocal || !checkListed(origin, host).allowed))
+      results.unshift(checkHost(host));
     const failed = results.find(
       (result): result is CheckResult & { allowed: false } => !result.allowed,
     );

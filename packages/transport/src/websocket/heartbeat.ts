@@ -21,7 +21,8 @@ export function createHeartbeat(clock: Clock, intervalMs: number): Heartbeat {
     startTimer();
   };
   const startTimer = (): void => {
-    if (timer === undefined && connections.size > 0) timer = clock.setTimeout(checkAll, intervalMs);
+    if (timer === undefined && connections.size > 0 && intervalMs < Infinity)
+      timer = clock.setTimeout(checkAll, intervalMs);
   };
   return {
     connections,

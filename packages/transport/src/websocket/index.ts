@@ -1,4 +1,5 @@
 export {
+  createAppOriginCheck,
   createHostCheck,
   createOriginCheck,
   isLoopback,
@@ -14,6 +15,7 @@ export {
   type WebSocketAcceptor,
   type WebSocketAcceptorOptions,
 } from './acceptor.ts';
+export { messageBytesMax } from './messages.ts';
 export { missedHeartbeatsMax } from './heartbeat.ts';
 /** @deprecated Use missedHeartbeatsMax. */
 export { missedHeartbeatsMax as silentBeatsMax } from './heartbeat.ts';

@@ -76,6 +76,41 @@ export function createHostCheck(
   };
 }
 
+/**
+ * Checks the origin of a page that comes with an app's cookies. It must be listed, or be the server's own.
+ *
+ * - Behind a proxy, the own host may be in X-Forwarded-Host. A page cannot set that header.
+ * - Without TLS, a name proves nothing: it may be rebound (see createHostCheck), and anybody on the network can serve a
+ *   page under it. So an own origin with `http:` must have an IP address, localhost or one of `allowedHosts`.
+ */
+export function createAppOriginCheck(
+  origins: readonly string[],
+  allowedHosts: readonly string[],
+): (headers: Readonly<Record<string, string | string[] | undefined>>) => CheckResult {
+  const checkListed = createOriginCheck(origins, { mustBeListed: true });
+  const checkHost = createHostCheck('localhost', allowedHosts);
+  return (headers) => {
+    const [origin, host, forwarded] = ['origin', 'host', 'x-forwarded-host'].map((name) =>
+      headers[name]?.toString(),
+    );
+    if (hostName(host ?? '') === undefined)
+      return refused(`the Host ${quote(host ?? '')} is not valid`);
+    if (origin === undefined || checkListed(origin, host).allowed) return allowed;
+    const normalized = normalizeOrigin(origin) ?? '';
+    const own = [host, forwarded?.split(',', 1)[0]!.trim()].find((it) =>
+      isSameOrigin(normalized, it),
+    );
+    const remedy = "add it to the app's `origins`";
+    if (own === undefined)
+      return refused(
+        `the Origin ${quote(origin)} does not match the Host ${quote(host!)}: if it is your page, ${remedy}, or let your proxy pass on Host or X-Forwarded-Host with the port`,
+      );
+    return normalized.startsWith('https:') || checkHost(own).allowed
+      ? allowed
+      : refused(`the Origin ${quote(origin)} has a name but no TLS: use https, or ${remedy}`);
+  };
+}
+
 export function isLoopback(host: string): boolean {
   const name = hostName(host.includes(':') && !host.startsWith('[') ? `[${host}]` : host);
   return (

@@ -9,6 +9,7 @@ import {
   type TimerHandle,
 } from '@odradek/ports';
 import type { WebSocket } from 'ws';
+import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { connectionError } from '../errors.ts';
 import { Inbox } from '../inbox.ts';
 import { SocketWriter } from '../socket-writer.ts';
@@ -25,6 +26,8 @@ import {
 export interface ServerConnectionOptions {
   readonly clock: Clock;
   readonly closeGraceMs?: number;
+  /** With Infinity there are no pings within the data either. */
+  readonly heartbeatIntervalMs?: number;
   /**
    * Lets the other end see that a slow transfer makes progress. Large data is sent in small messages. While data
    * arrives for longer than a second without an answer, empty messages are sent as receipts.
@@ -42,7 +45,7 @@ const receiptIntervalMs = 1_000;
 const receiptBytesMin = 2 * 1024;
 
 /**
- * The package `ws` reads and checks the received frames, and answers control frames such as pings. `send` does not use
+ * The package `ws` reads and checks the received frames, and handles control frames. `send` does not use
  * `ws`, which accepts only one buffer for each message: the caller's chunks would have to be copied into this buffer.
  * Instead, `send` writes the frame itself, with the chunks as they are. `ws` and `send` write to the same socket, but
  * only whole frames. So the bytes of two frames are never mixed.
@@ -63,6 +66,7 @@ export class WebSocketServerConnection implements Connection {
   #lastBytesRead = -1;
   #lastBytesWritten = -1;
   readonly #messageBytes: number;
+  readonly #sendsPings: boolean;
   #bytesSincePing = 0;
   /** The bytes that have arrived since the last message was sent, and when they reached `receiptBytesMin`. */
   #unansweredBytes = 0;
@@ -72,7 +76,12 @@ export class WebSocketServerConnection implements Connection {
     webSocket: WebSocket,
     socket: Socket,
     { remoteAddress, peerCertificate }: Pick<Connection, 'remoteAddress' | 'peerCertificate'>,
-    { clock, closeGraceMs = 5_000, showsProgress = false }: ServerConnectionOptions,
+    {
+      clock,
+      closeGraceMs = 5_000,
+      heartbeatIntervalMs,
+      showsProgress = false,
+    }: ServerConnectionOptions,
   ) {
     this.remoteAddress = remoteAddress;
     this.peerCertificate = peerCertificate;
@@ -81,6 +90,7 @@ export class WebSocketServerConnection implements Connection {
     this.#clock = clock;
     this.#closeGraceMs = closeGraceMs;
     this.#messageBytes = showsProgress ? slowLinkMessageBytes : messageBytesMax;
+    this.#sendsPings = heartbeatIntervalMs !== Infinity;
     this.#inbox = new Inbox(() => webSocket.resume());
     const onDrain = (): void => {
       if (this.#phase === 'open') this.#inbox.handler?.onDrain();
@@ -98,6 +108,10 @@ export class WebSocketServerConnection implements Connection {
           1003,
           new TransportError(`${remoteAddress} sent a text message, and not a binary one.`),
         );
+    });
+    // A client that sends pings and reads nothing must not fill the memory with pongs.
+    webSocket.on('ping', (data) => {
+      if (this.bufferedBytes < sendHighWaterBytes) webSocket.pong(data);
     });
     webSocket.on('error', (error) => {
       this.#cause ??= connectionError(error, remoteAddress);
@@ -118,7 +132,7 @@ export class WebSocketServerConnection implements Connection {
     for (const message of cutIntoMessages(chunks, this.#messageBytes)) {
       const frames = framed(message);
       this.#bytesSincePing += sizeOf(message);
-      if (this.#bytesSincePing >= bytesBetweenPings) {
+      if (this.#sendsPings && this.#bytesSincePing >= bytesBetweenPings) {
         this.#bytesSincePing = 0;
         frames.push(pingFrame());
       }

@@ -22,6 +22,7 @@ export async function loadWebSocketServer(
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
+    autoPong: false,
     skipUTF8Validation: true,
     maxPayload,
     maxFragments: fragmentsMax,

@@ -1,5 +1,5 @@
 /** Settings for listeners, and limits for connections and requests. */
-import { INT_MAX, atLeast, int, list, listOf, long, string } from '../key.ts';
+import { INT_MAX, atLeast, boolean, int, list, listOf, long, string } from '../key.ts';
 
 export const networkKeys = {
   listeners: list(['PLAINTEXT://127.0.0.1:9092', 'WS://127.0.0.1:9094'], {
@@ -59,6 +59,11 @@ export const networkKeys = {
       doc: 'Origins of web pages that may open a WebSocket connection. The port * matches every port. The single entry * allows all origins. Clients that send no Origin header are not web pages and are always accepted.',
     },
   ),
+  'odradek.websocket.rooms.only': boolean(false, {
+    importance: 'high',
+    isPerListener: true,
+    doc: "Whether a WebSocket listener offers clients only the rooms of an app at /bus, and the health checks. It then has no /kafka, /amqp, /metrics or console, to which the app's rules do not apply. With an app the default is true, and odradek.websocket.allowed.origins is empty by default.",
+  }),
   'odradek.http.allowed.hosts': list([], {
     valid: listOf([], { mayBeEmpty: true }),
     doc: "Further names under which a listener without TLS serves the console and /metrics. IP addresses, localhost, the machine's name and the names in advertised.listeners are always allowed. Other names are refused, because a foreign web page could point its own name at the broker (DNS rebinding). A name that begins with a dot allows all names below it. The entry * allows all names.",

@@ -4,7 +4,7 @@ import { withConnectOptions } from '../../connection/connect-options.ts';
 import type { GatewayOptions } from './gateway.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
-import { logLevelOption } from '../shared-options.ts';
+import { appOption, logLevelOption } from '../shared-options.ts';
 
 const HELP = `
 A gateway is a proxy for clients that run in web pages. They connect to it over WebSocket, and it passes
@@ -15,9 +15,13 @@ Options such as --user say how the gateway itself logs in to the cluster. To con
 listeners, its limits and how clients log in to it, use --config or --set. The keys are the same as for
 a broker (docs/configuration.md).
 
+With --app, pages reach only the app's rooms at /bus. To offer Kafka's protocol over WebSocket too, add
+--set odradek.websocket.rooms.only=false (docs/rooms-servers.md).
+
 Examples:
   odradek gateway --brokers kafka-1:9092,kafka-2:9092
   odradek gateway --brokers kafka-1:9092 --host 0.0.0.0 --http-port 8080
+  odradek gateway --brokers kafka-1:9092 --app app.js --data-dir index
   odradek gateway --command-config client.properties --config gateway.properties
 `;
 
@@ -33,6 +37,11 @@ export function addGatewayCommand(program: Command, world: World, action: Action
     .option(
       '--host <address>',
       'address to listen on; 0.0.0.0 for all interfaces (default: 127.0.0.1)',
+    )
+    .addOption(appOption())
+    .option(
+      '-d, --data-dir <folder>',
+      'with --app: folder for the index of the rooms (default: a temporary one)',
     )
     .option(
       '--forward-logins',

@@ -5,7 +5,7 @@
 import { applyListenerFlags, readConfigEntries, startGateway } from '@odradek/node';
 import type { ConfigEntry, RunningGateway } from '@odradek/node';
 import { openCluster, readAccess } from '../../connection/connect.ts';
-import { createLogger, untilStopped } from '../../host/serving.ts';
+import { createLogger, loadApp, untilStopped } from '../../host/serving.ts';
 import type { LogOptions } from '../../host/serving.ts';
 import { OWN_VARIABLES } from '../../connection/settings.ts';
 import type { ConnectOptions } from '../../connection/settings.ts';
@@ -13,6 +13,8 @@ import { UsageError } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
 
 export interface GatewayOptions extends ConnectOptions, LogOptions {
+  readonly app?: string;
+  readonly dataDir?: string;
   readonly host?: string;
   readonly httpPort?: number;
   readonly port?: number;
@@ -30,9 +32,13 @@ const PAUSED = 'odradek.gateway.paused.topics';
 const LISTENERS = { key: 'listeners', value: 'WS://127.0.0.1:9094', origin: 'default' };
 
 export async function gateway(options: GatewayOptions, world: World): Promise<number> {
+  if (options.dataDir !== undefined && options.app === undefined)
+    throw new UsageError('--data-dir works only with --app: without one, a gateway stores nothing');
   const access = await readAccess(world, options);
   const running = await startGateway({
     entries: await readEntries(options, world),
+    app: await loadApp(options),
+    dataDir: options.dataDir,
     logger: createLogger(options, world),
     connect: (sasl = access.sasl) => openCluster({ ...access, sasl }, 'odradek-gateway'),
     acls: options.acls === undefined ? undefined : await readText(options.acls, world),
@@ -69,17 +75,19 @@ async function readEntries(
   return applyListenerFlags([LISTENERS, ...entries], { host, port, httpPort });
 }
 
-const describe = ({ addresses: { websocket, kafka } }: RunningGateway): object => ({
+const describe = ({ addresses: { websocket, rooms, kafka } }: RunningGateway): object => ({
   websocket,
+  rooms,
   kafka: kafka && `${kafka.host}:${kafka.port}`,
   pid: process.pid,
 });
 
 function banner(
-  { addresses: { websocket, kafka }, withoutLogin = [] }: RunningGateway,
+  { addresses: { websocket, rooms, kafka }, withoutLogin = [] }: RunningGateway,
   world: World,
 ): string {
   const lines = [
+    rooms && `  Rooms      ${rooms}`,
     websocket && `  WebSocket  ${websocket}`,
     kafka && `  Kafka      ${kafka.host}:${kafka.port}`,
     ...withoutLogin.map((line) => `  No login   ${line}`),

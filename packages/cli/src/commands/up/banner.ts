@@ -3,14 +3,23 @@ import type { Endpoint } from '@odradek/ports';
 import type { RunningBroker } from '@odradek/node';
 import type { World } from '../../host/world.ts';
 
+const WITHOUT_CONSOLE = "off, because the app's rules do not apply to it (see odradek up --help)";
+
 export function banner(broker: RunningBroker, world: World): string {
-  const { kafka, http, websocket, amqp, zookeeper } = broker.addresses;
+  const { kafka, http, websocket, rooms, amqp, zookeeper } = broker.addresses;
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['Kafka', kafka && format(reachable(kafka))],
+    ['Rooms', rooms],
     ['WebSocket', websocket],
     ['AMQP', amqp && format(reachable(amqp))],
     ['ZooKeeper', zookeeper && format(reachable(zookeeper))],
-    ['Console', http && `${urlOf(broker.addresses)}  (also /metrics /healthz /readyz)`],
+    [
+      'Console',
+      http &&
+        (websocket === undefined
+          ? WITHOUT_CONSOLE
+          : `${urlOf(broker.addresses)}  (also /metrics /healthz /readyz)`),
+    ],
     [
       'Data',
       broker.dataLocation === 'memory'
@@ -36,6 +45,7 @@ export const describe = ({
   kafka: addresses.kafka && format(reachable(addresses.kafka)),
   http: urlOf(addresses),
   websocket: addresses.websocket,
+  rooms: addresses.rooms,
   amqp: addresses.amqp && format(reachable(addresses.amqp)),
   zookeeper: addresses.zookeeper && format(reachable(addresses.zookeeper)),
   data: dataLocation,
@@ -59,8 +69,9 @@ function toPaste(kafka: string | undefined, websocket: string | undefined): read
 }
 
 /** The address of the console. WebSocket and HTTP share a listener, so either both use TLS or neither does. */
-const urlOf = ({ http, websocket }: RunningBroker['addresses']): string | undefined =>
-  http && `${websocket?.startsWith('wss:') ? 'https' : 'http'}://${format(reachable(http))}`;
+const urlOf = ({ http, websocket, rooms }: RunningBroker['addresses']): string | undefined =>
+  http &&
+  `${(websocket ?? rooms)?.startsWith('wss:') ? 'https' : 'http'}://${format(reachable(http))}`;
 
 const format = ({ host, port }: Endpoint): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -4,7 +4,7 @@ import type { UpOptions } from './options.ts';
 import { UsageError } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
-import { logLevelOption } from '../shared-options.ts';
+import { appOption, logLevelOption } from '../shared-options.ts';
 
 const HELP = `
 Configuration uses Kafka's keys (docs/configuration.md). Later sources override earlier ones:
@@ -12,6 +12,9 @@ configuration files, environment variables (ODRADEK_LOG_RETENTION_MS sets log.re
 options above, --set.
 
 Ctrl-C stops the broker cleanly. A second Ctrl-C ends the process at once.
+
+With --app, the HTTP port has only /bus and the health checks. For the console and /metrics, add
+--set odradek.websocket.rooms.only=false, and keep the app's users away from them (docs/rooms-servers.md).
 
 With --brokers 3, the brokers have the node ids 1 to 3. They use --port and the next two ports for
 Kafka's protocol, and --http-port and the next two ports for HTTP (default: --port + 100). Their data
@@ -25,6 +28,7 @@ Examples:
   odradek up --memory --port 0                 a broker with its data in memory, on a free port
   odradek up --set log.retention.ms=3600000    a broker that keeps records for one hour
   odradek up --config server.properties        with a configuration file of Apache Kafka
+  odradek up --app app.js                      a broker that serves the rooms of an app to pages
   odradek up --brokers 3 --restart             a cluster of three brokers
 `;
 
@@ -53,6 +57,7 @@ export function addUpCommand(program: Command, world: World, action: Action): vo
       'start a development cluster of 3, 5, 7 or 9 brokers, each in its own process',
       positive,
     )
+    .addOption(appOption())
     .option('--restart', 'with --brokers: restart a broker that exits')
     .option('-m, --memory', 'keep all data in memory; it is lost when the broker stops')
     .option(

@@ -2,6 +2,8 @@
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 export interface UpOptions {
+  /** The file that exports the app. */
+  readonly app?: string | undefined;
   readonly dataDir?: string;
   readonly host?: string;
   readonly port?: number;
@@ -27,6 +29,7 @@ export const upArguments = (options: UpOptions): readonly string[] => [
   '--json',
   ...flag('--node-id', options.nodeId),
   ...(options.memory ? ['--memory'] : flag('--data-dir', options.dataDir)),
+  ...flag('--app', options.app),
   ...flag('--host', options.host),
   ...flag('--port', options.port),
   ...flag('--http-port', options.httpPort),

@@ -11,7 +11,7 @@ import type { ConfigEntry, StartBroker } from '@odradek/node';
 import { banner, describe } from './banner.ts';
 import { findClusterMember } from './cluster/member.ts';
 import type { UpOptions } from './options.ts';
-import { createLogger, untilStopped } from '../../host/serving.ts';
+import { createLogger, loadApp, untilStopped } from '../../host/serving.ts';
 import { OWN_VARIABLES } from '../../connection/settings.ts';
 import type { World } from '../../host/world.ts';
 
@@ -20,7 +20,9 @@ export async function up(
   world: World,
   startBroker: StartBroker = startNodeBroker,
 ): Promise<number> {
-  const entries = await readEntries((await findClusterMember(options, world)) ?? options, world);
+  const completed = (await findClusterMember(options, world)) ?? options;
+  const entries = await readEntries(completed, world);
+  const app = await loadApp(completed);
   const logger = createLogger(options, world);
   // Watches the parent before the broker starts. If the parent exits in the meantime, no other process would stop the
   // broker.
@@ -28,7 +30,7 @@ export async function up(
   const removeParentListener = await world.onParentExit(() => parentExited.abort());
   // Opening thousands of logs also needs fewer garbage collections with this setting.
   const restoreHeapGrowth = world.tuneHeapGrowth();
-  const broker = await startBroker({ entries, memory: options.memory ?? false, logger }).catch(
+  const broker = await startBroker({ entries, memory: options.memory ?? false, logger, app }).catch(
     (error: unknown) => {
       restoreHeapGrowth();
       throw error;

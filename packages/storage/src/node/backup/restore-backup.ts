@@ -3,14 +3,14 @@
  *
  * 1. The folder is locked, and gets the file that keeps brokers from opening it.
  * 2. The files are copied to a folder within it, and compared with the manifest.
- * 3. The earlier files are moved aside. They are never deleted.
+ * 3. The earlier files are moved aside. They are never deleted, but what was derived from them is.
  * 4. The copies are moved into place, and the file of step 1 is removed.
  */
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isFileName } from '@odradek/ports';
 import { FOLDER_MODE, createFolderDurably } from '../create-folder.ts';
-import { LOCK_FILE_DEFAULT } from '../index.ts';
+import { DERIVED_FOLDER, LOCK_FILE_DEFAULT } from '../index.ts';
 import { acquireLock } from '../lock-file.ts';
 import type { FolderLock } from '../lock-file.ts';
 import { UNFINISHED_RESTORE } from '../snapshot/names.ts';
@@ -104,6 +104,7 @@ async function restore(
     throw error;
   }
   await lock.confirm();
+  await rm(join(location, DERIVED_FOLDER), { recursive: true, force: true });
   const aside = earlier.length === 0 ? undefined : await mkdtemp(join(location, '~replaced-'));
   if (aside !== undefined) await moveAll(earlier, location, aside);
   await moveAll(await readdir(copies), copies, location);

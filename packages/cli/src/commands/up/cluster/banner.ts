@@ -10,7 +10,8 @@ export interface StartedBroker {
   readonly nodeId: number;
   readonly kafka: string;
   readonly http: string;
-  readonly websocket: string;
+  readonly websocket?: string;
+  readonly rooms?: string;
   readonly zookeeper?: string;
   readonly data: string;
   readonly clusterId: string;
@@ -25,8 +26,14 @@ export function clusterBanner(
   tookMs: number,
 ): string {
   const table = formatTable(
-    ['BROKER', 'KAFKA', 'CONSOLE', 'DATA', 'PID'],
-    started.map(({ nodeId, kafka, http, data, pid }) => [nodeId, kafka, http, data, pid]),
+    ['BROKER', 'KAFKA', started[0]?.rooms === undefined ? 'CONSOLE' : 'ROOMS', 'DATA', 'PID'],
+    started.map(({ nodeId, kafka, http, rooms, data, pid }) => [
+      nodeId,
+      kafka,
+      rooms ?? http,
+      data,
+      pid,
+    ]),
   );
   const brokers = started.map(({ kafka }) => kafka).join(',');
   const ensemble = started.flatMap(({ zookeeper }) => zookeeper ?? []).join(',');

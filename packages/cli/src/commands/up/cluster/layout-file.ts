@@ -40,6 +40,7 @@ const formatLayout = (layout: ClusterLayout): string =>
     `http.port=${layout.httpPort}`,
     ...layout.config.map((path) => `config=${path}`),
     ...layout.set.map((entry) => `set=${entry}`),
+    ...(layout.app === undefined ? [] : [`app=${layout.app}`]),
     '',
   ].join('\n');
 
@@ -66,5 +67,6 @@ export function parseLayout(text: string, path: string): ClusterLayout {
     httpPort: number('http.port'),
     config: found.get('config') ?? [],
     set: found.get('set') ?? [],
+    ...(found.has('app') && { app: found.get('app')![0]! }),
   };
 }

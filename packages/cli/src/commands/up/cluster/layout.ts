@@ -20,6 +20,8 @@ export interface ClusterLayout {
   readonly config: readonly string[];
   /** The values of --set, which apply in the same way. */
   readonly set: readonly string[];
+  /** The value of --app, which applies in the same way. */
+  readonly app?: string;
 }
 
 const BROKERS_MAX = 9;
@@ -71,6 +73,7 @@ export async function planLayout(
     // Absolute paths, because the next start may happen in another working directory.
     config: (options.config ?? []).map((path) => resolve(path)),
     set: options.set ?? [],
+    ...(options.app !== undefined && { app: resolve(options.app) }),
   };
 }
 
@@ -102,6 +105,7 @@ export const optionsOf = (
   host: options.host ?? layout.host,
   port: layout.port + nodeId - 1,
   httpPort: layout.httpPort + nodeId - 1,
+  app: options.app ?? layout.app,
   config: options.config ?? layout.config,
   set: [votersOf(layout), ...(options.set ?? layout.set).map((it) => withOwnPort(it, nodeId))],
 });

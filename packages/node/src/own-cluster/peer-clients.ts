@@ -1,8 +1,8 @@
 /**
- * A broker's AMQP server connects to the other brokers on behalf of its users. It does not have their passwords or keys,
- * so it passes on only a name, and has to prove that it is a broker. With TLS, its certificate does that. Without TLS it
- * sends a ticket. The other broker redeems the ticket at the sender's registered address, and takes the name from the
- * answer.
+ * A broker's AMQP server connects to the other brokers on behalf of its users, and its room server in its own name.
+ * They have no passwords or keys, so they pass on only a name, and have to prove that they are a broker. With TLS, the
+ * certificate does that. Without TLS they send a ticket. The other broker redeems the ticket at the sender's registered
+ * address, and takes the name from the answer.
  */
 import { get, type IncomingMessage } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
@@ -14,7 +14,7 @@ import { text, type HttpReply, type HttpRequest } from '../http.ts';
 export const SERVER_HOST = '127.0.0.1';
 
 export interface NamedClient {
-  /** Null for the AMQP server itself. */
+  /** Null for the server itself. */
   readonly user: string | null;
   /** The machine of the user, which ACLs and quotas must see in place of the broker's. */
   readonly host: string;
@@ -93,9 +93,12 @@ export class PeerClients {
     }
   }
 
-  /** Brokers before version 0.2.0 neither issue tickets nor ask for them. */
+  /** Brokers before version 0.2.0 neither issue tickets nor ask for them. They have no rooms, only AMQP. */
   get #hasEarlierBroker(): boolean {
-    return this.#options.broker.versionsInCluster.some((it) => it.startsWith('0.1.'));
+    const { settings, versionsInCluster } = this.#options.broker;
+    return (
+      settings.broker['amqp.port'] !== null && versionsInCluster.some((it) => it.startsWith('0.1.'))
+    );
   }
 
   #issue(client: NamedClient): string {

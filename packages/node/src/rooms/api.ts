@@ -1,0 +1,41 @@
+import type { RecheckOptions, RoomServer, ServerRoom } from '@odradek/rooms/server';
+
+/** A server of `node:http` or `node:https`, or a secure one of `node:http2` with `allowHTTP1`. */
+export interface AttachableServer {
+  readonly listening: boolean;
+  close(): unknown;
+  listenerCount(event: string): number;
+}
+
+export interface AttachOptions {
+  /**
+   * The path of the WebSocket.
+   *
+   * @defaultValue '/bus'
+   */
+  readonly path?: string;
+}
+
+/** What the app's server code can do with its rooms, on a broker or a gateway. */
+export interface HostedRooms {
+  /**
+   * Serves pages on the port of the app's HTTP server. Other requests and WebSockets are left to the app. Closing the
+   * server disconnects the pages, and so does the returned function, which undoes the call.
+   *
+   * @throws TypeError when `server` is not a server of Node, but for example an Express app
+   * @throws RangeError when the path is invalid or taken
+   */
+  attach(server: AttachableServer, options?: AttachOptions): () => void;
+  /** Reads, writes and deletes a room. No rule applies. Throws RangeError for an invalid name. */
+  room(name: string): ServerRoom;
+  /**
+   * Makes all servers ask the rules again. Call it after a change of membership or a sign-out. No record that is written
+   * after it has resolved reaches a user who has lost the right.
+   */
+  recheck(options?: RecheckOptions): Promise<void>;
+  /** Lists the rooms that have records in a topic, in no particular order. Pass `next` as `after` to get more. */
+  listRooms(
+    topic: string,
+    options?: { readonly after?: string | undefined; readonly count?: number },
+  ): ReturnType<RoomServer['listRooms']>;
+}

@@ -1,0 +1,168 @@
+/** Runs the room server of an app in a broker or a gateway. This module is loaded only if there is an app. */
+import { hostname } from 'node:os';
+import type { TLSSocket } from 'node:tls';
+import { configOfListener, type BrokerConfig, type ParsedBrokerConfig } from '@odradek/broker';
+import { ENTRANCES, waysAroundRules, type ServerKind } from '@odradek/broker/entrances';
+import type { Cluster } from '@odradek/client';
+import type { Logger } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { isApp, type App } from '@odradek/rooms/app';
+import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { createOriginCheck } from '@odradek/transport/websocket';
+import { attachTo } from '../entrances/attach.ts';
+import type { PageAcceptorOptions, RoomsAcceptor, WebListener } from '../entrances/web-listener.ts';
+import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
+import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
+import { BrokerConfigError } from '../running-broker.ts';
+import type { HostedRooms } from './api.ts';
+import { openIndexFolder, type IndexFolder, type IndexPlace } from './index-folder.ts';
+import { acceptingPages } from './page-sockets.ts';
+
+export const ROOMS_CLIENT_ID = 'odradek-rooms';
+
+export interface RoomHostOptions {
+  readonly app: App;
+  readonly parsed: ParsedBrokerConfig;
+  /** Undefined if the process has no listeners of its own. */
+  readonly server: ServerKind | undefined;
+  readonly logger: Logger;
+}
+
+export class RoomHost implements HostedRooms, RoomsAcceptor {
+  isReady = false;
+  /** Why the rooms could not start. */
+  failure: Error | undefined;
+  /** As `RoomServer.ready`. Set by `open`. Also resolves if the host is closed first. */
+  ready!: Promise<void>;
+  readonly #options: RoomHostOptions;
+  readonly #clock = createNodeClock();
+  readonly #detachers = new Set<() => void>();
+  #server!: RoomServer;
+  #folder: IndexFolder | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** @throws BrokerConfigError when the app is invalid */
+  constructor(options: RoomHostOptions) {
+    const { app, parsed, server, logger } = options;
+    if (!isApp(app)) throw new BrokerConfigError('`app` must be a result of defineApp()');
+    try {
+      createOriginCheck(app.origins);
+    } catch (cause) {
+      throw new BrokerConfigError(`the app's \`origins\`: ${messageOf(cause)}`, { cause });
+    }
+    this.#options = options;
+    for (const way of server === undefined ? [] : waysAroundRules(parsed, server))
+      logger.warn(`NO RULES: ${way} (docs/rooms-servers.md)`);
+  }
+
+  /** Without `dataDir` the index is in memory. */
+  openInBroker(own: OwnCluster, dataDir: string | undefined): Promise<void> {
+    return this.#open(
+      connectToOwnCluster(own, ROOMS_CLIENT_ID),
+      dataDir === undefined ? 'memory' : { dataDir },
+      own.broker.settings.broker['default.replication.factor'],
+    );
+  }
+
+  /** Takes over `cluster`. Without `dataDir` the index is in a temporary folder. */
+  openInGateway(cluster: Cluster, dataDir: string | undefined): Promise<void> {
+    const { config, layers } = this.#options.parsed;
+    const key = 'default.replication.factor';
+    const place = dataDir === undefined ? 'temporary' : { dataDir };
+    return this.#open(cluster, place, layers.given.has(key) ? config[key] : undefined);
+  }
+
+  /** Resolves before the topics are read, which can take long. Rejects as `ready` does. */
+  async hasTopics(): Promise<void> {
+    await this.#server.hasTopics.catch(() => this.ready);
+  }
+
+  /** Calls `stop` if the rooms cannot start. Its error is for those who wait for the stop. */
+  onFailure(stop: () => Promise<void>): void {
+    this.ready.catch(stop).catch(() => {});
+  }
+
+  optionsFor({ config, tls }: WebListener): PageAcceptorOptions {
+    const { parsed } = this.#options;
+    return {
+      ...this.#accepting(
+        configOfListener(parsed.config, parsed.listenerEntries, config.name, 'OAUTHBEARER'),
+      ),
+      certificateOf: tls && ((socket) => tls.certificateOf(socket as TLSSocket)),
+    };
+  }
+
+  readonly attach: HostedRooms['attach'] = (server, { path = ENTRANCES.rooms.paths[0] } = {}) => {
+    if (this.#closing !== undefined) throw new Error('the rooms have stopped');
+    const detach = attachTo(
+      server,
+      path,
+      this.#accepting(this.#options.parsed.config),
+      this.#clock,
+    );
+    this.#detachers.add(detach);
+    return () => {
+      this.#detachers.delete(detach);
+      detach();
+    };
+  };
+
+  readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
+  readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
+  readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
+    this.#server.listRooms(topic, options);
+
+  /** Never rejects: the index can be rebuilt, and the broker's own stop must follow. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close().catch((error: unknown) =>
+      this.#options.logger.error('the rooms did not stop cleanly', { error }),
+    ));
+  }
+
+  async #open(cluster: Cluster, place: IndexPlace, replicationFactor?: number): Promise<void> {
+    const { app, logger } = this.#options;
+    try {
+      this.#folder = await openIndexFolder(place);
+      const indexes = openIndexStore({
+        volume: this.#folder.volume,
+        clock: this.#clock,
+        random: createNodeRandom(),
+        crc32c: createNodeCrc32c(),
+        logger,
+      });
+      this.#server = startRoomServer({ app, cluster, indexes, logger, replicationFactor });
+    } catch (error) {
+      cluster.close();
+      throw error;
+    }
+    this.ready = this.#server.ready.then(
+      () => void (this.isReady = true),
+      (cause: unknown) => {
+        if (this.#closing !== undefined) return;
+        this.failure = new Error(`the rooms cannot start: ${messageOf(cause)}`, { cause });
+        throw this.failure;
+      },
+    );
+    this.ready.catch(() => {});
+  }
+
+  #accepting(config: BrokerConfig): PageAcceptorOptions {
+    return acceptingPages({
+      ...this.#options,
+      config,
+      allowedHosts: [hostname(), ...config['odradek.http.allowed.hosts']],
+      server: () => (this.#closing === undefined ? this.#server : undefined),
+      clock: this.#clock,
+    });
+  }
+
+  async #close(): Promise<void> {
+    this.isReady = false;
+    try {
+      await this.#server?.close();
+    } finally {
+      for (const detach of this.#detachers) detach();
+      await this.#folder?.close();
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** The module `odradek/rooms`, for Node and for pages. */
+export { topic } from '@odradek/client/topic';
+export { defineApp, refuse } from './app/index.ts';
+export type {
+  AnyTopic,
+  App,
+  AppOptions,
+  AppRequest,
+  LimitOptions,
+  Limits,
+  Login,
+  Params,
+  Rates,
+  Refusal,
+  RoomRules,
+  Rule,
+  SignalOf,
+  Topics,
+  User,
+  Verdict,
+  Write,
+} from './app/index.ts';
+export type * from './client/api.ts';
+export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
+export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
+export type {
+  ListedRoom,
+  OnlineMember,
+  RecheckOptions,
+  ServerMessage,
+  ServerRecord,
+  ServerRoom,
+} from './server/api.ts';
+export type { PublicUser } from './wire/messages.ts';
