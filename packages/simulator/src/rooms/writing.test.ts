@@ -146,6 +146,21 @@ describe('writes to a room', () => {
     expect(bob.values(id)).toEqual([0, 1, 2]);
   });
 
+  it.each([5000, 100_000])(
+    'wait with a notice if the cluster has been away for %i ms',
+    async (awayMs) => {
+      const { world } = await startTestWorld();
+      const page = await WirePage.open(world, 'ann');
+      world.brokers[0]!.kill();
+      await world.wait(awayMs);
+      const sequence = page.write(ROOM, 'messages', 1);
+      await world.wait(5000);
+      expect(page.all('delayed')).toMatchObject([{ sequence, errorName: 'ClusterUnavailable' }]);
+      world.brokers[0]!.start();
+      expect(await page.answer(sequence)).toMatchObject({ type: 'written' });
+    },
+  );
+
   it('are refused without a rule, without the right to read, and if a rule returns something else than true', async () => {
     const { world, rules } = await startTestWorld({ limits: { recordBytes: 100 } });
     const page = await WirePage.open(world, 'ann');

@@ -21,6 +21,7 @@ import type { Write, Writer } from './write.ts';
 const BATCH_BYTES_MAX = 512 * 1024;
 const RECORD_OVERHEAD_BYTES = 32;
 const RETRY_MS_MAX = 2000;
+const READ_BACK_MS = 5000;
 /** How long to wait for the batch that has won, before asking the broker for the sequence number. */
 const WINNER_WAIT_MS = 1000;
 /** After this many such waits, the number that the log has shown is doubted. Replication never takes that long. */
@@ -197,14 +198,12 @@ export class Appender {
     const sequence = nextSequence === this.#forgottenAt ? 0 : (nextSequence ?? 0);
     try {
       const offset = await partition.client.append(records, sequence);
-      // If this times out, the caller sends a batch with the same number. That is harmless.
-      if (
-        !(await partition.changes.until(
-          () => hasMoved() || partition.nextOffset > offset,
-          10 * WINNER_WAIT_MS,
-        ))
-      )
-        return;
+      const isRead = (): boolean => hasMoved() || partition.nextOffset > offset;
+      if (!(await partition.changes.until(isRead, READ_BACK_MS)))
+        throw partition.client.error(
+          ErrorCode.REQUEST_TIMED_OUT,
+          'the server has not read its batch back',
+        );
     } catch (error) {
       if (!(error instanceof BrokerError && CONFLICTS.has(error.code))) throw error;
     }

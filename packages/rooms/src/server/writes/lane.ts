@@ -11,6 +11,7 @@ import type { RowQueues } from './row-queues.ts';
 import { RuleFailed, type Accepted, type Outcome, type Refused, type Write } from './write.ts';
 
 const RETRY_MS_MAX = 10_000;
+const NOTICE_AFTER_MS = 3000;
 const REFUSED_EARLIER: Refused = {
   errorName: 'NotAllowed',
   reason: 'a server has refused this write before',
@@ -42,6 +43,8 @@ export class Lane {
   readonly name: string;
   readonly writes: Pending[] = [];
   readonly #options: LaneOptions;
+  /** How many of the writes have a record. */
+  #decidedCount = 0;
   #isDeciding = false;
 
   constructor(name: string, options: LaneOptions) {
@@ -61,6 +64,7 @@ export class Lane {
     const at = this.writes.indexOf(pending);
     if (at < 0) return;
     this.writes.splice(at, 1);
+    if (at < this.#decidedCount) this.#decidedCount--;
     pending.version++;
     this.#leaveRow(pending);
     if (this.writes.length === 0) this.#options.onEmpty(this);
@@ -70,7 +74,9 @@ export class Lane {
 
   /** Voids the decision of a write, by default the first, and those of all later ones. The write keeps its turn. */
   decideAgain(from = this.writes[0]): void {
-    for (const pending of this.writes.slice(this.writes.indexOf(from!))) {
+    const at = this.writes.indexOf(from!);
+    this.#decidedCount = Math.min(this.#decidedCount, at);
+    for (const pending of this.writes.slice(at)) {
       pending.version++;
       pending.record = pending.refusal = undefined;
       if (pending !== from) this.#leaveRow(pending);
@@ -104,8 +110,12 @@ export class Lane {
     const { partition, rows, onDecided } = this.#options;
     for (let failures = 0; ;) {
       // This also leaves the call in which the follower is in the middle of a batch.
-      await partition.whenCurrent();
-      const pending = this.writes.find(({ record }) => record === undefined);
+      if (!(await partition.whenCurrent(NOTICE_AFTER_MS))) {
+        if (this.writes.length === 0) break;
+        this.writes[0]!.write.onDelay('ClusterUnavailable', undefined);
+        continue;
+      }
+      const pending = this.writes[this.#decidedCount];
       if (pending === undefined) break;
       const { version, write } = pending;
       const hasTurn = (): boolean =>
@@ -119,6 +129,7 @@ export class Lane {
         } else if ('isFinal' in decision) this.end(pending, decision.outcome);
         else {
           [pending.record, pending.refusal] = [recordOf(write, decision), decision.refusal];
+          this.#decidedCount++;
           onDecided(this);
         }
       } catch (error) {
