@@ -361,6 +361,14 @@ describe('bad input', () => {
     expect(stranger.received).toEqual([]);
   });
 
+  it('cannot make the server hold the names of many removed fields', async () => {
+    const eve = await signIn('eve');
+    const message = { removed: Array.from({ length: 100 }, () => 'x'.repeat(1000)) };
+    expect(await eve.write('team/eve', 'tasks', { key: 'k', value: {}, message })).toMatchObject({
+      errorName: 'RecordTooLarge',
+    });
+  });
+
   it('ends a connection with too many unanswered writes', async () => {
     const eve = await signIn('flooder');
     const body = bodyOf({ value: 1 });

@@ -68,7 +68,7 @@ const FIELDS: {
   signal: { room: name, name: text(255), data: anyText },
 };
 
-/** Throws `InvalidFrame`. */
+/** Returns only the known fields, because a request that waits would keep the others in memory. Throws `InvalidFrame`. */
 export function checkMessage(message: unknown): FromPage {
   if (
     !isObject(message) ||
@@ -77,8 +77,14 @@ export function checkMessage(message: unknown): FromPage {
   )
     throw new InvalidFrame('the type of a message is unknown');
   const fields: Record<string, Check> = FIELDS[message.type as FromPage['type']];
-  for (const field in fields)
-    if (!fields[field]!(message[field]))
+  const known: Record<string, unknown> = { type: message.type };
+  for (const field in fields) {
+    const value = message[field];
+    if (!fields[field]!(value))
       throw new InvalidFrame(`\`${field}\` of ${message.type} is invalid`);
-  return message as FromPage;
+    if (value !== undefined) known[field] = value;
+  }
+  if (isObject(known.after))
+    known.after = { offset: known.after.offset, timestampMs: known.after.timestampMs };
+  return known as FromPage;
 }

@@ -12,6 +12,8 @@ import { RuleFailed, type Accepted, type Refused } from '../writes/write.ts';
 import { askRule, type Page } from './page.ts';
 
 const MAY_NOT_WRITE = 'you may not write this record';
+/** These names wait in memory with the write, but do not count among the unanswered bytes. */
+const REMOVED_CHARACTERS_MAX = 8 * 1024;
 
 export type PageWrite = MessageOf<FromPage, 'write'> & Content;
 
@@ -28,6 +30,11 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
     return refused(
       'InvalidRecord',
       "only the fields of a row can be updated, in a topic with keep: 'latest'",
+    );
+  if ((write.removed?.join('').length ?? 0) > REMOVED_CHARACTERS_MAX)
+    return refused(
+      'RecordTooLarge',
+      `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
     );
   return undefined;
 }
@@ -106,12 +113,12 @@ type Decoded = { value: unknown } | Refused;
 function decoded(topic: AnyTopic, bytes: Uint8Array | null): Decoded | Promise<Decoded> {
   const mismatch = (error: unknown): Refused =>
     refused('SchemaMismatch', messageOf(error).slice(0, 1000));
+  // The rule would take JSON's null for the deletion of a row.
+  const checked = (value: unknown): Decoded =>
+    value === null && bytes !== null ? mismatch('the value is null') : { value };
   try {
     const value = bytes && topic.value.decode(bytes);
-    if (value instanceof Promise)
-      return value.then((result: unknown) => ({ value: result }), mismatch);
-    // The rule would take JSON's null for the deletion of a row.
-    return value === null && bytes !== null ? mismatch('the value is null') : { value };
+    return value instanceof Promise ? value.then(checked, mismatch) : checked(value);
   } catch (error) {
     return mismatch(error);
   }
