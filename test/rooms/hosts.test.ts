@@ -3,9 +3,13 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { backUpBroker, restoreBroker } from '@odradek/node/backup';
 import { Kafka, Partitioners, logLevel } from 'kafkajs';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import WebSocket from 'ws';
-import { startBroker, startGateway } from '../../packages/node/src/entries/broker.ts';
+import {
+  startBroker,
+  startGateway,
+  type EmbeddedBroker,
+} from '../../packages/node/src/entries/broker.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import * as rooms from '../../packages/rooms/src/entry.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -20,14 +24,10 @@ import { siteOf, teamApp } from './hosting/team-site.ts';
 
 const app = teamApp();
 const logger = quietLogger('the rooms');
+const COMPACTED = { 'cleanup.policy': 'compact' };
 const ROOM = 'team/ann+bob';
 const valuesOf = (records: readonly { value: unknown }[]): unknown[] =>
   records.map((it) => it.value);
-
-function kept<T extends AsyncDisposable>(resource: T): T {
-  onTestFinished(async () => resource[Symbol.asyncDispose]());
-  return resource;
-}
 
 it('keeps the index over a restart, and drops it at a restore', async () => {
   await using folder = await temporaryFolder();
@@ -54,7 +54,7 @@ it('does not start if a topic does not fit the app, and releases the folder', as
   {
     await using plain = await startBroker({ dataDir: folder.path });
     await using bus = await plain.connect();
-    await bus.admin.createTopic({ name: 'messages', configs: { 'cleanup.policy': 'compact' } });
+    await bus.admin.createTopic({ name: 'messages', configs: COMPACTED });
     await expect(startGateway({ brokers: plain.brokers, app, logger })).rejects.toThrow(
       /the rooms cannot start: .*messages is compacted/,
     );
@@ -82,6 +82,18 @@ it('offers only rooms on its HTTP port, and warns if it is told to offer more', 
   expect(log.problems).toMatch(/NO RULES: whoever reaches WS:\S+ can read and write all rooms/);
   (await kafkaOf(open.url, open.url)).terminate();
   await expect(kafkaOf(open.url, 'http://localhost:5173')).rejects.toThrow('403');
+});
+
+it("does not let JSON's null pass for a deletion, even with a schema that allows it", async () => {
+  const validate = async (value: unknown) => ({ value });
+  const value = { '~standard': { version: 1, vendor: 'test', validate } } as const;
+  const notes = rooms.topic('notes', { keep: 'latest', value });
+  const rules = { a: { read: () => true, write: { notes: () => true } } };
+  const own = rooms.defineApp({ topics: [notes], authenticate: app.authenticate, rooms: rules });
+  await using broker = await startBroker({ app: own, httpPort: 0, logger });
+  using ann = await HandMadePage.signIn(`${broker.url}/bus`, 'ann');
+  const answer = await ann.write('a', 'notes', { key: 'k', value: { toJSON: () => null } });
+  expect(answer).toMatchObject({ errorName: 'SchemaMismatch', reason: 'the value is null' });
 });
 
 it('shares its topics with Kafka programs', async () => {
@@ -115,14 +127,66 @@ it('shares its topics with Kafka programs', async () => {
   }
 });
 
-it.each(['WS', 'SASL_WSS'])(
+/** Stops its servers at the same time, so that no broker waits for a majority that has gone. */
+class Running extends Array<AsyncDisposable> {
+  keep<T extends AsyncDisposable>(server: T): T {
+    this.push(server);
+    return server;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(Array.from(this, (it) => it[Symbol.asyncDispose]()));
+  }
+}
+
+/** Three voters, and topics that need a fourth broker. */
+async function smallCluster(
+  running: Running,
+): Promise<(id: number, app?: rooms.App) => Promise<EmbeddedBroker>> {
+  const voters = `1@127.0.0.1:${await freePort()},2@127.0.0.1:${await freePort()},3@127.0.0.1:${await freePort()}`;
+  const config = { 'controller.quorum.voters': voters, 'default.replication.factor': 4 };
+  return async (id, own) =>
+    running.keep(
+      await startBroker({
+        ...(own && { app: own }),
+        logger,
+        config: { ...config, 'node.id': id, ...(id > 3 && { 'process.roles': 'broker' }) },
+      }),
+    );
+}
+
+it.concurrent('starts in a cluster before its topics can be created', async () => {
+  await using running = new Running();
+  const start = await smallCluster(running);
+  const [first] = await Promise.all([start(1, app), start(2, app), start(3, app)]);
+  expect((await fetch(`${first.url}/readyz`)).status).toBe(503);
+  const signingIn = HandMadePage.signIn(`${first.url}/bus`, 'ann');
+  await start(4, app);
+  using ann = await signingIn;
+  expect(await ann.write(ROOM, 'messages', { value: 1 })).toMatchObject({ type: 'written' });
+  expect((await fetch(`${first.url}/readyz`)).status).toBe(200);
+});
+
+it.concurrent('stops a member of a cluster if a topic does not fit the app', async () => {
+  await using running = new Running();
+  const start = await smallCluster(running);
+  const [first] = await Promise.all([start(1), start(2), start(3)]);
+  await using bus = await first.connect();
+  await bus.admin.createTopic({ name: 'messages', replicationFactor: 1, configs: COMPACTED });
+  const fourth = await start(4, app);
+  running.pop();
+  await expect(fourth.stopped).rejects.toThrow(/the rooms cannot start: .*messages is compacted/);
+});
+
+it.concurrent.each(['WS', 'SASL_WSS'])(
   'runs on three brokers with ACLs and %s between them',
   async (peers) => {
     await using authority = await createAuthority();
     const { store } = await authority.issue('broker', '/CN=broker');
     const ports = [await freePort(), await freePort(), await freePort()];
+    await using running = new Running();
     const start = async (index: number) =>
-      kept(
+      running.keep(
         await startBroker({
           app,
           logger,
@@ -149,7 +213,7 @@ it.each(['WS', 'SASL_WSS'])(
     };
     await using gateway = await startGateway({ ...access, app, logger });
     const sites = await Promise.all([...brokers, gateway].map((it) => siteOf(it)));
-    sites.forEach(kept);
+    running.push(...sites);
     const signedIn = await Promise.all(sites.map(({ url }) => HandMadePage.signIn(url, 'ann')));
     const seen = await Promise.all(signedIn.map((page) => page.follow(ROOM, 'messages')));
     for (const [value, page] of signedIn.entries()) await page.write(ROOM, 'messages', { value });

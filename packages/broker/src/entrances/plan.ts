@@ -28,8 +28,9 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
   const forAll = webSockets.filter(
     ({ name }) => !configOfListener(config, parsed.listenerEntries, name)[ROOMS_ONLY],
   );
-  // Pages stay away from the listener for brokers, unless there is no other.
-  const forPages = webSockets.filter((it) => it !== peer || webSockets.length === 1);
+  // Pages stay away from the listener for brokers, if another one is meant for them.
+  const hasOwn = webSockets.some((it) => it !== peer && !forAll.includes(it));
+  const forPages = webSockets.filter((it) => it !== peer || !hasOwn);
   const at = (found: readonly (ListenerConfig | undefined)[], ownPort?: number | null) =>
     found.flatMap((listener) =>
       listener === undefined || ownPort === null

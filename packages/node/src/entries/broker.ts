@@ -75,7 +75,8 @@ const LOOPBACK = '127.0.0.1';
 
 /**
  * Starts a broker within this process. Any Kafka client can connect to it. Resolves when it accepts requests. A member
- * of a cluster waits for a majority of the voters, so start the members at the same time.
+ * of a cluster waits for a majority of the voters, and at the cluster's first start for all. So start the members at
+ * the same time.
  *
  * @throws BrokerConfigError when `config` is invalid
  * @throws TransportError when a port is in use

@@ -45,6 +45,8 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   constructor(options: RoomHostOptions) {
     const { app, parsed, server, logger } = options;
     if (!isApp(app)) throw new BrokerConfigError('`app` must be a result of defineApp()');
+    if (!parsed.config['process.roles'].includes('broker'))
+      throw new BrokerConfigError('an app needs a node with the role broker: see process.roles');
     try {
       createOriginCheck(app.origins);
     } catch (cause) {

@@ -414,6 +414,41 @@ describe('a WebSocket acceptor', () => {
       .toEqual([32_768, 32_768, 'ping', 32_768, 32_768, 'ping', 8_928]);
   });
 
+  it('sends no pings for a protocol with a heartbeat of its own', async () => {
+    const delays: number[] = [];
+    const clock: Clock = {
+      ...realClock,
+      setTimeout: (callback, delayMs) => (delays.push(delayMs), setTimeout(callback, delayMs)),
+    };
+    const served = await start({ showsProgress: true, heartbeatIntervalMs: Infinity, clock });
+    const webSocket = client(served);
+    const events: (number | 'ping')[] = [];
+    webSocket.on('message', (data: Buffer) => events.push(data.length));
+    webSocket.on('ping', () => events.push('ping'));
+    await opened(served, webSocket);
+    served.accepted[0]!.send([Buffer.alloc(70_000)]);
+    await expect.poll(() => events.length).toBeGreaterThan(2);
+    expect([events, delays]).toEqual([[32_768, 32_768, 4_464], []]);
+  });
+
+  it('answers pings, but not those of a client that reads nothing', async () => {
+    const served = await start();
+    const webSocket = client(served);
+    const there = await opened(served, webSocket);
+    const pongs: string[] = [];
+    webSocket.on('pong', (data) => pongs.push(String(data)));
+    webSocket.pause();
+    served.accepted[0]!.send([Buffer.alloc(64 * 1024 * 1024)]);
+    webSocket.ping('while full');
+    webSocket.send(Buffer.of(65));
+    await expect.poll(() => there.received().length).toBe(1);
+    webSocket.resume();
+    await expect.poll(() => served.accepted[0]!.bufferedBytes).toBe(0);
+    webSocket.ping('afterwards');
+    await expect.poll(() => pongs.at(-1)).toBe('afterwards');
+    expect(pongs).toEqual(['afterwards']);
+  });
+
   it('shows the progress of a slow upload by empty messages', async () => {
     let nowMs = 0;
     const clock: Clock = { ...realClock, monotonicMs: () => (nowMs += 1_000) };
