@@ -21,6 +21,7 @@ export type {
   Write,
 } from './app/index.ts';
 export type * from './client/api.ts';
+export { RoomError } from './client/errors.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {

@@ -6,7 +6,7 @@
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { ClientClosed, ClientError } from '../errors/errors.ts';
+import { ClientClosed } from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { readTopic } from '../reader/reader.ts';
@@ -19,6 +19,7 @@ import type { Fate } from './fates.ts';
 import { fromLetter, letterKey } from './refused.ts';
 import type { RefusedLetter } from './refused.ts';
 import { OUTBOX_PARTITION, ensureOutboxTopics, outboxTopics } from './topics.ts';
+import { OutboxFull } from './outbox-full.ts';
 import type { OutboxTopics } from './topics.ts';
 
 /** The options of an outbox. */
@@ -54,11 +55,7 @@ export interface Appended {
   readonly localOffset: number;
 }
 
-/** Too many records wait to be sent. Append again when some of them were sent. */
-export class OutboxFull extends ClientError {
-  override readonly name = 'OutboxFull';
-  readonly retriable = true;
-}
+export { OutboxFull };
 
 const MAX_PENDING = 1_000_000;
 const MAX_PENDING_BYTES = 256 * 1024 * 1024;

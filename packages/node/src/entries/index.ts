@@ -1,11 +1,15 @@
 /** The module `odradek` for Node, Bun and Deno. It exports the client, which connects over TCP or TLS. */
 import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
+import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { createClientHost, type ClientTls } from '../client-host.ts';
+import type { NodeRoomOptions } from '../room-client.ts';
 
 export * from '@odradek/client';
 export { createClientHost, createWebSocketClientHost } from '../client-host.ts';
 export type { ClientHostOptions, ClientTls, WebSocketHostOptions } from '../client-host.ts';
+
+export type { NodeRoomOptions } from '../room-client.ts';
 
 export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
   /**
@@ -61,7 +65,32 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
  * });
  * ```
  */
-export const connect = async ({
+export function connect(
+  options: ConnectOptions & { readonly brokers: `${string}/${'' | 'kafka'}` },
+): Promise<Bus>;
+/**
+ * Connects to the rooms of an app, at an address with a path, such as "wss://app.example.org/bus". Resolves when the server has welcomed the
+ * user. After that the client reconnects by itself. It keeps its pending writes and its copies in memory.
+ *
+ * @throws NoBrokerReachable when the server cannot be reached
+ * @throws AuthenticationFailed when the app's `authenticate` finds no user
+ * @throws RangeError when the address is invalid
+ */
+export function connect(options: RoomClientOptions & NodeRoomOptions): Promise<RoomClient>;
+/** Connects to the brokers of a cluster. */
+export function connect(options: ConnectOptions): Promise<Bus>;
+export async function connect(
+  options: ConnectOptions | RoomClientOptions,
+): Promise<Bus | RoomClient> {
+  const { brokers, rooms } = options as RoomClientOptions;
+  if (rooms === undefined && !(typeof brokers === 'string' && HAS_PATH.test(brokers)))
+    return connectToBrokers(options as ConnectOptions);
+  return (await import('../room-client.ts')).connectInNode(options as RoomClientOptions);
+}
+
+const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
+
+const connectToBrokers = async ({
   host,
   tls = false,
   credentials,

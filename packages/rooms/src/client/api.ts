@@ -1,5 +1,6 @@
 /** What a page can do with rooms. `openBus` and `connect` both offer it. */
 import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
+import type { AbortSignalLike } from '@odradek/ports';
 import type { Content } from '../records/room-record.ts';
 import type { PublicUser } from '../wire/messages.ts';
 
@@ -19,7 +20,7 @@ export type Writable<V> = Topic<string, V, unknown, unknown> | string;
 
 /** A record of a room. */
 export interface RoomMessage<V> {
-  /** For React's `key`. It stays the same when a pending message is confirmed. */
+  /** For React's `key`. It stays the same when a pending message is confirmed. That of a row is its key. */
   readonly id: string;
   /** -1 while the message is pending. The offsets of a room have gaps. */
   readonly offset: number;
@@ -41,12 +42,16 @@ export type WriteOutcome =
 
 /** A write that is stored in the outbox. */
 export interface RoomWrite {
+  /** The `id` of its message in a timeline. */
+  readonly id: string;
   /** Waits for the server. */
   settled(options?: WaitOptions): Promise<WriteOutcome>;
 }
 
 /** A write that the server has refused. It is kept, and reported again after a reload, until it is discarded or resent. */
 export interface RefusedWrite<V = unknown> {
+  /** The `id` of the `RoomWrite`. */
+  readonly id: string;
   readonly room: string;
   readonly topic: string;
   readonly key: string | null;
@@ -54,13 +59,15 @@ export interface RefusedWrite<V = unknown> {
   readonly value: V;
   readonly errorName: string;
   readonly reason: string;
+  /** Deletes it, for all tabs. */
   discard(): Promise<void>;
+  /** Writes it again, behind all pending writes. Rejects with RangeError if it was already discarded or resent. */
   resend(): Promise<RoomWrite>;
 }
 
 /** What all stores of records tell. */
 export interface Loading {
-  /** Whether it has caught up with the server, or has loaded the local copy while the server cannot be reached. */
+  /** Whether it has caught up with the server, or has loaded the local copy while the server cannot be reached, or has an `error`. */
   readonly isReady: boolean;
   /** Why the server does not send the records, for example because the user may not read the room. */
   readonly error: Error | undefined;
@@ -72,7 +79,10 @@ export interface TimelineSnapshot<V> extends Loading {
   readonly hasOlder: boolean;
 }
 
-/** The last events of a topic in a room, and all that follow. */
+/**
+ * The last events of a topic in a room. A new event pushes out the oldest. After `loadOlder` the timeline first grows
+ * by 1,000 events, so that nothing vanishes while somebody reads.
+ */
 export interface Timeline<V> extends Store<TimelineSnapshot<V>> {
   /** Adds up to `count` older messages, from the local copy or the server. Rejects if neither can be asked. */
   loadOlder(count?: number): Promise<void>;
@@ -85,7 +95,11 @@ export interface RowsSnapshot<V> extends Loading {
 
 /** The rows of a topic with `keep: 'latest'` in a room. */
 export interface Rows<V> extends Store<RowsSnapshot<V>> {
-  /** As `subscribe`, with the keys that have changed. */
+  /** One row. Unlike `getSnapshot`, this copies nothing. */
+  get(key: string): RoomMessage<V> | undefined;
+  /** `isReady` and `error` of the snapshot, without the copy of the rows. */
+  getLoading(): Loading;
+  /** As `subscribe`, with the keys that have changed. There are none if only `isReady` or `error` has. */
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }
 
@@ -157,8 +171,77 @@ export interface Room extends Store<RoomStatus> {
   /** Sends JSON to everybody else who listens now. It is never stored, and may be dropped. */
   signal(name: string, data?: unknown): void;
   onSignal(name: string, listener: (data: unknown, from: PublicUser) => void): () => void;
-  /** The optimistic change is already rolled back when the listener is called. */
+  /** The optimistic change is already rolled back when the listener is called. It also gets the earlier refused writes. */
   onRefused(listener: (write: RefusedWrite) => void): () => void;
-  /** Ends the room's stores, loops and presence in this tab. Pending writes are still sent. */
+  /** Ends the room's listeners, loops and presence in this tab. Pending writes are still sent. A new listener joins again. */
   leave(): void;
 }
+
+/** The state of the connection to a room server. */
+export interface ConnectionStatus {
+  /** 'connecting' only until the first attempt has succeeded or failed. */
+  readonly connection: 'connecting' | 'online' | 'offline' | 'closed';
+  /** Whom the server has welcomed last. */
+  readonly user: PublicUser | undefined;
+  /** Why the last connection was lost, or could not be opened. */
+  readonly lastError: string | undefined;
+  /** Set while the server rejects the login. The client tries again at least every half minute. */
+  readonly unauthenticated: string | undefined;
+  /** Why the client has stopped connecting. Remove the cause, and call `resume`. */
+  readonly stalled: string | undefined;
+  /** Set while the outbox or the copies cannot be stored. */
+  readonly storageProblem: string | undefined;
+}
+
+/** The state of the connection and of the outbox. */
+export interface RoomsSnapshot extends ConnectionStatus {
+  /** How many writes wait for the server. */
+  readonly pending: number;
+  readonly pendingBytes: number;
+  /** When the oldest of them was made. */
+  readonly oldestTimestampMs: number | undefined;
+  /** How many refused writes were neither discarded nor resent. */
+  readonly refused: number;
+}
+
+/** A client of a room server. `connect` returns one for an address with a path. */
+export interface RoomClient extends Store<RoomsSnapshot>, AsyncDisposable {
+  /** Whom the server has welcomed. */
+  readonly user: PublicUser;
+  /**
+   * Returns the same object for the same name. The room is joined while any of its stores, loops or listeners is in use.
+   *
+   * @throws RangeError when the name is invalid
+   */
+  room(name: string): Room;
+  /** As `onRefused` of a room, for all rooms. If nobody listens, a refusal goes to `onError`. */
+  onRefused(listener: (write: RefusedWrite) => void): () => void;
+  /** Resolves when the server has accepted or refused all writes that were made so far. */
+  flush(options?: WaitOptions): Promise<void>;
+  /** Connects at once, for example after the user has signed in again. */
+  resume(): void;
+  /** Waits up to `closeTimeoutMs` for the pending writes, and closes. Writes that are left are reported to `onError`. */
+  close(): Promise<void>;
+}
+
+/** The address of a room server: a path on the page's own origin, or a WebSocket address with a path. */
+export type RoomsAddress = `/${string}` | `${'ws' | 'wss'}://${string}/${string}`;
+
+/** The options of `connect` for a room server. */
+export type RoomClientOptions = (
+  | { readonly brokers: RoomsAddress; readonly rooms?: undefined }
+  | {
+      /** In place of `brokers`, for an address that TypeScript knows only as a string. */
+      readonly rooms: string;
+      readonly brokers?: undefined;
+    }
+) & {
+  /** Returns a token for the app's `authenticate`. It is called for each connection, and before a token expires. */
+  readonly credentials?: () => Promise<string>;
+  /** Gets the errors that no call can reject with. By default they are written to the console. */
+  readonly onError?: (error: unknown) => void;
+  /** Gives up connecting, and later closes the client. */
+  readonly signal?: AbortSignalLike;
+  /** How long `close` waits for pending writes, in milliseconds. 30,000 by default. */
+  readonly closeTimeoutMs?: number;
+};

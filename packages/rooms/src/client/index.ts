@@ -1,1 +1,12 @@
+export { SUBPROTOCOL } from '../wire/messages.ts';
 export type * from './api.ts';
+export { connectToRooms, linkDirectly } from './connect.ts';
+export type { RoomConnectOptions } from './connect.ts';
+export { RoomError } from './errors.ts';
+export { RoomFront } from './front/front.ts';
+export type { FrontOptions } from './front/front.ts';
+export type { LinkEnd, ToFront, ToSession } from './link.ts';
+export { RoomSession } from './session/session.ts';
+export type { SessionOptions } from './session/session.ts';
+export { MemoryStorage } from './storage/memory-storage.ts';
+export type * from './storage/storage.ts';

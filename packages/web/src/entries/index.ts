@@ -4,6 +4,8 @@
  */
 import { ConnectionLost, connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
+import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
+import { loaded } from '../bus/loaded.ts';
 import { createBrowserClientHost, type BrowserClientHostOptions } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { parseAddress } from './broker-address.ts';
@@ -70,7 +72,35 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
  * await bus.close();
  * ```
  */
-export const connect = async ({
+export function connect(
+  options: ConnectOptions & { readonly brokers: `${string}/${'' | 'kafka'}` },
+): Promise<Bus>;
+/**
+ * Connects to the rooms of an app, at an address with a path, such as "/bus". Resolves when the server has welcomed the
+ * user. After that the client reconnects by itself. It keeps its pending writes and its copies in memory.
+ *
+ * @throws NoBrokerReachable when the server cannot be reached
+ * @throws AuthenticationFailed when the app's `authenticate` finds no user
+ * @throws RangeError when the address is invalid
+ */
+export function connect(options: RoomClientOptions): Promise<RoomClient>;
+/** Connects to the brokers of a cluster. */
+export function connect(options: ConnectOptions): Promise<Bus>;
+export async function connect(
+  options: ConnectOptions | RoomClientOptions,
+): Promise<Bus | RoomClient> {
+  const { brokers, rooms } = options as RoomClientOptions;
+  const toBrokers = (): Promise<Bus> => connectToBrokers(options as ConnectOptions);
+  if (rooms === undefined && !(typeof brokers === 'string' && HAS_PATH.test(brokers)))
+    return toBrokers();
+  const part = await loaded('rooms', import('../rooms/connect.ts'));
+  return part.connectInPage(options as RoomClientOptions, toBrokers);
+}
+
+/** A path alone, or one address with a path other than that of Kafka listeners. */
+const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
+
+const connectToBrokers = async ({
   host,
   brokers,
   tls,

@@ -1,0 +1,45 @@
+/** Connects a Node program to a room server, as a page does. `connect` loads this module when it is needed. */
+import { SUBPROTOCOL, connectToRooms } from '@odradek/rooms/client';
+import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
+import { toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
+import { dialWebSocket, loadNodeWebSocket } from '@odradek/transport/websocket';
+import { createNodeClock, createNodeRandom } from './host.ts';
+
+/** The options of `connect` for a room server that only Node has. */
+export interface NodeRoomOptions {
+  /** HTTP headers of the request that opens the WebSocket, such as `cookie`. The app's `authenticate` sees them. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Certificates for a `wss:` address, if the server's certificate is not signed by a public authority. */
+  readonly tls?: ClientTls;
+}
+
+export async function connectInNode({
+  brokers,
+  rooms,
+  headers,
+  tls,
+  ...options
+}: RoomClientOptions & NodeRoomOptions): Promise<RoomClient> {
+  if (brokers !== undefined && rooms !== undefined)
+    throw new TypeError('`brokers` and `rooms` are both set: choose one');
+  const url = rooms ?? brokers;
+  if (!/^wss?:\/\//.test(url) || !URL.canParse(url))
+    throw new RangeError(
+      `${JSON.stringify(url)} is not an address of a room server: outside a page, use wss://host/path`,
+    );
+  if (tls && !url.startsWith('wss:')) throw new RangeError('`tls` needs an address with wss://');
+  const clock = createNodeClock();
+  const WebSocket = await loadNodeWebSocket({
+    headers,
+    tls: tls && (() => toConnectionOptions(tls)),
+  });
+  return connectToRooms({
+    ...options,
+    address: url,
+    clock,
+    random: createNodeRandom(),
+    dial: () => dialWebSocket(url, { WebSocket, clock, protocols: [SUBPROTOCOL] }),
+    // oxlint-disable-next-line no-console -- the application has named no other place
+    onError: options.onError ?? ((error) => console.error(error)),
+  });
+}

@@ -1,0 +1,176 @@
+import { ClientClosed } from '@odradek/client/errors';
+import type { Position } from '../../records/room-record.ts';
+import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
+import type { FollowOptions, RoomMessage } from '../api.ts';
+import { RoomError } from '../errors.ts';
+import type { Update } from '../link.ts';
+import { bytesOf } from '../record-bytes.ts';
+import type { CopiedRecord } from '../storage/format.ts';
+import type { Activity, RoomContext } from './lazy-store.ts';
+import { decodeMessage, eventIdOf, skipped } from './messages.ts';
+import type { AnyTopic } from './messages.ts';
+import { Waiting } from './waiting.ts';
+import type { Wanted } from './wants.ts';
+
+type Item = { readonly id: string; readonly record: CopiedRecord } | 'reset';
+
+/** With more in its buffer, a loop stops its feed. It asks for a new one when it has worked through the buffer. */
+const BUFFER_BYTES = 2 * 2 ** 20;
+const DONE = { done: true, value: undefined } as const;
+
+/** Throws RangeError. Returns how many of the last records the loop begins with, if it does. */
+export function lastOf({ from = 'latest' }: FollowOptions): number | undefined {
+  if (from === 'latest') return 0;
+  if (from === 'earliest') return undefined;
+  const { last, offset = -1, timestampMs } = from as { last?: number } & Partial<Position>;
+  const isPosition =
+    [offset, timestampMs].every(Number.isSafeInteger) && offset >= 0 && offset < 1e15;
+  if (last === Infinity) return undefined;
+  if (Number.isInteger(last) && last! >= 0 && last! <= PAGE_RECORDS_MAX) return last;
+  if (last === undefined && isPosition) return undefined;
+  throw new RangeError(
+    `\`from\` must be 'latest', 'earliest', { last: 0 to ${PAGE_RECORDS_MAX} } or a message that is not pending`,
+  );
+}
+
+/** One loop over the records of a room. It alone knows its position, so it outlives connections and sessions. */
+export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, Activity {
+  readonly #room: RoomContext;
+  readonly #topic: AnyTopic;
+  readonly #options: FollowOptions;
+  readonly #waiting = new Waiting();
+  readonly #buffer = new Set<Item>();
+  readonly #joined: Wanted | undefined;
+  #bufferBytes = 0;
+  /** Of the last record that has arrived. */
+  #after: Position | undefined;
+  /** Set until the beginning is fixed. With 0, the loop asks for the last record only to learn its position. */
+  #last: number | undefined;
+  #feed: Wanted | undefined;
+  #error: Error | undefined;
+  #isEnded = false;
+
+  constructor(room: RoomContext, topic: AnyTopic, options: FollowOptions) {
+    const { from, signal } = options;
+    this.#room = room;
+    this.#topic = topic;
+    this.#options = options;
+    this.#last = lastOf(options);
+    if (typeof from === 'object' && 'offset' in from)
+      this.#after = { offset: from.offset, timestampMs: from.timestampMs };
+    if (!room.begin(this)) throw new ClientClosed('the client is closed');
+    // The room stays joined between two feeds.
+    this.#joined = room.wants.add({ want: () => ({ kind: 'status', room: room.name }) });
+    this.#startFeed();
+    signal?.addEventListener('abort', this.end);
+    if (signal?.aborted) this.end();
+  }
+
+  async next(): Promise<IteratorResult<RoomMessage<V>, undefined>> {
+    for (;;) {
+      const item = await this.#waiting.until(() => this.#take());
+      if (item === null) return DONE;
+      if (item === 'reset') {
+        try {
+          this.#options.onReset?.();
+        } catch (error) {
+          this.end();
+          throw error;
+        }
+        continue;
+      }
+      try {
+        const value = await decodeMessage<V>(this.#topic, item.id, item.record);
+        return this.#isEnded ? DONE : { done: false, value };
+      } catch (error) {
+        this.#room.report(skipped(this.#room.name, this.#topic.name, item.record.offset, error));
+      }
+    }
+  }
+
+  async return(): Promise<typeof DONE> {
+    this.end();
+    return DONE;
+  }
+
+  readonly end = (): void => {
+    this.#isEnded = true;
+    this.#stopFeed();
+    this.#joined?.release();
+    this.#buffer.clear();
+    this.#room.ended(this);
+    this.#options.signal?.removeEventListener('abort', this.end);
+    this.#waiting.check();
+  };
+
+  /** Null at the end, and undefined while there is nothing. */
+  #take(): Item | null | undefined {
+    if (this.#isEnded) return null;
+    const [item] = this.#buffer;
+    if (item === undefined) {
+      if (this.#error === undefined) return void (this.#feed ?? this.#startFeed());
+      void Promise.resolve().then(this.end);
+      throw this.#error;
+    }
+    this.#buffer.delete(item);
+    if (item === 'reset') return item;
+    this.#bufferBytes -= bytesOf(item.record);
+    return item;
+  }
+
+  #startFeed(): void {
+    const before = this.#feed;
+    const { name: room, wants } = this.#room;
+    this.#feed = wants.add<'feed'>({
+      want: () => ({
+        ...{ kind: 'feed', room, topic: this.#topic.name, after: this.#after },
+        // What is published after the loop has begun must not count as the past.
+        ...(this.#last !== undefined && { last: Math.max(1, this.#last), holdsWrites: true }),
+      }),
+      onUpdate: (update) => {
+        this.#receive(update);
+        this.#waiting.check();
+      },
+      onDetach: () => this.#fixBeginning(),
+    });
+    before?.release();
+  }
+
+  #stopFeed(): void {
+    this.#feed?.release();
+    this.#feed = undefined;
+  }
+
+  #fixBeginning(): void {
+    if (this.#after !== undefined) this.#last = undefined;
+  }
+
+  #receive(update: Update<'feed'>): void {
+    switch (update.type) {
+      case 'records':
+        for (const record of update.records) {
+          if (record.offset <= (this.#after?.offset ?? -1)) continue;
+          this.#after = { offset: record.offset, timestampMs: record.timestampMs };
+          if (this.#last === 0) continue;
+          this.#last = undefined;
+          this.#buffer.add({ id: eventIdOf(update.writer, record), record });
+          this.#bufferBytes += bytesOf(record);
+        }
+        return this.#bufferBytes > BUFFER_BYTES ? this.#stopFeed() : undefined;
+      case 'live':
+        return void (this.#last = undefined);
+      case 'reset':
+        this.#after = this.#last = undefined;
+        this.#buffer.clear();
+        this.#bufferBytes = 0;
+        this.#buffer.add('reset');
+        return this.#startFeed();
+      case 'interrupted':
+        this.#fixBeginning();
+        return this.#startFeed();
+      case 'failed':
+        this.#error = new RoomError(update.failure, this.#room.name);
+        return this.#stopFeed();
+    }
+  }
+}

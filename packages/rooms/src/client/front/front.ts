@@ -1,0 +1,177 @@
+/** A front is what the application calls. It works with one session after the other, and stores writes without any. */
+import type { WaitOptions } from '@odradek/client';
+import { asTopic } from '@odradek/client/outgoing';
+import type { Clock } from '@odradek/ports';
+import { problemOfRoom } from '../../records/keys.ts';
+import type { ConnectionStatus, RefusedWrite, Room, RoomsSnapshot, Store } from '../api.ts';
+import { RoomError } from '../errors.ts';
+import type { LinkEnd, ToFront, ToSession } from '../link.ts';
+import { notify } from './lazy-store.ts';
+import type { AnyTopic } from './messages.ts';
+import { OutboxMirror } from './outbox-mirror.ts';
+import { Publisher } from './publisher.ts';
+import type { PublisherOptions } from './publisher.ts';
+import { Refusals } from './refusals.ts';
+import { FrontRoom } from './room.ts';
+import type { FrontContext } from './room.ts';
+import { Wants } from './wants.ts';
+
+export interface FrontOptions extends PublisherOptions {
+  readonly clock: Clock;
+  /** Gets the errors that no call can reject with. */
+  readonly onError: (error: unknown) => void;
+}
+
+export class RoomFront implements Store<RoomsSnapshot> {
+  readonly #context: FrontContext;
+  readonly #rooms = new Map<string, FrontRoom>();
+  readonly #listeners = new Set<() => void>();
+  /** The descriptions of topics that were given by name, and the latest that was given for each name. */
+  readonly #plainTopics = new Map<string, AnyTopic>();
+  readonly #describedTopics = new Map<string, AnyTopic>();
+  #status: ConnectionStatus = {
+    ...{ connection: 'connecting', user: undefined, lastError: undefined },
+    ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
+  };
+  #snapshot: RoomsSnapshot;
+  #link: object | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(options: FrontOptions) {
+    const { clock } = options;
+    const report = (error: unknown): void => notify([options.onError], () => {}, error);
+    const wants = new Wants();
+    const mirror = new OutboxMirror({
+      onChange: () => this.#changed(),
+      onRefused: (write, isFresh) => refusals.add(write, isFresh),
+      onCleared(unsent) {
+        const reason = `the storage of rooms was cleared, with ${unsent} unsent writes`;
+        report(new RoomError({ errorName: 'StorageCleared', reason }));
+      },
+    });
+    const publisher = new Publisher(options, mirror, wants);
+    const topicOf = (name: string): AnyTopic | undefined => this.#describedTopics.get(name);
+    const refusals: Refusals = new Refusals({ clock, mirror, publisher, report, topicOf });
+    this.#context = {
+      ...{ clock, wants, mirror, publisher, refusals, report },
+      user: () => this.#status.user,
+      isClosed: () => this.#status.connection === 'closed',
+      topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
+    };
+    this.#snapshot = { ...this.#status, ...mirror.counts() };
+  }
+
+  /** Begins a link to a session, and ends the one before. `send` must deliver in order. */
+  attach(send: (messages: ToSession[]) => void): LinkEnd<ToFront> {
+    const link = {};
+    this.#detach();
+    if (this.#closing === undefined) {
+      this.#link = link;
+      this.#context.wants.attach(send);
+    }
+    return {
+      receive: (messages) => {
+        for (const message of messages)
+          try {
+            if (this.#link === link) this.#receive(message);
+          } catch (error) {
+            this.#context.report(error);
+          }
+      },
+      detach: () => (this.#link === link ? this.#detach() : undefined),
+    };
+  }
+
+  room(name: string): Room {
+    const known = this.#rooms.get(name);
+    if (known !== undefined) return known;
+    const problem = problemOfRoom(typeof name === 'string' ? name : '');
+    if (problem !== undefined) throw new RangeError(problem);
+    const room = new FrontRoom(this.#context, name);
+    this.#rooms.set(name, room);
+    return room;
+  }
+
+  readonly getSnapshot = (): RoomsSnapshot => this.#snapshot;
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    const own = (): void => listener();
+    this.#listeners.add(own);
+    return () => void this.#listeners.delete(own);
+  };
+
+  onRefused(listener: (write: RefusedWrite) => void): () => void {
+    return this.#context.refusals.listen(undefined, listener);
+  }
+
+  flush(options?: WaitOptions): Promise<void> {
+    return this.#context.publisher.flush(options);
+  }
+
+  /** Counts the pending and refused writes of all fronts, in the storage. */
+  unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
+    return this.#context.publisher.unsent();
+  }
+
+  resume(): void {
+    this.#context.wants.send({ type: 'resume' });
+  }
+
+  /** Empties all stores at once. Resolves when the writes of earlier calls are stored. It does not wait for the server. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    const { publisher, refusals, mirror } = this.#context;
+    const stored = publisher.close();
+    this.#status = { ...this.#status, connection: 'closed' };
+    refusals.close();
+    for (const room of this.#rooms.values()) room.leave();
+    this.#changed();
+    await stored;
+    mirror.close();
+    this.#detach();
+  }
+
+  #detach(): void {
+    this.#link = undefined;
+    this.#context.wants.detach();
+    if (this.#status.connection !== 'online') return;
+    this.#status = { ...this.#status, connection: 'connecting' };
+    this.#changed();
+  }
+
+  #receive(message: ToFront): void {
+    switch (message.type) {
+      case 'status':
+        if (this.#closing === undefined) this.#status = message.status;
+        return this.#changed();
+      case 'writes':
+        return this.#context.mirror.apply(message);
+      case 'update':
+        return this.#context.wants.update(message.id, message.update);
+      case 'error':
+        return this.#context.report(new RoomError(message.failure, message.room));
+    }
+  }
+
+  #topicOf(topic: AnyTopic | string): AnyTopic {
+    const name: unknown = typeof topic === 'string' ? topic : topic?.name;
+    if (typeof name !== 'string' || !/^[\w.-]{1,249}$/.test(name))
+      throw new RangeError('a topic must be a result of topic(), or the name of a topic');
+    if (typeof topic === 'string') {
+      if (!this.#plainTopics.has(topic)) this.#plainTopics.set(topic, asTopic(topic));
+      return this.#plainTopics.get(topic)!;
+    }
+    this.#describedTopics.set(topic.name, topic);
+    return topic;
+  }
+
+  #changed(): void {
+    const snapshot = { ...this.#status, ...this.#context.mirror.counts() };
+    if (JSON.stringify(snapshot) === JSON.stringify(this.#snapshot)) return;
+    this.#snapshot = snapshot;
+    notify(this.#listeners, this.#context.report);
+  }
+}

@@ -1,0 +1,103 @@
+import type { Clock } from '@odradek/ports';
+import type { PublicUser } from '../../wire/messages.ts';
+import type { Store } from '../api.ts';
+import { Timer } from '../timer.ts';
+import type { OutboxMirror } from './outbox-mirror.ts';
+import type { Wants } from './wants.ts';
+
+/** What `leave` ends. */
+export interface Activity {
+  end(): void;
+}
+
+/** What the stores and loops of one room share. */
+export interface RoomContext {
+  readonly name: string;
+  readonly clock: Clock;
+  readonly wants: Wants;
+  readonly mirror: OutboxMirror;
+  user(): PublicUser | undefined;
+  report(error: unknown): void;
+  /** Returns false if the client is closed. */
+  begin(activity: Activity): boolean;
+  ended(activity: Activity): void;
+}
+
+/** A component that is mounted again finds its store still there. */
+const LINGER_MS = 1_000;
+
+/** Calls each listener, whatever the others throw. */
+export function notify<Arguments extends unknown[]>(
+  listeners: Iterable<(...values: Arguments) => unknown>,
+  report: (error: unknown) => void,
+  ...values: Arguments
+): void {
+  for (const listener of [...listeners])
+    try {
+      const result = listener(...values);
+      if (result instanceof Promise) result.catch(report);
+    } catch (error) {
+      report(error);
+    }
+}
+
+/** A store that wants something of the session only while it is held, and for a moment after. */
+export abstract class LazyStore<Snapshot> implements Store<Snapshot>, Activity {
+  protected readonly room: RoomContext;
+  readonly #listeners = new Set<() => void>();
+  readonly #holds = new Set<object>();
+  readonly #lingering: Timer;
+  #isActive = false;
+
+  constructor(room: RoomContext) {
+    this.room = room;
+    this.#lingering = new Timer(room.clock);
+  }
+
+  protected abstract snapshot(): Snapshot;
+  protected abstract activate(): void;
+  /** Releases the wants, and empties the snapshot. */
+  protected abstract deactivate(): void;
+
+  readonly getSnapshot = (): Snapshot => this.snapshot();
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    const own = (): void => listener();
+    this.#listeners.add(own);
+    const release = this.hold();
+    return () => {
+      this.#listeners.delete(own);
+      release();
+    };
+  };
+
+  hold(): () => void {
+    const hold = {};
+    this.#holds.add(hold);
+    this.#lingering.clear();
+    if (!this.#isActive && this.room.begin(this)) {
+      this.#isActive = true;
+      this.activate();
+    }
+    return () => {
+      if (this.#holds.delete(hold) && this.#holds.size === 0 && this.#isActive)
+        this.#lingering.set(LINGER_MS, () => this.end());
+    };
+  }
+
+  end(): void {
+    if (!this.#isActive) return;
+    const listeners = [...this.#listeners];
+    this.#isActive = false;
+    this.#lingering.clear();
+    this.#holds.clear();
+    this.#listeners.clear();
+    this.room.ended(this);
+    this.deactivate();
+    notify(listeners, this.room.report);
+  }
+
+  protected changed(): void {
+    notify(this.#listeners, this.room.report);
+  }
+}

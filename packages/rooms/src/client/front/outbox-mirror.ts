@@ -1,0 +1,207 @@
+/** What a front knows of the outbox: what the session has told it, and what it has stored itself since. */
+import type { WaitOptions } from '@odradek/client';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client/errors';
+import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
+import type { WritesChange } from '../link.ts';
+import type { StoredWrite } from '../storage/format.ts';
+import { Waiting } from './waiting.ts';
+
+/** A view of one topic in one room. */
+export interface LaneWatcher {
+  invalidate(): void;
+  /** Resolves when the view shows all that it was told. */
+  rendered(): Promise<void>;
+}
+
+export interface MirrorListener {
+  onChange(): void;
+  onRefused(write: StoredWrite, isFresh: boolean): void;
+  onCleared(unsent: number): void;
+}
+
+type Lane = Pick<StoredWrite, 'room' | 'topic'>;
+
+/** The outcome of one write, for those who hold its `RoomWrite`. */
+interface Fate {
+  outcome?: WriteOutcome | 'unknown';
+  readonly waiting: Waiting;
+}
+
+const CLEARED: WriteOutcome = {
+  state: 'refused',
+  errorName: 'StorageCleared',
+  reason: 'the storage was cleared, so it is not known whether the write was sent',
+};
+const keyOf = ({ room, topic }: Lane): string => `${room}|${topic}`;
+
+export class OutboxMirror {
+  writer: string | undefined;
+  readonly refused = new Map<number, StoredWrite>();
+  readonly #listener: MirrorListener;
+  readonly #writes = new Map<number, StoredWrite>();
+  /** The pending writes that the session knows, in their order, and those that it does not know yet. */
+  readonly #pending = new Map<number, StoredWrite>();
+  readonly #ahead = new Map<number, StoredWrite>();
+  /** The writes that views may have to show. */
+  readonly #lanes = new Map<string, Map<number, StoredWrite>>();
+  readonly #watchers = new Map<string, Set<LaneWatcher>>();
+  readonly #fates = new Map<number, Fate>();
+  readonly #flushes = new Waiting();
+  readonly #formerWriters = new Set<string>();
+  #sequence = 0;
+  #pendingBytes = 0;
+  #isClosed = false;
+
+  constructor(listener: MirrorListener) {
+    this.#listener = listener;
+  }
+
+  counts(): Pick<RoomsSnapshot, 'pending' | 'pendingBytes' | 'oldestTimestampMs' | 'refused'> {
+    const [oldest] = (this.#pending.size > 0 ? this.#pending : this.#ahead).values();
+    return {
+      pending: this.#pending.size + this.#ahead.size,
+      pendingBytes: this.#pendingBytes,
+      oldestTimestampMs: oldest?.timestampMs,
+      refused: this.refused.size,
+    };
+  }
+
+  /** In their order. */
+  lane(lane: Lane): StoredWrite[] {
+    const writes = [...(this.#lanes.get(keyOf(lane))?.values() ?? [])];
+    return writes.sort((one, other) => one.sequence - other.sequence);
+  }
+
+  watch(lane: Lane, watcher: LaneWatcher): () => void {
+    const watchers = this.#watchers.get(keyOf(lane)) ?? new Set();
+    this.#watchers.set(keyOf(lane), watchers.add(watcher));
+    return () => {
+      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(keyOf(lane));
+    };
+  }
+
+  async rendered(lane: Lane): Promise<void> {
+    await Promise.all(Array.from(this.#watchers.get(keyOf(lane)) ?? [], (it) => it.rendered()));
+  }
+
+  apply({ writer, isFirst, sequence, set, removed }: WritesChange): void {
+    if (!this.#adopt(writer)) return;
+    const kept = new Set(isFirst ? set.map((write) => write.sequence) : []);
+    for (const write of set) this.#set(write, this.#pending);
+    const missing = isFirst ? [...this.#writes.keys()].filter((it) => !kept.has(it)) : removed;
+    for (const gone of missing) if (gone <= sequence) this.#remove(gone, 'unknown');
+    this.#sequence = sequence;
+    this.#changed();
+  }
+
+  /** This front has stored writes. Returns the function `settled` of each. */
+  stored(
+    writer: string,
+    writes: readonly StoredWrite[],
+  ): ((options?: WaitOptions) => Promise<WriteOutcome>)[] {
+    if (!this.#adopt(writer)) return writes.map(() => async () => CLEARED);
+    for (const write of writes) if (write.sequence > this.#sequence) this.#set(write, this.#ahead);
+    this.#changed();
+    return writes.map((write) => this.#settledOf(write));
+  }
+
+  /** This front has removed a refused write. */
+  removed(sequence: number): void {
+    this.#remove(sequence, 'unknown');
+    this.#changed();
+  }
+
+  flushed(writer: string, sequence: number, options?: WaitOptions): Promise<unknown> {
+    this.#adopt(writer);
+    return this.#flushes.until(() => {
+      if (writer !== this.writer) return true;
+      if (this.#isClosed) throw new ClientClosed('the client is closed');
+      const [first = Infinity] = this.#pending.keys();
+      return (this.#sequence >= sequence && first > sequence) || undefined;
+    }, options);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#flushes.check();
+    for (const { waiting } of this.#fates.values()) waiting.check();
+  }
+
+  #settledOf(write: StoredWrite): (options?: WaitOptions) => Promise<WriteOutcome> {
+    const known = this.#writes.get(write.sequence);
+    const fate: Fate = { outcome: known ? known.outcome : 'unknown', waiting: new Waiting() };
+    if (fate.outcome === undefined) this.#fates.set(write.sequence, fate);
+    const lane = { room: write.room, topic: write.topic };
+    return async (options) => {
+      const outcome = await fate.waiting.until(() => {
+        if (fate.outcome === 'unknown')
+          throw new OutcomeUnknown('the write is settled, but this tab has missed the outcome');
+        if (fate.outcome === undefined && this.#isClosed)
+          throw new ClientClosed('the client was closed before the server has answered');
+        return fate.outcome;
+      }, options);
+      await this.rendered(lane);
+      return outcome;
+    };
+  }
+
+  /** A new writer means that the storage was cleared. Returns false for a writer from before that. */
+  #adopt(writer: string): boolean {
+    if (this.#formerWriters.has(writer) || this.#isClosed) return false;
+    const former = this.writer;
+    this.writer = writer;
+    if (former === undefined || former === writer) return true;
+    this.#formerWriters.add(former);
+    const { pending, refused } = this.counts();
+    for (const sequence of this.#writes.keys()) this.#remove(sequence, CLEARED);
+    this.#sequence = 0;
+    this.#listener.onCleared(pending + refused);
+    this.#changed();
+    return true;
+  }
+
+  #set(write: StoredWrite, pending: Map<number, StoredWrite>): void {
+    const { sequence, outcome, body } = write;
+    const before = this.#writes.get(sequence);
+    if (this.refused.has(sequence)) return;
+    this.#remove(sequence, outcome);
+    this.#writes.set(sequence, write);
+    if (outcome === undefined) {
+      pending.set(sequence, write);
+      this.#pendingBytes += body!.length;
+    }
+    if (outcome?.state === 'refused') {
+      this.refused.set(sequence, write);
+      this.#listener.onRefused(write, before !== undefined);
+    } else if (body !== undefined) {
+      const lane = this.#lanes.get(keyOf(write)) ?? new Map<number, StoredWrite>();
+      this.#lanes.set(keyOf(write), lane.set(sequence, write));
+      this.#invalidate(write);
+    }
+  }
+
+  #remove(sequence: number, outcome: Fate['outcome']): void {
+    const write = this.#writes.get(sequence);
+    if (write === undefined) return;
+    for (const all of [this.#writes, this.#pending, this.#ahead, this.refused])
+      all.delete(sequence);
+    if (write.outcome === undefined) this.#pendingBytes -= write.body!.length;
+    const lane = this.#lanes.get(keyOf(write));
+    if (lane?.delete(sequence)) this.#invalidate(write);
+    if (lane?.size === 0) this.#lanes.delete(keyOf(write));
+    const fate = this.#fates.get(sequence);
+    if (fate === undefined || outcome === undefined) return;
+    this.#fates.delete(sequence);
+    fate.outcome = outcome;
+    fate.waiting.check();
+  }
+
+  #invalidate(lane: Lane): void {
+    for (const watcher of this.#watchers.get(keyOf(lane)) ?? []) watcher.invalidate();
+  }
+
+  #changed(): void {
+    this.#listener.onChange();
+    this.#flushes.check();
+  }
+}

@@ -1,0 +1,184 @@
+/** Adds writes to the stored outbox. It needs no session: the sequence numbers come from the storage's transactions. */
+import type { WaitOptions } from '@odradek/client';
+import { ClientClosed, messageOf } from '@odradek/client/errors';
+import { OutboxFull } from '@odradek/client/outbox-full';
+import type { Random } from '@odradek/ports';
+import type { RoomWrite } from '../api.ts';
+import { RoomError } from '../errors.ts';
+import { WRITES, newHead, readHead, writeHead } from '../storage/format.ts';
+import type { Head, NewWrite, StoredWrite } from '../storage/format.ts';
+import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import { idOf } from './messages.ts';
+import type { OutboxMirror } from './outbox-mirror.ts';
+import type { Wants } from './wants.ts';
+
+export interface PublisherOptions {
+  readonly random: Random;
+  readonly storage: RoomStorage;
+  /** How many pending and refused writes the outbox holds. 100,000 by default. */
+  readonly maxPending?: number | undefined;
+  /** And how many bytes. 64 MiB by default. */
+  readonly maxPendingBytes?: number | undefined;
+}
+
+interface Queued {
+  readonly write: Promise<NewWrite | undefined>;
+  readonly resolve: (write: RoomWrite) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const BATCH_MAX = 500;
+
+export class Publisher {
+  readonly #options: PublisherOptions;
+  readonly #mirror: OutboxMirror;
+  readonly #wants: Wants;
+  readonly #queue: Queued[] = [];
+  /** Settles when all that was asked for so far is stored. */
+  #last: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(options: PublisherOptions, mirror: OutboxMirror, wants: Wants) {
+    this.#options = options;
+    this.#mirror = mirror;
+    this.#wants = wants;
+  }
+
+  /** Writes are stored in the order of the calls, however long a schema takes. Resolves when the views show the write. */
+  publish(write: Promise<NewWrite>): Promise<RoomWrite> {
+    return new Promise((resolve, reject) => {
+      const checked = write.catch((error: unknown) => void reject(error));
+      if (this.#isClosed) throw new ClientClosed('the client is closed');
+      if (this.#queue.length >= this.#maxPending) throw this.#full();
+      if (this.#queue.push({ write: checked, resolve, reject }) % BATCH_MAX === 1)
+        this.#last = this.#last.then(() => this.#store(this.#queue.splice(0, BATCH_MAX)));
+    });
+  }
+
+  /** Removes a refused write, and with `again` adds that in the same transaction. Undefined if it had gone before. */
+  async replace(
+    writer: string,
+    sequence: number,
+    again: readonly NewWrite[],
+  ): Promise<RoomWrite[] | undefined> {
+    if (this.#isClosed) throw new ClientClosed('the client is closed');
+    await this.#last;
+    const added = await this.#transact(async (transaction, head) => {
+      const refused = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
+      if (head.writer !== writer || refused === undefined) return undefined;
+      transaction.delete(WRITES, sequence);
+      const rest = { ...head, refused: head.refused - 1, bytes: head.bytes - refused.body!.length };
+      return append(transaction, rest, again, () => true).writes as StoredWrite[];
+    });
+    if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
+    this.#wants.send({ type: 'stored', removed: sequence });
+    return added && Promise.all(this.#announce(writer, added));
+  }
+
+  /** Counts in the storage, so the result includes what any tab has stored so far. */
+  async unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
+    const { pending = 0, refused = 0 } = (await this.#head()) ?? {};
+    return { pending, refused };
+  }
+
+  async flush(options?: WaitOptions): Promise<void> {
+    if (this.#isClosed) throw new ClientClosed('the client is closed');
+    const head = await this.#head();
+    if (head === undefined) return;
+    this.#wants.send({ type: 'stored' });
+    const isKnown = head.writer === this.#mirror.writer && this.#mirror.counts().pending > 0;
+    if (head.pending > 0 || isKnown)
+      await this.#mirror.flushed(head.writer, head.sequence, options);
+  }
+
+  /** Resolves when the calls that were made before have stored their writes. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#last;
+  }
+
+  get #maxPending(): number {
+    return this.#options.maxPending ?? 100_000;
+  }
+
+  async #head(): Promise<Head | undefined> {
+    await this.#last;
+    return this.#options.storage.transact('read', readHead).catch(storageFailed);
+  }
+
+  async #store(batch: readonly Queued[]): Promise<void> {
+    const { maxPendingBytes = 64 * 2 ** 20 } = this.#options;
+    const encoded = await Promise.all(batch.map(({ write }) => write));
+    const valid = batch.filter((_, index) => encoded[index] !== undefined);
+    if (valid.length === 0) return;
+    try {
+      const { writer, writes } = await this.#transact(async (transaction, head) =>
+        append(
+          transaction,
+          head,
+          encoded.filter((write) => write !== undefined),
+          (next) =>
+            next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
+        ),
+      );
+      this.#wants.send({ type: 'stored' });
+      const stored = valid.filter((_, index) => writes[index] !== undefined);
+      const results = this.#announce(
+        writer,
+        writes.filter((write) => write !== undefined),
+      );
+      for (const [index, { resolve }] of stored.entries()) void results[index]!.then(resolve);
+      for (const [index, { reject }] of valid.entries()) if (!writes[index]) reject(this.#full());
+    } catch (error) {
+      for (const { reject } of valid) reject(error);
+    }
+  }
+
+  #announce(writer: string, writes: readonly StoredWrite[]): Promise<RoomWrite>[] {
+    return this.#mirror.stored(writer, writes).map(async (settled, index) => {
+      await this.#mirror.rendered(writes[index]!);
+      return { id: idOf(writer, writes[index]!.sequence), settled };
+    });
+  }
+
+  #transact<T>(work: (transaction: StorageTransaction, head: Head) => Promise<T>): Promise<T> {
+    const { storage, random } = this.#options;
+    return storage
+      .transact('strict', async (it) => work(it, (await readHead(it)) ?? newHead(random)))
+      .catch(storageFailed);
+  }
+
+  #full(): OutboxFull {
+    return new OutboxFull(
+      'the outbox of rooms is full: wait for `flush`, and discard the refused writes',
+    );
+  }
+}
+
+/** A write that does not fit is undefined in the result. */
+function append(
+  transaction: StorageTransaction,
+  before: Head,
+  wanted: readonly NewWrite[],
+  fits: (head: Head) => boolean,
+): { writer: string; writes: (StoredWrite | undefined)[] } {
+  let head = before;
+  const writes = wanted.map((write) => {
+    const sequence = head.sequence + 1;
+    const bytes = head.bytes + write.body!.length;
+    const next = { ...head, sequence, pending: head.pending + 1, bytes };
+    if (!fits(next)) return undefined;
+    head = next;
+    const stored = { ...write, sequence, outcome: undefined };
+    transaction.put(WRITES, sequence, stored);
+    return stored;
+  });
+  writeHead(transaction, head);
+  return { writer: head.writer, writes };
+}
+
+function storageFailed(error: unknown): never {
+  if (error instanceof ClientClosed) throw error;
+  const reason = `the outbox cannot be used: ${messageOf(error)}`;
+  throw Object.assign(new RoomError({ errorName: 'StorageFailed', reason }), { cause: error });
+}

@@ -1,0 +1,126 @@
+import { serdes } from '@odradek/client/serdes';
+import type { Clock } from '@odradek/ports';
+import type { RefusedWrite } from '../api.ts';
+import { RoomError } from '../errors.ts';
+import type { Failure } from '../errors.ts';
+import type { StoredWrite } from '../storage/format.ts';
+import { Timer } from '../timer.ts';
+import { notify } from './lazy-store.ts';
+import { contentOf, idOf } from './messages.ts';
+import type { AnyTopic } from './messages.ts';
+import type { OutboxMirror } from './outbox-mirror.ts';
+import type { Publisher } from './publisher.ts';
+
+export interface RefusalsOptions {
+  readonly clock: Clock;
+  readonly mirror: OutboxMirror;
+  readonly publisher: Publisher;
+  /** The description with which the application has last used a topic. */
+  readonly topicOf: (name: string) => AnyTopic | undefined;
+  readonly report: (error: unknown) => void;
+}
+
+interface Listening {
+  readonly room: string | undefined;
+  readonly listener: (write: RefusedWrite) => void;
+  readonly told: WeakSet<StoredWrite>;
+}
+
+/** A page that has just started gets this long to add its listeners. */
+const START_MS = 5_000;
+
+/** Tells each listener about each refused write once, in the order of the refusals. */
+export class Refusals {
+  readonly #options: RefusalsOptions;
+  readonly #listenings = new Set<Listening>();
+  /** Refused before this front knew of them, and not told to anybody yet. */
+  readonly #untold = new Set<StoredWrite>();
+  readonly #timer: Timer;
+  #last: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(options: RefusalsOptions) {
+    this.#options = options;
+    this.#timer = new Timer(options.clock);
+  }
+
+  listen(room: string | undefined, listener: Listening['listener']): () => void {
+    const listening = { room, listener, told: new WeakSet<StoredWrite>() };
+    this.#listenings.add(listening);
+    for (const write of this.#options.mirror.refused.values())
+      if (write.room === (room ?? write.room)) this.add(write, false, true);
+    return () => void this.#listenings.delete(listening);
+  }
+
+  add(write: StoredWrite, isFresh: boolean, isReplay = false): void {
+    this.#last = this.#last
+      .then(async () => {
+        await this.#options.mirror.rendered(write);
+        const refused = await this.#describe(write);
+        if (!this.#isKept(write)) return;
+        const all = [...this.#listenings].filter(({ room = write.room }) => room === write.room);
+        const listeners = all.filter(({ told }) => !told.has(write)).map((it) => it.listener);
+        for (const { told } of all) told.add(write);
+        notify(listeners, this.#options.report, refused);
+        if (all.length > 0) this.#untold.delete(write);
+        else if (isFresh) this.#report(write);
+        else if (!isReplay) this.#reportLater(write);
+      })
+      .catch(this.#options.report);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer.clear();
+  }
+
+  #isKept(write: StoredWrite): boolean {
+    return !this.#isClosed && this.#options.mirror.refused.get(write.sequence) === write;
+  }
+
+  #reportLater(write: StoredWrite): void {
+    this.#untold.add(write);
+    this.#timer.set(START_MS, () => {
+      for (const untold of this.#untold) if (this.#isKept(untold)) this.#report(untold);
+      this.#untold.clear();
+    });
+  }
+
+  #report({ room, topic, outcome }: StoredWrite): void {
+    const { errorName, reason } = outcome as Failure;
+    const text = `a write to ${topic} was refused, and nobody listens with \`onRefused\`: ${reason}`;
+    this.#options.report(new RoomError({ errorName, reason: text }, room));
+  }
+
+  async #describe(write: StoredWrite): Promise<RefusedWrite> {
+    const { mirror, publisher, clock } = this.#options;
+    const { room, topic, key, sequence } = write;
+    const { errorName, reason } = write.outcome as Failure;
+    const writer = mirror.writer!;
+    return {
+      ...{ id: idOf(writer, sequence), room, topic, key, errorName, reason },
+      value: await this.#valueOf(write),
+      discard: async () => void (await publisher.replace(writer, sequence, [])),
+      async resend() {
+        const again = { ...write, timestampMs: clock.wallTimeMs() };
+        const [resent] = (await publisher.replace(writer, sequence, [again])) ?? [];
+        if (resent === undefined) throw new RangeError('the write was already discarded or resent');
+        return resent;
+      },
+    };
+  }
+
+  /** By the topic's format if that is known and fits, otherwise as JSON, otherwise the bytes. */
+  async #valueOf(write: StoredWrite): Promise<unknown> {
+    const { value } = contentOf(write);
+    const topic = write.removed === undefined ? this.#options.topicOf(write.topic) : undefined;
+    if (value === null) return null;
+    for (const decode of [topic?.value.decode.bind(topic.value), serdes.json.deserialize])
+      try {
+        if (decode !== undefined) return await decode(value);
+      } catch {
+        // The next way may fit.
+      }
+    return value;
+  }
+}

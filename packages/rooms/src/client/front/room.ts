@@ -1,0 +1,179 @@
+import type { OutgoingMessage } from '@odradek/client';
+import type { PublicUser } from '../../wire/messages.ts';
+import type * as api from '../api.ts';
+import { FollowLoop, lastOf } from './follow.ts';
+import { LazyStore } from './lazy-store.ts';
+import type { Activity, RoomContext } from './lazy-store.ts';
+import { encodeMessage, encodePatch } from './messages.ts';
+import type { AnyTopic, Encoded } from './messages.ts';
+import { PresenceStore, toJson } from './presence.ts';
+import type { Publisher } from './publisher.ts';
+import type { Refusals } from './refusals.ts';
+import { RowsStore } from './rows.ts';
+import { TimelineStore, checkCount } from './timeline.ts';
+import { UnreadStore } from './unread.ts';
+import type { Wanted } from './wants.ts';
+
+/** What the rooms of a front share. */
+export interface FrontContext extends Omit<RoomContext, 'name' | 'begin' | 'ended'> {
+  readonly publisher: Publisher;
+  readonly refusals: Refusals;
+  isClosed(): boolean;
+  /** Returns the same description for the same name. */
+  topicOf(topic: api.Readable<unknown> | api.Writable<never>): AnyTopic;
+}
+
+const JOINING: api.RoomStatus = { state: 'joining', reason: undefined };
+const LEFT: api.RoomStatus = { state: 'left', reason: undefined };
+const SIGNAL_NAME_MAX = 255;
+
+class StatusStore extends LazyStore<api.RoomStatus> {
+  status = JOINING;
+  #wanted: Wanted | undefined;
+
+  protected snapshot(): api.RoomStatus {
+    return this.status;
+  }
+
+  protected activate(): void {
+    this.#wanted = this.room.wants.add<'status'>({
+      want: () => ({ kind: 'status', room: this.room.name }),
+      onUpdate: (status) => this.#set(status),
+      onDetach: () => (this.status.state === 'joined' ? this.#set(JOINING) : undefined),
+    });
+  }
+
+  protected deactivate(): void {
+    this.#wanted?.release();
+    if (this.status !== LEFT) this.status = JOINING;
+  }
+
+  #set(status: api.RoomStatus): void {
+    if (status.state === this.status.state && status.reason === this.status.reason) return;
+    this.status = status;
+    this.changed();
+  }
+}
+
+export class FrontRoom implements api.Room {
+  readonly name: string;
+  readonly presence: PresenceStore;
+  readonly getSnapshot: () => api.RoomStatus;
+  readonly subscribe: (listener: () => void) => () => void;
+  readonly #front: FrontContext;
+  readonly #context: RoomContext;
+  readonly #status: StatusStore;
+  /** What is in use, each with its hold on the status. So `getSnapshot` is right without a listener of its own. */
+  readonly #activities = new Map<Activity, (() => void) | undefined>();
+  readonly #stores = new WeakMap<AnyTopic, Map<string, unknown>>();
+
+  constructor(front: FrontContext, name: string) {
+    this.name = name;
+    this.#front = front;
+    this.#context = {
+      ...front,
+      name,
+      begin: (activity) => {
+        if (front.isClosed()) return false;
+        if (activity === this.#status) this.#status.status = JOINING;
+        this.#activities.set(activity, activity === this.#status ? undefined : this.#status.hold());
+        return true;
+      },
+      ended: (activity) => {
+        this.#activities.get(activity)?.();
+        this.#activities.delete(activity);
+      },
+    };
+    this.#status = new StatusStore(this.#context);
+    this.getSnapshot = this.#status.getSnapshot;
+    this.subscribe = this.#status.subscribe;
+    this.presence = new PresenceStore(this.#context);
+  }
+
+  async publish<V>(
+    to: api.Writable<V>,
+    message: Pick<OutgoingMessage<string, V>, 'key' | 'value' | 'headers'>,
+  ): Promise<api.RoomWrite> {
+    const topic = this.#front.topicOf(to);
+    return this.#write(topic, encodeMessage(topic, message));
+  }
+
+  async update<V>(to: api.Writable<V>, key: string, fields: unknown): Promise<api.RoomWrite> {
+    const topic = this.#topicWith('rows', to);
+    return this.#write(topic, encodePatch(topic, key, fields));
+  }
+
+  follow<V>(
+    from: api.Readable<V>,
+    options: api.FollowOptions = {},
+  ): AsyncIterable<api.RoomMessage<V>> {
+    const topic = this.#front.topicOf(from);
+    lastOf(options);
+    return { [Symbol.asyncIterator]: () => new FollowLoop<V>(this.#context, topic, options) };
+  }
+
+  timeline<V>(of: api.Readable<V>, { last = 50 } = {}): api.Timeline<V> {
+    const topic = this.#topicWith('events', of);
+    checkCount('last', last);
+    return this.#store(topic, `${last}`, () => new TimelineStore<V>(this.#context, topic, last));
+  }
+
+  rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {
+    const topic = this.#topicWith('rows', of);
+    return this.#store(topic, 'rows', () => new RowsStore<NonNullable<V>>(this.#context, topic));
+  }
+
+  unread(of: api.Readable<unknown>): api.Unread {
+    const topic = this.#topicWith('events', of);
+    return this.#store(topic, 'unread', () => new UnreadStore(this.#context, topic.name));
+  }
+
+  signal(name: string, data?: unknown): void {
+    if (typeof name !== 'string' || name === '' || name.length > SIGNAL_NAME_MAX)
+      throw new RangeError(`the name of a signal must have 1 to ${SIGNAL_NAME_MAX} characters`);
+    const json = toJson(data);
+    this.#status.hold()();
+    this.#front.wants.send({ type: 'signal', room: this.name, name, data: json });
+  }
+
+  onSignal(name: string, listener: (data: unknown, from: PublicUser) => void): () => void {
+    return this.presence.onSignal(name, listener);
+  }
+
+  onRefused(listener: (write: api.RefusedWrite) => void): () => void {
+    return this.#front.refusals.listen(this.name, listener);
+  }
+
+  leave(): void {
+    const activities = [...this.#activities.keys()];
+    this.#status.status = LEFT;
+    for (const activity of activities) activity.end();
+  }
+
+  #write(topic: AnyTopic, encoded: Promise<Encoded>): Promise<api.RoomWrite> {
+    const place = {
+      room: this.name,
+      topic: topic.name,
+      timestampMs: this.#front.clock.wallTimeMs(),
+    };
+    return this.#front.publisher.publish(encoded.then((content) => ({ ...place, ...content })));
+  }
+
+  /** If the description does not tell what the topic has, the server will. */
+  #topicWith(kind: 'events' | 'rows', of: Parameters<FrontContext['topicOf']>[0]): AnyTopic {
+    const topic = this.#front.topicOf(of);
+    if (topic.keep === undefined || (topic.keep === 'latest') === (kind === 'rows')) return topic;
+    throw new RangeError(
+      kind === 'rows'
+        ? `${topic.name} has events, not rows: use \`timeline\` and \`publish\``
+        : `${topic.name} has rows, not events: use \`rows\``,
+    );
+  }
+
+  #store<S>(topic: AnyTopic, key: string, create: () => S): S {
+    const stores = this.#stores.get(topic) ?? new Map<string, unknown>();
+    this.#stores.set(topic, stores);
+    if (!stores.has(key)) stores.set(key, create());
+    return stores.get(key) as S;
+  }
+}

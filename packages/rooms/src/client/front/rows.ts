@@ -1,0 +1,107 @@
+import { applyPatch } from '../../records/patch.ts';
+import type { RoomRecord } from '../../records/room-record.ts';
+import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
+import type { CopyUpdate, Want } from '../link.ts';
+import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import { NOT_READY, View } from './view.ts';
+
+export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
+  #records = new Map<string, CopiedRecord>();
+  /** The unconfirmed writes of the last render, by key. */
+  #writes = new Map<string, StoredWrite[]>();
+  #dirty = new Set<string>();
+  #rows = new Map<string, RoomMessage<V>>();
+  #shown = NOT_READY;
+  #changedKeys: readonly string[] = [];
+  #snapshot: RowsSnapshot<V> | undefined;
+
+  readonly get = (key: string): RoomMessage<V> | undefined => this.#rows.get(key);
+
+  readonly getLoading = (): Loading => this.#shown;
+
+  readonly onChange = (listener: (keys: readonly string[]) => void): (() => void) =>
+    this.subscribe(() => listener(this.#changedKeys));
+
+  protected snapshot(): RowsSnapshot<V> {
+    return (this.#snapshot ??= { ...this.#shown, rows: new Map(this.#rows) });
+  }
+
+  protected want(): Want<'rows'> {
+    const seenOffset = this.marks.lastOffset;
+    return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset };
+  }
+
+  protected apply({ change }: CopyUpdate): void {
+    if (change === undefined) return;
+    const before = this.#records;
+    if (change.isFirst) this.#records = new Map();
+    for (const record of change.records) {
+      const { key, offset, timestampMs, value } = record;
+      if (key === null) continue;
+      const known = before.get(key);
+      if (known?.offset !== offset || known.timestampMs !== timestampMs) this.#dirty.add(key);
+      if (value === null) this.#records.delete(key);
+      else this.#records.set(key, record);
+    }
+    if (change.isFirst)
+      for (const key of before.keys()) if (!this.#records.has(key)) this.#dirty.add(key);
+  }
+
+  protected async render(): Promise<() => void> {
+    const [dirty, before, { loading }] = [this.#dirty, this.#writes, this];
+    [this.#dirty, this.#writes] = [new Set(), new Map()];
+    for (const write of this.unconfirmed()) {
+      if (write.key === null) continue;
+      const writes = this.#writes.get(write.key) ?? [];
+      this.#writes.set(write.key, writes);
+      writes.push(write);
+    }
+    for (const key of [...before.keys(), ...this.#writes.keys()])
+      if (!areSame(before.get(key), this.#writes.get(key))) dirty.add(key);
+    const rows = await Promise.all(Array.from(dirty, (key) => this.#rowOf(key)));
+    return () => {
+      const keys: string[] = [];
+      for (const [index, key] of [...dirty].entries()) {
+        const row = rows[index];
+        if (row) this.#rows.set(key, row);
+        if (row || this.#rows.delete(key)) keys.push(key);
+      }
+      if (keys.length === 0 && loading === this.#shown) return;
+      [this.#shown, this.#changedKeys, this.#snapshot] = [loading, keys, undefined];
+      this.changed();
+    };
+  }
+
+  protected clear(): void {
+    this.#changedKeys = [...this.#rows.keys()];
+    [this.#records, this.#writes, this.#dirty] = [new Map(), new Map(), new Set()];
+    [this.#rows, this.#shown, this.#snapshot] = [new Map(), NOT_READY, undefined];
+  }
+
+  async #rowOf(key: string): Promise<RoomMessage<V> | null> {
+    const confirmed = this.#records.get(key);
+    let row: RoomRecord | undefined = confirmed;
+    for (const write of this.#writes.get(key) ?? [])
+      row = applied(row, this.pendingRecord(write), write.removed);
+    if (row === undefined) return null;
+    const message = await this.decode(key, row);
+    return message ?? (confirmed && confirmed !== row ? this.decode(key, confirmed) : null);
+  }
+}
+
+const areSame = (one: StoredWrite[] = [], other: StoredWrite[] = []): boolean =>
+  one.length === other.length && one.every((it, index) => it.sequence === other[index]!.sequence);
+
+/** A patch of a row that is missing, or is not an object, changes nothing. The server will refuse it. */
+function applied(
+  row: RoomRecord | undefined,
+  write: RoomRecord,
+  removed: readonly string[] | undefined,
+): RoomRecord | undefined {
+  if (removed === undefined) return write.value === null ? undefined : write;
+  try {
+    return row && { ...write, value: applyPatch(row.value!, write.value!, removed) };
+  } catch {
+    return row;
+  }
+}

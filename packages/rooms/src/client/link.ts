@@ -1,0 +1,146 @@
+/**
+ * The messages between a session, which has the connection, and its fronts, which the application calls. They can be
+ * cloned, so a front can be in another tab. A link keeps their order. A front owns all that it wants, and says it
+ * again to each new session.
+ */
+import type { Position } from '../records/room-record.ts';
+import type { MemberState, PublicUser } from '../wire/messages.ts';
+import type { ConnectionStatus, RoomStatus } from './api.ts';
+import type { Failure } from './errors.ts';
+import type { CopiedRecord, StoredWrite } from './storage/format.ts';
+
+/** By kind: what a front asks for, and what the session then tells it. */
+export interface Kinds {
+  status: { want: object; update: RoomStatus };
+  events: {
+    /** The view begins with `count` events and grows to `keep`. */
+    want: CopyWant & { readonly count: number; readonly keep: number };
+    update: CopyUpdate;
+  };
+  rows: { want: CopyWant; update: CopyUpdate };
+  unread: {
+    /** `markedOffset` is Infinity for all that the session knows of. */
+    want: { readonly topic: string; readonly markedOffset?: number };
+    /** The first update after a want with `markedOffset` confirms that the session has taken the marker. */
+    update: { readonly count: number; readonly lastOffset: number; readonly isMarked: boolean };
+  };
+  /** One `follow` on one connection. The room's writes wait for its `live` if `holdsWrites` is set. */
+  feed: {
+    want: {
+      readonly topic: string;
+      readonly after?: Position;
+      readonly last?: number;
+      readonly holdsWrites?: boolean;
+    };
+    update:
+      | { readonly type: 'records'; readonly writer: string; readonly records: CopiedRecord[] }
+      | { readonly type: 'live' | 'reset' | 'interrupted' }
+      | { readonly type: 'failed'; readonly failure: Failure };
+  };
+  watch: {
+    want: object;
+    update:
+      | {
+          readonly type: 'members';
+          readonly isFirst: boolean;
+          readonly self: string | undefined;
+          readonly set: readonly MemberState[];
+          readonly left: readonly string[];
+        }
+      | {
+          readonly type: 'signal';
+          readonly user: PublicUser;
+          readonly name: string;
+          readonly data: string;
+        };
+  };
+  /** Of several, the latest counts. */
+  presence: { want: { readonly state: string; readonly atMs: number }; update: never };
+}
+
+export type Kind = keyof Kinds;
+export type Want<K extends Kind = Kind> = {
+  [Each in K]: { readonly kind: Each; readonly room: string } & Kinds[Each]['want'];
+}[K];
+export type Update<K extends Kind = Kind> = Kinds[K]['update'];
+
+interface CopyWant {
+  readonly topic: string;
+  /** The view has come this far with an earlier session, which may not have stored it. */
+  readonly seenOffset: number;
+}
+
+export interface CopyUpdate {
+  readonly change?: CopyChange;
+  readonly isReady: boolean;
+  readonly failure: Failure | undefined;
+  /** Events: the `count` that this answers, and whether the view has all that it can get of them for now. */
+  readonly count: number;
+  readonly fill: 'filled' | 'loading' | 'unreachable';
+}
+
+export interface CopyChange {
+  /** Whether the records replace those of the view. */
+  readonly isFirst: boolean;
+  readonly records: readonly CopiedRecord[];
+  readonly hasOlder: boolean;
+  /** The copy contains the effects of all writes up to this offset, and of the writer's up to this sequence number. */
+  readonly lastOffset: number;
+  readonly writer: string;
+  readonly ownSequence: number;
+}
+
+export type ToSession =
+  /** Also replaces the want with this id, by one of the same kind, room and topic. */
+  | { readonly type: 'want'; readonly id: number; readonly want: Want }
+  | { readonly type: 'release'; readonly id: number }
+  /** The front has added writes to the storage, or has removed a refused one. */
+  | { readonly type: 'stored'; readonly removed?: number }
+  | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
+  | { readonly type: 'resume' };
+
+export interface WritesChange {
+  readonly type: 'writes';
+  readonly isFirst: boolean;
+  readonly writer: string;
+  /** The session knows all writes up to this sequence number. */
+  readonly sequence: number;
+  readonly set: readonly StoredWrite[];
+  readonly removed: readonly number[];
+}
+
+export type ToFront =
+  | { readonly type: 'status'; readonly status: ConnectionStatus }
+  | WritesChange
+  | { readonly type: 'update'; readonly id: number; readonly update: Update }
+  | { readonly type: 'error'; readonly failure: Failure; readonly room: string };
+
+/** One end of a link. */
+export interface LinkEnd<Incoming> {
+  receive(messages: readonly Incoming[]): void;
+  /** Nothing is sent or received afterwards. */
+  detach(): void;
+}
+
+/** Sends the messages of one turn together, and never from within the call that has caused them. */
+export class Batcher<Message> {
+  #send: ((messages: Message[]) => void) | undefined;
+  #waiting: Message[] = [];
+
+  constructor(send: (messages: Message[]) => void) {
+    this.#send = send;
+  }
+
+  add(message: Message): void {
+    if (this.#waiting.push(message) > 1) return;
+    void Promise.resolve().then(() => {
+      const messages = this.#waiting;
+      this.#waiting = [];
+      this.#send?.(messages);
+    });
+  }
+
+  close(): void {
+    this.#send = undefined;
+  }
+}

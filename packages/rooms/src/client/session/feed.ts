@@ -1,0 +1,63 @@
+import type { Interest } from './part.ts';
+import { Part, failureOf, recordsOf } from './part.ts';
+import type { Answer, OpenRequest } from './server-link.ts';
+
+/** Passes one `follow` on to a front's loop. The front knows the position, and asks again after an interruption. */
+export class Feed extends Part<'feed'> {
+  #interest!: Interest<'feed'>;
+  #request: OpenRequest | undefined;
+  #releaseWrites: (() => void) | undefined;
+
+  wanted(interest: Interest<'feed'>): void {
+    this.#interest = interest;
+    if (interest.want.holdsWrites) this.#releaseWrites ??= this.context.sender.hold(this.room.name);
+    this.restart();
+  }
+
+  restart(): void {
+    const { room, topic, after, last } = this.#interest.want;
+    const { denial, isOpen } = this.room;
+    if (denial !== undefined) {
+      this.close();
+      this.#interest.tell({ type: 'failed', failure: denial });
+    } else if (this.#request !== undefined) this.#interrupt();
+    else if (isOpen)
+      this.#request = this.context.server.request(
+        { type: 'follow', room, topic, after, last },
+        (answer, body) => this.#receive(answer, body),
+      );
+  }
+
+  close(): void {
+    this.retry.clear();
+    this.#request?.cancel();
+    this.#letWritesGo();
+  }
+
+  #receive(answer: Answer, body: Uint8Array): void {
+    const interest = this.#interest;
+    if (answer.type === 'records') {
+      const { writer } = this.context.ledger;
+      interest.tell({ type: 'records', writer, records: recordsOf(answer, body) });
+    } else if (answer.type === 'live' || answer.type === 'reset') {
+      interest.tell({ type: answer.type });
+      if (answer.type === 'live') this.#letWritesGo();
+    } else if (answer.type === 'failed') {
+      // Each interruption makes a new feed, which knows nothing of earlier failures.
+      this.failures = 2;
+      if (!this.retries(answer, () => this.#interrupt()))
+        interest.tell({ type: 'failed', failure: failureOf(answer) });
+    }
+  }
+
+  #interrupt(): void {
+    this.retry.clear();
+    this.#request?.cancel();
+    this.#interest.tell({ type: 'interrupted' });
+  }
+
+  #letWritesGo(): void {
+    this.#releaseWrites?.();
+    this.#releaseWrites = undefined;
+  }
+}

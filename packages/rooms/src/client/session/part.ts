@@ -1,0 +1,92 @@
+import type { Clock, Random } from '@odradek/ports';
+import { decodeRecords } from '../../wire/records.ts';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import type { Failure } from '../errors.ts';
+import type { Kind, ToFront, Update, Want } from '../link.ts';
+import type { CopiedRecord } from '../storage/format.ts';
+import { Timer, backoffMs } from '../timer.ts';
+import type { Ledger } from './ledger.ts';
+import type { Sender } from './sender.ts';
+import type { ServerLink } from './server-link.ts';
+import type { Shelf } from './shelf.ts';
+
+/** What the rooms of a session share. */
+export interface Context {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly server: ServerLink;
+  readonly ledger: Ledger;
+  readonly sender: Sender;
+  readonly shelf: Shelf;
+  /** Tells all fronts. */
+  report(failure: Failure, room: string): void;
+  /** A copy has caught up. */
+  onLive(): void;
+}
+
+/** What one front wants under one id. */
+export interface Interest<K extends Kind = Kind> {
+  want: Want<K>;
+  readonly front: { add(message: ToFront): void };
+  tell(update: Update<K>): void;
+}
+
+export interface RoomState {
+  readonly name: string;
+  /** Whether requests for the room may be sent. */
+  readonly isOpen: boolean;
+  readonly denial: Failure | undefined;
+}
+
+/** Serves all interests of one kind in one room and topic. It lives as long as there are any. */
+export abstract class Part<K extends Kind = Kind> {
+  readonly interests = new Set<Interest<K>>();
+  protected readonly context: Context;
+  protected readonly room: RoomState;
+  protected readonly retry: Timer;
+  protected failures = 0;
+
+  constructor(context: Context, room: RoomState) {
+    this.context = context;
+    this.room = room;
+    this.retry = new Timer(context.clock);
+  }
+
+  /** An interest is new, or its want has changed. */
+  abstract wanted(interest: Interest<K>): void;
+
+  /** The room has opened or closed, or the server has turned out to be unreachable. Earlier requests have ended. */
+  abstract restart(): void;
+
+  /** The last interest has gone, or the session ends. */
+  abstract close(): void;
+
+  /** An interest has gone, and others are left. */
+  released(): void {}
+
+  /** The user may no longer read the room. `restart` follows. */
+  forget(): void {}
+
+  /** Repeats a request that may succeed later, and returns whether it does. */
+  protected retries({ errorName }: Failure, again: () => void): boolean {
+    if (errorName !== 'Unavailable' && errorName !== 'NotJoined') return false;
+    this.retry.set(backoffMs(this.context.random, this.failures++), again);
+    return true;
+  }
+}
+
+/** Each record gets bytes of its own, because a clone of a view has the whole frame. */
+export function recordsOf(
+  { own }: MessageOf<FromServer, 'records'>,
+  body: Uint8Array,
+): CopiedRecord[] {
+  const sequences = new Map(own);
+  return decodeRecords(body).map((record) => ({
+    ...record,
+    value: record.value && record.value.slice(),
+    headers: record.headers.map(({ key, value }) => ({ key, value: value && value.slice() })),
+    ...(sequences.has(record.offset) && { sequence: sequences.get(record.offset) }),
+  }));
+}
+
+export const failureOf = ({ errorName, reason }: Failure): Failure => ({ errorName, reason });

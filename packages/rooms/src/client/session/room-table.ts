@@ -1,0 +1,128 @@
+/** The rooms that a session has joined: the union of what its fronts want. */
+import type { FromServer, PublicUser } from '../../wire/messages.ts';
+import { copyKeyOf } from '../storage/format.ts';
+import type { StoredWrite } from '../storage/format.ts';
+import { Timer } from '../timer.ts';
+import { JoinedRoom } from './joined-room.ts';
+import type { RoomHost } from './joined-room.ts';
+import type { Context, Interest } from './part.ts';
+
+/** A sent write is shown until its record arrives. If a live copy has not got it after this time, it never will. */
+const ARRIVAL_MS = 10_000;
+
+export class RoomTable {
+  readonly #host: RoomHost;
+  readonly #rooms = new Map<string, JoinedRoom>();
+  /** Rooms that were denied because too many were joined. */
+  readonly #crowdedOut = new Set<JoinedRoom>();
+  /** The session's own interests in unread counts. */
+  readonly #markers = new Map<string, Interest>();
+  readonly #sweeping: Timer;
+  /** The sent writes that the last sweep has left. */
+  #awaited = new Set<number>();
+
+  constructor(context: Omit<Context, 'onLive'>, user: () => PublicUser | undefined) {
+    this.#sweeping = new Timer(context.clock);
+    this.#host = {
+      ...context,
+      user,
+      onLive: () => this.sweepSoon(),
+      keepCounting: (room, topic, isKept) => this.#keepCounting(room, topic, isKept),
+    };
+    for (const { room, topic, unread } of [...context.shelf.heads.values()])
+      if (unread?.markedOffset !== undefined) this.#keepCounting(room, topic, true);
+  }
+
+  get(name: string): JoinedRoom | undefined {
+    return this.#rooms.get(name);
+  }
+
+  add(interest: Interest): void {
+    const { room: name } = interest.want;
+    const room = this.#rooms.get(name) ?? new JoinedRoom(this.#host, name);
+    this.#rooms.set(name, room);
+    room.add(interest);
+  }
+
+  remove(interest: Interest): void {
+    const { server } = this.#host;
+    const room = this.#rooms.get(interest.want.room)!;
+    room.remove(interest);
+    if (room.isWanted) return;
+    this.#rooms.delete(room.name);
+    server.send({ type: 'leave', room: room.name });
+    if (this.#crowdedOut.delete(room)) return;
+    const [next] = this.#crowdedOut;
+    if (next === undefined) return;
+    this.#crowdedOut.delete(next);
+    server.send({ type: 'join', room: next.name });
+  }
+
+  connectionChanged(): void {
+    this.#crowdedOut.clear();
+    for (const room of this.#rooms.values()) room.connectionChanged();
+  }
+
+  receive(name: string, message: FromServer): void {
+    const room = this.#rooms.get(name);
+    if (message.type === 'denied' && message.errorName === 'NotAllowed') {
+      this.#host.shelf.dropSpareOf(name);
+      this.#host.ledger.strip((write) => write.room === name);
+    }
+    if (room && message.type === 'denied' && message.errorName === 'TooManyRooms')
+      this.#crowdedOut.add(room);
+    room?.receive(message);
+  }
+
+  /** Soon removes the content of the sent writes that no view needs any more. */
+  sweepSoon(): void {
+    if (this.#sweeping.isSet) return;
+    const receipts = [...this.#host.ledger.receipts.values()];
+    this.#awaited = new Set(receipts.flatMap((it) => (it.body === undefined ? [] : it.sequence)));
+    if (this.#awaited.size > 0) this.#sweeping.set(ARRIVAL_MS, () => this.#sweep());
+  }
+
+  close(): void {
+    this.#sweeping.clear();
+    for (const interest of this.#markers.values()) this.remove(interest);
+    this.#markers.clear();
+  }
+
+  #sweep(): void {
+    let isAgain = false;
+    this.#host.ledger.strip((write) => {
+      const verdict = this.#awaited.has(write.sequence) ? this.#arrivalOf(write) : 'soon';
+      isAgain ||= verdict === 'soon';
+      return verdict === 'over';
+    });
+    if (isAgain) this.sweepSoon();
+  }
+
+  #arrivalOf({ room, topic, outcome }: StoredWrite): 'over' | 'soon' | 'when live' {
+    const { shelf, clock } = this.#host;
+    for (const kind of ['events', 'rows'] as const) {
+      const copy = this.#rooms.get(room)?.copyOf(kind, topic);
+      const head = shelf.heads.get(copyKeyOf({ kind, room, topic }));
+      if (copy === undefined && head === undefined) continue;
+      if (outcome?.state === 'sent' && outcome.offset <= (head?.position?.offset ?? -1)) continue;
+      if (copy?.liveAtMs === undefined) return 'when live';
+      if (clock.monotonicMs() - copy.liveAtMs < ARRIVAL_MS) return 'soon';
+    }
+    return 'over';
+  }
+
+  #keepCounting(room: string, topic: string, isKept: boolean): void {
+    const want = { kind: 'unread', room, topic } as const;
+    const key = copyKeyOf(want);
+    const kept = this.#markers.get(key);
+    if (isKept && kept === undefined) {
+      const interest = { want, front: { add() {} }, tell() {} };
+      this.#markers.set(key, interest);
+      this.add(interest);
+    } else if (!isKept && kept !== undefined) {
+      this.#markers.delete(key);
+      // The count is still at work, and may lose its last interest.
+      void Promise.resolve().then(() => this.remove(kept));
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import { EMPTY_DIGEST, toggleRow } from '../../records/digest.ts';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import type { CopiedRecord } from '../storage/format.ts';
+import { Copy } from './copy.ts';
+import type { Edit } from './shelf.ts';
+
+/** So often in a row the rows are fetched anew because their digest differs from the server's. */
+const REFETCHES_MAX = 2;
+
+/** All rows of a room. */
+export class RowCopy extends Copy<'rows'> {
+  #rows = new Map<string, CopiedRecord>();
+  #digest = EMPTY_DIGEST;
+  #refetches = 0;
+
+  protected all(): Edit[] {
+    return [...this.#rows];
+  }
+
+  protected add(records: readonly CopiedRecord[]): Edit[] {
+    const edits: Edit[] = [];
+    for (const record of records) {
+      if (record.key === null) continue;
+      const before = this.#rows.get(record.key);
+      const row = record.value === null ? undefined : record;
+      if (before !== undefined) this.#toggle(before, -1);
+      if (row === undefined) this.#rows.delete(record.key);
+      else {
+        this.#rows.set(record.key, row);
+        this.#toggle(row, 1);
+      }
+      edits.push([record.key, row]);
+    }
+    return edits;
+  }
+
+  protected clear(): void {
+    this.#rows = new Map();
+    this.#digest = EMPTY_DIGEST;
+  }
+
+  protected last(): undefined {
+    return undefined;
+  }
+
+  protected caughtUp({ digest }: MessageOf<FromServer, 'live'>): boolean {
+    const { topic } = this.name;
+    if (digest === undefined) {
+      this.stop();
+      this.discard();
+      const reason = `${topic} has events, not rows: use \`timeline\``;
+      this.failure = { errorName: 'InvalidRequest', reason };
+    } else if (digest === this.#digest) this.#refetches = 0;
+    else if (this.#refetches++ < REFETCHES_MAX) {
+      this.discard();
+      this.restart();
+      return false;
+    } else {
+      const reason = `the rows of ${topic} differ from the server's, also after fetching them again`;
+      this.failure = { errorName: 'CopyDiffers', reason };
+    }
+    return true;
+  }
+
+  protected viewOf() {
+    const first = () => ({ records: [...this.#rows.values()], hasOlder: false });
+    return { count: Infinity, isFilled: true, first };
+  }
+
+  #toggle(row: CopiedRecord, sign: 1 | -1): void {
+    this.#digest = toggleRow(this.#digest, row.offset, row.timestampMs);
+    this.count(row, sign);
+  }
+}

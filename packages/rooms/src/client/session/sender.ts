@@ -1,0 +1,114 @@
+/** Sends the pending writes of the ledger, and gives it the server's answers. */
+import type { Clock } from '@odradek/ports';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import type { StoredWrite } from '../storage/format.ts';
+import type { Ledger } from './ledger.ts';
+import { SendWindow } from './send-window.ts';
+import type { ServerLink } from './server-link.ts';
+
+/**
+ * Another session may have taken over and sent a write while this one was frozen. So a write counts as new only if the
+ * storage has confirmed this session a moment ago.
+ */
+const CONFIRMED_MS = 2_000;
+
+export class Sender {
+  readonly #clock: Clock;
+  readonly #ledger: Ledger;
+  readonly #server: ServerLink;
+  /** Writes that were stored during this session, and that it has not sent. */
+  readonly #neverSent = new Set<number>();
+  readonly #holds = new Map<string, number>();
+  #window: SendWindow | undefined;
+  #confirmedAt = { wallMs: 0, monotonicMs: 0 };
+
+  constructor(clock: Clock, ledger: Ledger, server: ServerLink) {
+    this.#clock = clock;
+    this.#ledger = ledger;
+    this.#server = server;
+  }
+
+  get hasUnanswered(): boolean {
+    return this.#window?.hasUnanswered ?? false;
+  }
+
+  /** The storage still belongs to this session. */
+  confirm(): void {
+    this.#confirmedAt = {
+      wallMs: this.#clock.wallTimeMs(),
+      monotonicMs: this.#clock.monotonicMs(),
+    };
+  }
+
+  start(): void {
+    this.#window = new SendWindow(this.#server.welcome!.limits, (room) => this.#holds.has(room));
+    this.#enqueue(this.#ledger.pending.values());
+  }
+
+  stop(): void {
+    this.#window = undefined;
+  }
+
+  added(writes: readonly StoredWrite[]): void {
+    this.confirm();
+    for (const { sequence } of writes) this.#neverSent.add(sequence);
+    if (this.#window !== undefined) this.#enqueue(writes);
+  }
+
+  answered(answer: MessageOf<FromServer, 'written' | 'refused'>): void {
+    this.#window?.answered(answer.sequence);
+    this.#ledger.settle(
+      answer.sequence,
+      answer.type === 'written'
+        ? { state: 'sent', offset: answer.offset }
+        : { state: 'refused', errorName: answer.errorName, reason: answer.reason },
+    );
+    this.#pump();
+  }
+
+  /** Keeps back the writes of a room until the returned function is called, once. */
+  hold(room: string): () => void {
+    this.#holds.set(room, (this.#holds.get(room) ?? 0) + 1);
+    return () => {
+      const left = this.#holds.get(room)! - 1;
+      if (left > 0) return void this.#holds.set(room, left);
+      this.#holds.delete(room);
+      this.#window?.retry(room);
+      this.#pump();
+    };
+  }
+
+  #enqueue(writes: Iterable<StoredWrite>): void {
+    const { recordBytes, unansweredBytes } = this.#server.welcome!.limits;
+    const bytesMax = Math.min(recordBytes, unansweredBytes);
+    for (const write of writes) {
+      const bytes = write.body!.length;
+      if (bytes <= bytesMax) this.#window!.add(write);
+      else {
+        const reason = `the record has ${bytes} bytes, and the server accepts ${bytesMax}`;
+        this.#neverSent.delete(write.sequence);
+        this.#ledger.settle(write.sequence, {
+          state: 'refused',
+          errorName: 'RecordTooLarge',
+          reason,
+        });
+      }
+    }
+    this.#pump();
+  }
+
+  #pump(): void {
+    const { wallMs, monotonicMs } = this.#confirmedAt;
+    // On some systems the monotonic clock stops during sleep.
+    const ageMs = Math.max(
+      this.#clock.wallTimeMs() - wallMs,
+      this.#clock.monotonicMs() - monotonicMs,
+    );
+    for (let write; (write = this.#window?.next());) {
+      const { sequence, room, topic, removed, body } = write;
+      const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
+      const flags = isNew ? {} : { isRepeated: true };
+      this.#server.send({ type: 'write', sequence, room, topic, removed, ...flags }, body);
+    }
+  }
+}

@@ -1,0 +1,288 @@
+/** The one connection to a room server: logs in, connects again, and matches answers with requests. */
+import { messageOf } from '@odradek/client/errors';
+import type { Clock, Connection, Random } from '@odradek/ports';
+import { FrameReader, frameHead } from '../../wire/frames.ts';
+import { PROTOCOL_VERSION } from '../../wire/messages.ts';
+import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
+import type { ConnectionStatus } from '../api.ts';
+import { newWriter } from '../storage/format.ts';
+import { Timer, backoffMs } from '../timer.ts';
+import { Liveness } from './liveness.ts';
+
+export type Welcome = MessageOf<FromServer, 'welcome'>;
+export type Answer = Extract<FromServer, { id: number }>;
+type Request = MessageOf<FromPage, 'follow' | 'older' | 'count' | 'check'>;
+type WithoutId<Each> = Each extends unknown ? Omit<Each, 'id'> : never;
+
+export interface OpenRequest {
+  readonly id: number;
+  /** No answer is delivered afterwards. */
+  cancel(): void;
+}
+
+export interface ServerLinkOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly dial: () => Promise<Connection>;
+  readonly credentials: (() => Promise<string>) | undefined;
+  readonly writer: string;
+  /** The id of the user whose outbox this is, if it is known. Called before each attempt, which fails if it rejects. */
+  readonly owner: () => Promise<string | undefined>;
+  /** The link is online when this has resolved. */
+  readonly admit: (user: PublicUser) => Promise<void>;
+  readonly onOtherUser: (user: PublicUser) => void;
+  readonly hasUnanswered: () => boolean;
+  readonly onStatus: () => void;
+  readonly onMessage: (message: FromServer) => void;
+}
+
+/** One try to connect, and the connection that it has opened. What belongs to an earlier one is ignored. */
+interface Attempt {
+  owner?: string | undefined;
+  connection?: Connection;
+  liveness?: Liveness;
+  onlineAtMs?: number;
+}
+
+type Problem = Partial<Pick<ConnectionStatus, 'unauthenticated' | 'stalled'>>;
+
+const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
+const WELCOME_MS = 30_000;
+/** A connection that ends sooner counts as a failed attempt. */
+const STABLE_MS = 10_000;
+const PATIENCE_MAX = 16;
+const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check']);
+const LAST_ANSWERS = new Set(['done', 'checked', 'failed']);
+
+export class ServerLink {
+  status: Omit<ConnectionStatus, 'user' | 'storageProblem'> = {
+    connection: 'connecting',
+    lastError: undefined,
+    unauthenticated: undefined,
+    stalled: undefined,
+  };
+  /** Set while the link is online. */
+  welcome: Welcome | undefined;
+  readonly #options: ServerLinkOptions;
+  readonly #timer: Timer;
+  readonly #requests = new Map<number, (answer: Answer, body: Uint8Array) => void>();
+  #attempt: Attempt | undefined;
+  #lastId = 0;
+  #failures = 0;
+  #patience = 1;
+  /** After `OtherUser`, one connection without the outbox's writer asks who the user is. */
+  #isAskingWho = false;
+  #isClosed = false;
+
+  constructor(options: ServerLinkOptions) {
+    this.#options = options;
+    this.#timer = new Timer(options.clock);
+  }
+
+  get bufferedBytes(): number {
+    return this.#attempt?.connection?.bufferedBytes ?? 0;
+  }
+
+  /** Connects at once, or checks the connection. */
+  wake(): void {
+    if (this.#isClosed) return;
+    if (this.welcome !== undefined) return this.#attempt!.liveness!.probe();
+    this.#failures = 0;
+    void this.#connect();
+  }
+
+  /** Does nothing while the link is not online. */
+  send(message: FromPage, body?: Uint8Array): void {
+    if (this.welcome !== undefined) this.#send(message, body);
+  }
+
+  /** Only while the link is online. The request ends with the connection, without an answer. */
+  request(
+    request: WithoutId<Request>,
+    onAnswer: (answer: Answer, body: Uint8Array) => void,
+  ): OpenRequest {
+    const id = ++this.#lastId;
+    this.#requests.set(id, onAnswer);
+    this.send({ ...request, id });
+    return {
+      id,
+      cancel: () => {
+        if (this.#requests.delete(id) && request.type !== 'check')
+          this.send({ type: 'cancel', id });
+      },
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#end('close');
+  }
+
+  async #connect(): Promise<void> {
+    const { dial, credentials, random, writer, owner } = this.#options;
+    this.#end('destroy');
+    const attempt: Attempt = (this.#attempt = {});
+    this.#timer.set(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
+    try {
+      attempt.owner = await owner();
+      const token = credentials && (await this.#token());
+      if (attempt !== this.#attempt) return;
+      const connection = await dial();
+      if (attempt !== this.#attempt) return connection.destroy();
+      this.#listen(attempt, connection);
+      const who = this.#isAskingWho
+        ? { writer: newWriter(random) }
+        : { writer, user: attempt.owner };
+      this.#send({ type: 'hello', version: PROTOCOL_VERSION, token, ...who });
+    } catch (error) {
+      const isRejected = (error as Error | undefined)?.name === 'AuthenticationFailed';
+      this.#fail(
+        attempt,
+        messageOf(error),
+        isRejected ? { unauthenticated: messageOf(error) } : {},
+      );
+    }
+  }
+
+  async #token(): Promise<string> {
+    const token: unknown = await this.#options.credentials!();
+    if (typeof token === 'string' && token !== '') return token;
+    throw new TypeError('the function `credentials` has returned no token');
+  }
+
+  #listen(attempt: Attempt, connection: Connection): void {
+    const frames = new FrameReader(FRAME_LIMITS);
+    attempt.connection = connection;
+    connection.start({
+      onBytes: (chunk, isOwned) => {
+        if (attempt !== this.#attempt) return;
+        attempt.liveness?.heard();
+        try {
+          frames.add(chunk, isOwned);
+          for (let frame; attempt === this.#attempt && (frame = frames.next());)
+            this.#receive(attempt, frame.message as FromServer, frame.body);
+        } catch (error) {
+          this.#fail(attempt, `the server's message cannot be used: ${messageOf(error)}`);
+        }
+      },
+      onDrain() {},
+      onClose: (cause) =>
+        this.#fail(attempt, cause?.message ?? 'the server has closed the connection'),
+    });
+  }
+
+  #receive(attempt: Attempt, message: FromServer, body: Uint8Array): void {
+    switch (message.type) {
+      case 'welcome':
+        return void this.#welcomed(attempt, message);
+      case 'bye':
+        return this.#dismissed(attempt, message);
+      case 'ping':
+        return this.#send({ type: 'pong' });
+      case 'renew':
+        return void this.#renew(attempt);
+    }
+    if (this.welcome === undefined) return;
+    if (!('id' in message)) return this.#options.onMessage(message);
+    const onAnswer = this.#requests.get(message.id);
+    if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
+    onAnswer?.(message, body);
+  }
+
+  async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
+    const { clock, admit, onOtherUser, hasUnanswered, onStatus } = this.#options;
+    const wasAsking = this.#isAskingWho;
+    this.#isAskingWho = false;
+    try {
+      if (attempt.owner !== undefined && attempt.owner !== welcome.user.id) {
+        const stalled = `the data belongs to the user ${JSON.stringify(attempt.owner)}, but another user is signed in (OtherUser)`;
+        this.#fail(attempt, stalled, { stalled });
+        return onOtherUser(welcome.user);
+      }
+      if (wasAsking) return this.#fail(attempt, 'the user has changed');
+      await admit(welcome.user);
+    } catch (error) {
+      return this.#fail(attempt, messageOf(error));
+    }
+    if (attempt !== this.#attempt) return;
+    this.#timer.clear();
+    this.welcome = welcome;
+    attempt.onlineAtMs = clock.monotonicMs();
+    attempt.liveness = new Liveness({
+      clock,
+      connection: attempt.connection!,
+      heartbeatMs: welcome.heartbeatMs,
+      patience: this.#patience,
+      isWaiting: hasUnanswered,
+      ping: () => this.#send({ type: 'ping' }),
+      onSilent: () => {
+        this.#patience = Math.min(PATIENCE_MAX, 2 * this.#patience);
+        this.#fail(attempt, 'the server does not answer');
+      },
+    });
+    const problems = { lastError: undefined, unauthenticated: undefined, stalled: undefined };
+    this.status = { connection: 'online', ...problems };
+    onStatus();
+  }
+
+  #dismissed(attempt: Attempt, { errorName, reason }: MessageOf<FromServer, 'bye'>): void {
+    const text = `${reason} (${errorName})`;
+    const isHopeless =
+      errorName === 'InvalidMessage' || (errorName === 'OtherUser' && this.#isAskingWho);
+    if (isHopeless) return this.#fail(attempt, text, { stalled: text });
+    this.#fail(attempt, text, errorName === 'Unauthenticated' ? { unauthenticated: text } : {});
+    if (errorName !== 'OtherUser' || this.#isClosed) return;
+    this.#isAskingWho = true;
+    void this.#connect();
+  }
+
+  /** If no token comes, the server ends the connection when the old one expires. */
+  async #renew(attempt: Attempt): Promise<void> {
+    const { credentials, random, clock } = this.#options;
+    for (let failures = 0; credentials && attempt === this.#attempt; failures++)
+      try {
+        const token = await this.#token();
+        if (attempt === this.#attempt) this.#send({ type: 'token', token });
+        return;
+      } catch (error) {
+        if (attempt !== this.#attempt) return;
+        this.status = { ...this.status, lastError: `no new token: ${messageOf(error)}` };
+        this.#options.onStatus();
+        await new Promise<void>((resolve) => {
+          const delayMs = backoffMs(random, failures);
+          if (this.welcome === undefined) clock.setTimeout(resolve, delayMs);
+          else this.#timer.set(delayMs, resolve);
+        });
+      }
+  }
+
+  #send(message: FromPage, body?: Uint8Array): void {
+    const { connection, liveness } = this.#attempt ?? {};
+    const head = frameHead(message, body?.length);
+    liveness?.sent(head.length + (body?.length ?? 0), ANSWERED.has(message.type));
+    // The connection owns what it is given, and a write may have to be sent again.
+    connection?.send(body === undefined ? [head] : [head, body.slice()]);
+  }
+
+  #fail(attempt: Attempt, lastError: string, { unauthenticated, stalled }: Problem = {}): void {
+    if (attempt !== this.#attempt) return;
+    const { clock, random, onStatus } = this.#options;
+    const onlineMs = clock.monotonicMs() - (attempt.onlineAtMs ?? Infinity);
+    if (onlineMs >= STABLE_MS) this.#failures = 0;
+    if (onlineMs >= PATIENCE_MAX * STABLE_MS) this.#patience = 1;
+    this.#end('destroy');
+    if (stalled === undefined)
+      this.#timer.set(backoffMs(random, this.#failures++), () => void this.#connect());
+    this.status = { connection: 'offline', lastError, unauthenticated, stalled };
+    onStatus();
+  }
+
+  #end(how: 'close' | 'destroy'): void {
+    const attempt = this.#attempt;
+    this.#attempt = this.welcome = undefined;
+    this.#timer.clear();
+    this.#requests.clear();
+    attempt?.liveness?.stop();
+    attempt?.connection?.[how]();
+  }
+}

@@ -1,0 +1,246 @@
+/** A session owns the connection, the local copies and the sending of the outbox, and serves any number of fronts. */
+import type { Clock, Connection, Random } from '@odradek/ports';
+import type { FromServer, PublicUser } from '../../wire/messages.ts';
+import type { ConnectionStatus } from '../api.ts';
+import type { Failure } from '../errors.ts';
+import { Batcher } from '../link.ts';
+import type { LinkEnd, ToFront, ToSession } from '../link.ts';
+import { FencedStorage } from '../storage/fenced-storage.ts';
+import type { Opened } from '../storage/fenced-storage.ts';
+import { writeHead } from '../storage/format.ts';
+import type { RoomStorage } from '../storage/storage.ts';
+import { Checker } from './checker.ts';
+import { Ledger } from './ledger.ts';
+import type { Interest } from './part.ts';
+import { RoomTable } from './room-table.ts';
+import { Sender } from './sender.ts';
+import { ServerLink } from './server-link.ts';
+import { Shelf } from './shelf.ts';
+
+export interface SessionOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly storage: RoomStorage;
+  /** Opens a connection to a room server. */
+  readonly dial: () => Promise<Connection>;
+  /** Called for each connection, and before a token expires. */
+  readonly credentials?: (() => Promise<string>) | undefined;
+  /** The id of the user whose storage it is. By default that is the first user whom a server welcomes. */
+  readonly user?: string | undefined;
+  /** The space for copies. Only those of rooms that are not joined are deleted for it. 64 MiB by default. */
+  readonly copyBytes?: number | undefined;
+  /** Called with each user whom a server has welcomed. Nothing is sent as a user who is not the owner. */
+  readonly onUser?: (user: PublicUser, isOwner: boolean) => void | Promise<void>;
+  /** The session has closed by itself, because another one has opened the storage, or the storage was cleared. */
+  readonly onFenced?: () => void;
+}
+
+interface Front {
+  readonly messages: Batcher<ToFront>;
+  readonly interests: Map<number, Interest>;
+}
+
+const COPY_BYTES = 64 * 2 ** 20;
+/** The same error of the same room is reported at most this often. */
+const REPORT_MS = 5_000;
+const REPORTS_MAX = 100;
+
+export class RoomSession {
+  readonly #options: SessionOptions;
+  readonly #storage: FencedStorage;
+  readonly #server: ServerLink;
+  readonly #ledger: Ledger;
+  readonly #sender: Sender;
+  readonly #shelf: Shelf;
+  readonly #checker: Checker;
+  readonly #rooms: RoomTable;
+  readonly #fronts = new Set<Front>();
+  readonly #reportedAtMs = new Map<string, number>();
+  #user: PublicUser | undefined;
+  #connection: ConnectionStatus['connection'] = 'connecting';
+  #closing: Promise<void> | undefined;
+
+  /** Takes the storage from any earlier session, and begins to connect. Rejects if the storage fails. */
+  static async open(options: SessionOptions): Promise<RoomSession> {
+    return new RoomSession(options, await FencedStorage.open(options.storage, options.random));
+  }
+
+  private constructor(options: SessionOptions, opened: Opened) {
+    const { clock, random, dial, credentials, onUser, copyBytes = COPY_BYTES } = options;
+    const host = { clock, random, onProblem: () => this.#storageChanged() };
+    this.#options = options;
+    this.#user = opened.head.user;
+    this.#storage = opened.storage;
+    this.#storage.onFenced = () => {
+      if (this.#closing !== undefined) return;
+      void this.close();
+      options.onFenced?.();
+    };
+    const server = (this.#server = new ServerLink({
+      ...{ clock, random, dial, credentials, writer: opened.head.writer },
+      owner: () => this.#owner(),
+      admit: (user) => this.#admit(user),
+      onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
+      hasUnanswered: () => sender.hasUnanswered,
+      onStatus: () => this.#connectionChanged(),
+      onMessage: (message) => this.#receive(message),
+    }));
+    const ledger = (this.#ledger = new Ledger(opened, {
+      ...host,
+      onChange: (change) => this.#broadcast(change),
+      onAdded: (writes) => sender.added(writes),
+      onSent: () => (this.#closing === undefined ? this.#rooms.sweepSoon() : undefined),
+    }));
+    const sender: Sender = (this.#sender = new Sender(clock, ledger, server));
+    const shelf = (this.#shelf = new Shelf(opened, host, copyBytes));
+    this.#checker = new Checker(clock, server, shelf, (room, topic) =>
+      ledger.strip((write) => write.room === room && write.topic === (topic ?? write.topic)),
+    );
+    const report = (failure: Failure, room: string): void => this.#report(failure, room);
+    const context = { clock, random, server, ledger, sender, shelf, report };
+    this.#rooms = new RoomTable(context, () => this.#user);
+    server.wake();
+  }
+
+  /** Serves a front. `send` must deliver in order. */
+  attach(send: (messages: ToFront[]) => void): LinkEnd<ToSession> {
+    const front: Front = { messages: new Batcher(send), interests: new Map() };
+    if (this.#closing === undefined) {
+      this.#fronts.add(front);
+      front.messages.add({ type: 'status', status: this.#status() });
+      front.messages.add(this.#ledger.all());
+      this.#ledger.refresh('any');
+    }
+    return {
+      receive: (messages) => {
+        for (const message of messages) if (this.#fronts.has(front)) this.#serve(front, message);
+      },
+      detach: () => {
+        this.#detach(front);
+        // The front may have ended between a change of the storage and its message about it.
+        this.#ledger.refresh('any');
+      },
+    };
+  }
+
+  /** The network is back, or the user has signed in again: connects at once, or checks the connection. */
+  wake(): void {
+    this.#server.wake();
+    this.#ledger.refresh();
+  }
+
+  /** Ends the connection at once. Resolves when what the session knows is stored. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    this.#server.close();
+    this.#sender.stop();
+    this.#checker.stop();
+    for (const front of this.#fronts) this.#detach(front);
+    this.#rooms.close();
+    await Promise.all([this.#ledger.close(), this.#shelf.close()]);
+    this.#storage.close();
+  }
+
+  #detach(front: Front): void {
+    if (!this.#fronts.delete(front)) return;
+    front.messages.close();
+    for (const interest of front.interests.values()) this.#rooms.remove(interest);
+  }
+
+  #serve({ messages, interests }: Front, message: ToSession): void {
+    switch (message.type) {
+      case 'want': {
+        const { id, want } = message;
+        const interest: Interest = interests.get(id) ?? {
+          want,
+          front: messages,
+          tell: (update) => messages.add({ type: 'update', id, update }),
+        };
+        interests.set(id, Object.assign(interest, { want }));
+        return this.#rooms.add(interest);
+      }
+      case 'release': {
+        const interest = interests.get(message.id);
+        interests.delete(message.id);
+        return interest && this.#rooms.remove(interest);
+      }
+      case 'stored':
+        return this.#ledger.refresh(message.removed);
+      case 'signal':
+        return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
+      case 'resume':
+        return this.wake();
+    }
+  }
+
+  #receive(message: FromServer): void {
+    if (message.type === 'written' || message.type === 'refused') {
+      const room = this.#ledger.pending.get(message.sequence)?.room;
+      this.#sender.answered(message);
+      if (room !== undefined) this.#rooms.receive(room, message);
+    } else if ('room' in message) {
+      this.#rooms.receive(message.room, message);
+      // Without a view of the room, nobody would learn why a write waits.
+      if (message.type === 'delayed' && message.errorName !== 'RateLimited')
+        this.#report({ ...message, reason: `waits: ${message.reason}` }, message.room);
+    }
+  }
+
+  /** Also makes sure that a fenced session does not take the connection from its successor. */
+  async #owner(): Promise<string | undefined> {
+    await this.#storage.transact('read', () => {});
+    this.#sender.confirm();
+    return this.#user?.id ?? this.#options.user;
+  }
+
+  async #admit(user: PublicUser): Promise<void> {
+    await this.#options.onUser?.(user, true);
+    if (user.id === this.#user?.id && user.name === this.#user.name) return;
+    await this.#storage.transact('strict', (it, head) => writeHead(it, { ...head, user }));
+    this.#user = user;
+  }
+
+  #connectionChanged(): void {
+    const { connection } = this.#server.status;
+    this.#broadcast({ type: 'status', status: this.#status() });
+    if (connection === this.#connection) return;
+    this.#connection = connection;
+    this.#sender.stop();
+    this.#checker.stop();
+    this.#rooms.connectionChanged();
+    if (connection !== 'online') return;
+    this.#sender.start();
+    this.#checker.start();
+  }
+
+  #storageChanged(): void {
+    if (this.#ledger.problem !== undefined) this.#shelf.makeSpace();
+    this.#broadcast({ type: 'status', status: this.#status() });
+  }
+
+  #status(): ConnectionStatus {
+    const { user: id } = this.#options;
+    const problem = this.#ledger.problem ?? this.#shelf.problem;
+    return {
+      ...this.#server.status,
+      user: this.#user ?? (id === undefined ? undefined : { id }),
+      storageProblem: problem && `the storage of rooms has failed: ${problem}`,
+    };
+  }
+
+  #report({ errorName, reason }: Failure, room: string): void {
+    const [key, nowMs] = [`${room}|${errorName}`, this.#options.clock.monotonicMs()];
+    const isRepeat = nowMs - (this.#reportedAtMs.get(key) ?? -Infinity) < REPORT_MS;
+    if (isRepeat && errorName !== 'RecordsLost') return;
+    if (this.#reportedAtMs.size >= REPORTS_MAX) this.#reportedAtMs.clear();
+    this.#reportedAtMs.set(key, nowMs);
+    this.#broadcast({ type: 'error', failure: { errorName, reason }, room });
+  }
+
+  #broadcast(message: ToFront): void {
+    for (const { messages } of this.#fronts) messages.add(message);
+  }
+}

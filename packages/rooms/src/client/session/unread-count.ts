@@ -1,0 +1,116 @@
+import { copyKeyOf } from '../storage/format.ts';
+import type { CopiedRecord, CopyName, UnreadState } from '../storage/format.ts';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import { Part, failureOf } from './part.ts';
+import type { Context, Interest, RoomState } from './part.ts';
+import type { OpenRequest } from './server-link.ts';
+
+const UNKNOWN: UnreadState = { count: 0, readOffset: -1, lastOffset: -1 };
+
+export interface UnreadSources {
+  /** The latest events of the topic, if a view has them. */
+  readonly events: () => readonly CopiedRecord[];
+  readonly user: () => string | undefined;
+  /** Whether a marker waits for the server. Then the count has to live on without a front. */
+  readonly onMarker: (isWaiting: boolean) => void;
+}
+
+/** The unread count of one topic in one room, and the read marker on its way to the server. */
+export class UnreadCount extends Part<'unread'> {
+  readonly #name: CopyName;
+  readonly #sources: UnreadSources;
+  #state: UnreadState;
+  #request: OpenRequest | undefined;
+  #isAnswered = false;
+
+  constructor(context: Context, room: RoomState, topic: string, sources: UnreadSources) {
+    super(context, room);
+    this.#name = { kind: 'unread', room: room.name, topic };
+    this.#sources = sources;
+    this.#state = context.shelf.use(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
+    this.restart();
+  }
+
+  wanted(interest: Interest<'unread'>): void {
+    const { markedOffset } = interest.want;
+    if (markedOffset !== undefined && this.room.denial === undefined) this.#mark(markedOffset);
+    const { count, lastOffset } = this.#state;
+    interest.tell({ count, lastOffset, isMarked: markedOffset !== undefined });
+  }
+
+  restart(): void {
+    this.#stop();
+    if (!this.room.isOpen) return;
+    const { room, topic } = this.#name;
+    this.#request = this.context.server.request({ type: 'count', room, topic }, (answer) => {
+      if (answer.type === 'unread') this.#counted(answer);
+      else if (answer.type === 'failed' && !this.retries(answer, () => this.restart())) {
+        this.context.report(failureOf(answer), room);
+        this.#set({ ...this.#state, markedOffset: undefined });
+      }
+    });
+  }
+
+  override forget(): void {
+    this.#set(UNKNOWN);
+  }
+
+  close(): void {
+    this.#stop();
+    this.context.shelf.release(copyKeyOf(this.#name));
+  }
+
+  #stop(): void {
+    this.retry.clear();
+    this.#request?.cancel();
+    this.#request = undefined;
+    this.#isAnswered = false;
+  }
+
+  #mark(wanted: number): void {
+    const { shelf, server } = this.context;
+    const { readOffset, lastOffset, markedOffset = readOffset } = this.#state;
+    const copied = shelf.heads.get(copyKeyOf({ ...this.#name, kind: 'events' }))?.position;
+    const known = Math.max(lastOffset, copied?.offset ?? -1);
+    // If nothing is known, the server's first answer says what "all" is.
+    const isAwaited = known < 0 && !this.#isAnswered && server.status.connection !== 'offline';
+    const offset = wanted < Infinity || isAwaited ? wanted : known;
+    if (offset <= markedOffset) return;
+    this.#set({ ...this.#state, markedOffset: offset, count: this.#estimate(offset, lastOffset) });
+    if (this.#isAnswered) server.send({ type: 'read', id: this.#request!.id, offset });
+  }
+
+  #counted({ id, count, readOffset, lastOffset }: MessageOf<FromServer, 'unread'>): void {
+    const isFirst = !this.#isAnswered;
+    const { markedOffset: marked = -1 } = this.#state;
+    // The room may have been deleted since the marker was set.
+    const markedOffset = isFirst ? Math.min(marked, lastOffset) : marked;
+    this.#isAnswered = true;
+    this.failures = 0;
+    if (markedOffset <= readOffset || lastOffset < 0)
+      return this.#set({ count, readOffset, lastOffset });
+    if (isFirst) this.context.server.send({ type: 'read', id, offset: markedOffset });
+    const estimate = Math.min(count, this.#estimate(markedOffset, lastOffset));
+    this.#set({ count: estimate, readOffset, lastOffset, markedOffset });
+  }
+
+  /** The count behind a marker that the server does not have yet. */
+  #estimate(markedOffset: number, lastOffset: number): number {
+    if (markedOffset >= lastOffset) return 0;
+    const events = this.#sources.events();
+    if ((events[0]?.offset ?? Infinity) > markedOffset) return this.#state.count;
+    const user = this.#sources.user();
+    return events.filter(({ offset, author }) => offset > markedOffset && author !== user).length;
+  }
+
+  #set(unread: UnreadState): void {
+    const { shelf, clock } = this.context;
+    this.#state = unread;
+    if (unread === UNKNOWN) shelf.drop(copyKeyOf(this.#name));
+    else if (unread.markedOffset !== Infinity)
+      shelf.save({ ...this.#name, unread, bytes: 0, usedAtMs: clock.wallTimeMs() }, [], () => []);
+    const { count, lastOffset } = unread;
+    for (const interest of this.interests) interest.tell({ count, lastOffset, isMarked: false });
+    this.#sources.onMarker(unread.markedOffset !== undefined);
+  }
+}

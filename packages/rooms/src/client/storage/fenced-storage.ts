@@ -1,0 +1,54 @@
+import type { Random } from '@odradek/ports';
+import { COPIES, WRITES, newHead, readHead, writeHead } from './format.ts';
+import type { CopyHead, Head, StoredWrite } from './format.ts';
+import type { RoomStorage, StorageTransaction, TransactionMode } from './storage.ts';
+
+export interface Opened {
+  readonly storage: FencedStorage;
+  readonly head: Head;
+  readonly writes: readonly StoredWrite[];
+  readonly copies: readonly CopyHead[];
+}
+
+/** A session's access to the storage. It ends when another session opens the storage, or the storage is cleared. */
+export class FencedStorage {
+  onFenced: () => void = () => {};
+  readonly #storage: RoomStorage;
+  readonly #own: Head;
+  #isClosed = false;
+
+  static open(storage: RoomStorage, random: Random): Promise<Opened> {
+    return storage.transact('strict', async (transaction) => {
+      const before = (await readHead(transaction)) ?? newHead(random);
+      const writes = (await transaction.list(WRITES)) as StoredWrite[];
+      const copies = (await transaction.list(COPIES)) as CopyHead[];
+      const head = { ...before, epoch: before.epoch + 1 };
+      writeHead(transaction, head);
+      writes.sort((one, other) => one.sequence - other.sequence);
+      return { storage: new FencedStorage(storage, head), head, writes, copies };
+    });
+  }
+
+  private constructor(storage: RoomStorage, own: Head) {
+    this.#storage = storage;
+    this.#own = own;
+  }
+
+  async transact<T>(
+    mode: TransactionMode,
+    work: (transaction: StorageTransaction, head: Head) => T | Promise<T>,
+  ): Promise<T> {
+    if (this.#isClosed) throw new Error('the session has ended');
+    return this.#storage.transact(mode, async (transaction) => {
+      const head = await readHead(transaction);
+      if (head?.writer === this.#own.writer && head.epoch === this.#own.epoch)
+        return work(transaction, head);
+      this.onFenced();
+      throw new Error('the storage was cleared, or another session has opened it');
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+}

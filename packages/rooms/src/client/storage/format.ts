@@ -1,0 +1,91 @@
+/** What the tables of a `RoomStorage` contain. Browsers keep this across versions of Odradek. */
+import type { Random } from '@odradek/ports';
+import type { Position, RoomRecord } from '../../records/room-record.ts';
+import type { PublicUser } from '../../wire/messages.ts';
+import type { WriteOutcome } from '../api.ts';
+import type { StorageTransaction } from './storage.ts';
+
+/** Has one `Head`. */
+const HEAD = 'head';
+/** `StoredWrite` by sequence number. */
+export const WRITES = 'writes';
+/** `CopyHead` by `copyKeyOf`. */
+export const COPIES = 'copies';
+/** `CopiedRecord` by offset (events) or by key (rows). */
+export const recordsTableOf = (copyKey: string): string => `records|${copyKey}`;
+
+export interface Head {
+  readonly writer: string;
+  /** Of the latest write. */
+  readonly sequence: number;
+  readonly pending: number;
+  readonly refused: number;
+  /** Of the bodies of the pending and the refused writes. */
+  readonly bytes: number;
+  /** Counts the sessions. Only the latest may change the storage. */
+  readonly epoch: number;
+  /** Whom the server has welcomed. The outbox is never sent as anybody else. */
+  readonly user?: PublicUser;
+}
+
+export interface NewWrite {
+  readonly room: string;
+  readonly topic: string;
+  readonly key: string | null;
+  readonly timestampMs: number;
+  /** Of the message `write`. A write that was sent loses it when the copy of its room has the record. */
+  readonly body: Uint8Array | undefined;
+  /** Set for a patch. */
+  readonly removed: readonly string[] | undefined;
+}
+
+export interface StoredWrite extends NewWrite {
+  readonly sequence: number;
+  /** Undefined while the write is pending. */
+  readonly outcome?: WriteOutcome | undefined;
+}
+
+export interface CopiedRecord extends RoomRecord {
+  /** Set if this storage's writer has written it. */
+  readonly sequence?: number;
+}
+
+export interface UnreadState {
+  readonly count: number;
+  readonly readOffset: number;
+  readonly lastOffset: number;
+  /** A read marker that the server has not confirmed. */
+  readonly markedOffset?: number | undefined;
+}
+
+export interface CopyName {
+  readonly kind: 'events' | 'rows' | 'unread';
+  readonly room: string;
+  readonly topic: string;
+}
+
+export interface CopyHead extends CopyName {
+  readonly bytes: number;
+  readonly usedAtMs: number;
+  /** Of the latest record that has arrived, which may have deleted a row. */
+  readonly position?: Position | undefined;
+  /** Of the latest write of this storage's writer that has arrived. */
+  readonly ownSequence?: number;
+  readonly hasOlder?: boolean;
+  readonly unread?: UnreadState;
+}
+
+export const copyKeyOf = ({ kind, room, topic }: CopyName): string => `${kind}|${room}|${topic}`;
+
+export const readHead = (transaction: StorageTransaction): Promise<Head | undefined> =>
+  transaction.get(HEAD, 0) as Promise<Head | undefined>;
+
+export const writeHead = (transaction: StorageTransaction, head: Head): void =>
+  transaction.put(HEAD, 0, head);
+
+export function newHead(random: Random): Head {
+  return { writer: newWriter(random), sequence: 0, pending: 0, refused: 0, bytes: 0, epoch: 0 };
+}
+
+export const newWriter = (random: Random): string =>
+  Array.from({ length: 3 }, () => random.uint32().toString(36).padStart(7, '0')).join('');

@@ -1,0 +1,31 @@
+/** Where a client keeps its outbox and its copies of rooms: tables of values, changed in transactions. */
+
+export type StorageKey = string | number;
+
+/**
+ * - read: changes nothing.
+ * - relaxed: a power failure may undo the transaction as a whole.
+ * - strict: the transaction is on the disk when it has resolved.
+ */
+export type TransactionMode = 'read' | 'relaxed' | 'strict';
+
+/** Values can be cloned with the structured clone algorithm, and nobody changes them. Reads come before changes. */
+export interface StorageTransaction {
+  get(table: string, key: StorageKey): Promise<unknown>;
+  /** All values of a table, in any order. */
+  list(table: string): Promise<unknown[]>;
+  put(table: string, key: StorageKey, value: unknown): void;
+  delete(table: string, key: StorageKey): void;
+  clear(table: string): void;
+}
+
+export interface RoomStorage {
+  /**
+   * Runs `work` atomically, and isolated from the transactions of all tabs. `work` waits only for the transaction's
+   * own reads. If it rejects, nothing changes.
+   */
+  transact<T>(
+    mode: TransactionMode,
+    work: (transaction: StorageTransaction) => Promise<T>,
+  ): Promise<T>;
+}

@@ -1,0 +1,34 @@
+/** `connect` of a page, for an address with a path. */
+import { NoBrokerReachable } from '@odradek/client/errors';
+import { connectToRooms } from '@odradek/rooms/client';
+import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
+import { createBrowserClock, createBrowserRandom } from '../host.ts';
+import { dialRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
+
+/** @param toBrokers - for a Kafka listener that a proxy serves under a path of its own */
+export async function connectInPage<Bus>(
+  { brokers, rooms, onError = toConsole, ...options }: RoomClientOptions,
+  toBrokers: () => Promise<Bus>,
+): Promise<RoomClient | Bus> {
+  if (brokers !== undefined && rooms !== undefined)
+    throw new TypeError('`brokers` and `rooms` are both set: choose one');
+  const address = roomsUrlOf(rooms ?? brokers);
+  const clock = createBrowserClock();
+  let isRoomServer = address !== brokers;
+  try {
+    return await connectToRooms({
+      ...{ ...options, address, onError, clock, random: createBrowserRandom(), watchNetwork },
+      async dial() {
+        const connection = await dialRooms(address, clock);
+        isRoomServer = true;
+        return connection;
+      },
+    });
+  } catch (error) {
+    if (isRoomServer || !(error instanceof NoBrokerReachable)) throw error;
+    // A Kafka listener does not confirm the subprotocol of rooms, so the socket has not opened.
+    return toBrokers().catch((other: unknown) => {
+      throw other instanceof NoBrokerReachable ? error : other;
+    });
+  }
+}

@@ -1,0 +1,43 @@
+/** What a client of rooms needs from a page. */
+import type { AbortSignalLike, Clock, Connection } from '@odradek/ports';
+import { SUBPROTOCOL } from '@odradek/rooms/client';
+import { dialWebSocket } from '@odradek/transport/websocket-client';
+import type { WebSocketClass } from '@odradek/transport/websocket-client';
+
+/** Completes a path with the page's origin. Throws RangeError. */
+export function roomsUrlOf(address: unknown): string {
+  // `origin` and not `location`, because that of a worker from a blob has no host.
+  const url =
+    typeof address === 'string' && /^\/(?!\/)/.test(address)
+      ? origin.replace(/^http/, 'ws') + address
+      : String(address);
+  if (/^wss?:\/\//.test(url) && URL.canParse(url)) return url;
+  throw new RangeError(
+    `${JSON.stringify(address)} is not an address of a room server: use /path or wss://host/path`,
+  );
+}
+
+export const dialRooms = (
+  url: string,
+  clock: Clock,
+  signal?: AbortSignalLike,
+): Promise<Connection> =>
+  dialWebSocket(
+    url,
+    { WebSocket: WebSocket as WebSocketClass, clock, protocols: [SUBPROTOCOL] },
+    signal,
+  );
+
+/** Calls `wake` when the network is back, and when the user returns to the page. Returns a function that stops it. */
+export function watchNetwork(wake: () => void): () => void {
+  const watching = new AbortController();
+  const onEvent = ({ type, target }: Event): void => {
+    if (type !== 'visibilitychange' || !(target as { hidden?: boolean }).hidden) wake();
+  };
+  for (const type of ['online', 'offline', 'visibilitychange'])
+    globalThis.addEventListener(type, onEvent, { capture: true, signal: watching.signal });
+  return () => watching.abort();
+}
+
+// oxlint-disable-next-line no-console -- the application has named no other place
+export const toConsole = (error: unknown): void => console.error(error);
