@@ -3,7 +3,7 @@
  * epoch, the coordinator epoch, the open transaction, and the last five batches. A new batch is checked against these
  * five to detect duplicates and gaps in the sequence numbers.
  */
-import { offset, ErrorCode } from '@odradek/protocol';
+import { offset, ErrorCode, SHARED_PRODUCER_ID } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';
 import { BATCHES_KEPT_PER_PRODUCER } from './limits.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
@@ -147,7 +147,9 @@ export class ProducerStates {
   /** Remembers that a batch was refused as out of order. */
   noteGap({ producerId, producerEpoch: epoch }: BatchView, connection: number | undefined): void {
     const entry = this.#producers.get(producerId);
-    if (entry === undefined || connection === undefined) return;
+    // The connections of the shared producer belong to different servers, so none replaces another.
+    if (entry === undefined || connection === undefined || producerId === SHARED_PRODUCER_ID)
+      return;
     const { gap } = entry;
     if (gap?.epoch !== epoch || gap.connection < connection) entry.gap = { epoch, connection };
   }

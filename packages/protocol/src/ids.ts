@@ -25,6 +25,11 @@ export const producerEpoch = (value: number): ProducerEpoch => value as Producer
 
 export const NO_LEADER_EPOCH: LeaderEpoch = leaderEpoch(-1);
 export const NO_PRODUCER_ID: ProducerId = producerId(-1);
+/**
+ * All room servers append under this id, and compete for its sequence numbers. No cluster hands it out, because ids
+ * count up from far below.
+ */
+export const SHARED_PRODUCER_ID = 0x1f_6f64_7261_6465 as ProducerId;
 
 /**
  * A UUID as 32 lower-case hex digits. The code uses it for topic ids and directory ids. The protocol uses 16 bytes;

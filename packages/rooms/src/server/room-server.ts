@@ -16,6 +16,7 @@ import { Pages } from './pages/pages.ts';
 import { ControlChannel } from './peers/control-channel.ts';
 import { Presence } from './peers/presence.ts';
 import { Rechecks } from './peers/rechecks.ts';
+import { RightOfWay } from './peers/right-of-way.ts';
 import { RareWarnings } from './rare-warnings.ts';
 import { TrustedRoom, topicOf } from './server-room.ts';
 import { backoffMs, type Changes } from './waiting.ts';
@@ -48,7 +49,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
     warnings,
     beforeDelivery: () => (pages.hasReaders ? rechecks.beforeDelivery() : undefined),
     onGap: () => pages.disconnectAll('the server reads a log again'),
-    hasPeers: () => presence.hasPeers,
+    rightOfWay: new RightOfWay(channel, clock),
     writerOf: (key) => pages.writerOf(key),
   });
   const services = { app, clock, random, warnings, logs, presence, rechecks, serverWriter };

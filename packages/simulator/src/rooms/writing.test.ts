@@ -192,26 +192,34 @@ describe('writes to a room', () => {
     await world.until(() => written() === 60);
   });
 
-  it('get their turn on a distant server, while a near one writes without a pause', async () => {
-    const { world } = await startTestWorld({ servers: 3 });
-    for (const [from, to] of [
-      ['s3', 'b1'],
-      ['b1', 's3'],
-    ] as const)
-      world.network.link(from, to).latencyMs = 1;
-    let isBusy = true;
-    for (const node of world.servers.slice(0, 2))
-      for (const n of numbers(3))
-        void (async () => {
-          await world.scheduler.sleep(n);
-          for (; isBusy;) await node.server!.room(ROOM).publish(messages, { value: 0 });
-        })();
-    const page = await WirePage.open(world, 'ann', { server: 2 });
-    const startMs = world.scheduler.nowMs;
-    for (const n of numbers(10)) await page.answer(page.write(ROOM, 'messages', n));
-    isBusy = false;
-    expect(world.scheduler.nowMs - startMs).toBeLessThan(2000);
-  });
+  it.each([1, 2])(
+    'get their turn on a distant server, while %i near ones write without a pause',
+    async (count) => {
+      const { world } = await startTestWorld({ servers: 3 });
+      for (const [from, to] of [
+        ['s3', 'b1'],
+        ['b1', 's3'],
+      ] as const)
+        world.network.link(from, to).latencyMs = 1;
+      let isBusy = true;
+      for (const node of world.servers.slice(0, count))
+        for (const n of numbers(8))
+          void (async () => {
+            await world.scheduler.sleep(n / 3);
+            for (; isBusy;) await node.server!.room(ROOM).publish(messages, { value: 0 });
+          })();
+      const page = await WirePage.open(world, 'ann', { server: 2 });
+      for (const n of numbers(10)) {
+        page.write(ROOM, 'messages', n);
+        await world.until(() => page.all('written').length > n, 300);
+      }
+      isBusy = false;
+      // The others have had their turns, too.
+      expect(page.all('written').at(-1)!.offset - page.all('written')[0]!.offset).toBeGreaterThan(
+        50,
+      );
+    },
+  );
 
   it('go on after retention has removed all batches, and after the broker has forgotten the producer', async () => {
     const settings = {

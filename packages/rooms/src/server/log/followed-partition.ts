@@ -4,14 +4,14 @@
  */
 import { Fetched } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
-import { ErrorCode, batchesIn, incrementSequence } from '@odradek/protocol';
+import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@odradek/protocol';
 import { DamagedIndex, type PartitionIndex } from '../../index-store/partition-index.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, backoffMs } from '../waiting.ts';
 import { NOTHING_READ, batchMarkOf, isInLog, type Checkpoint } from './checkpoint.ts';
 import { LogRecord, SERVER_WRITER } from './log-record.ts';
-import { SHARED_PRODUCER_ID, type FetchedData, type PartitionClient } from './partition-client.ts';
+import type { FetchedData, PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
 
 const FETCH_BYTES = 512 * 1024;

@@ -1,10 +1,13 @@
 /** The requests for one partition. Each is tried once. */
 import { BrokerError, type Cluster } from '@odradek/client';
 import { fetchApi, lookUpOffsets, prepareCodecs, produceApi } from '@odradek/client/internals';
-import { ErrorCode, buildBatch, type FetchResponse, type RecordInput } from '@odradek/protocol';
-
-/** All servers append under this id. No cluster hands it out, because ids count up from far below. */
-export const SHARED_PRODUCER_ID = 0x1f_6f64_7261_6465;
+import {
+  ErrorCode,
+  SHARED_PRODUCER_ID,
+  buildBatch,
+  type FetchResponse,
+  type RecordInput,
+} from '@odradek/protocol';
 
 const PRODUCE_TIMEOUT_MS = 10_000;
 const READ_COMMITTED = 1;
@@ -96,6 +99,11 @@ export class PartitionClient {
     else if (leader !== this.#followedLeader) this.cluster.closeLane(this.#followLane);
     if (code !== ErrorCode.NONE) throw this.error(code, answer?.errorMessage);
     return answer!.baseOffset;
+  }
+
+  /** The next `append` opens a new connection. */
+  reconnect(): void {
+    this.cluster.closeLane(this.#appendLane);
   }
 
   error(code: number, detail?: string | null): BrokerError {

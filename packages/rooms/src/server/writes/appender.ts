@@ -7,13 +7,18 @@
  * when the follower reads its record. Until then it is sent again, whatever has happened to earlier attempts.
  */
 import { Admin, BrokerError } from '@odradek/client';
-import { ErrorCode, incrementSequence, type RecordInput } from '@odradek/protocol';
+import {
+  ErrorCode,
+  SHARED_PRODUCER_ID,
+  incrementSequence,
+  type RecordInput,
+} from '@odradek/protocol';
 import { recordKeyOf } from '../../records/keys.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { markHeader, type LogRecord } from '../log/log-record.ts';
-import { SHARED_PRODUCER_ID } from '../log/partition-client.ts';
+import type { RightOfWay } from '../peers/right-of-way.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
-import { backoffMs, fraction } from '../waiting.ts';
+import { backoffMs } from '../waiting.ts';
 import { Lane, rowOf, type LaneOptions, type Pending } from './lane.ts';
 import { RowQueues } from './row-queues.ts';
 import type { Write, Writer } from './write.ts';
@@ -26,9 +31,7 @@ const READ_BACK_MS = 5000;
 const WINNER_WAIT_MS = 1000;
 /** After this many such waits, the number that the log has shown is doubted. Replication never takes that long. */
 const WAITS_BEFORE_DOUBT = 60;
-/** With other servers, a server pauses after this many batches in a row. The nearest would otherwise always win. */
-const WINS_BEFORE_PAUSE = 3;
-const PAUSE_MS_MAX = 100;
+const LOSSES_BEFORE_ASKING = 2;
 const FAILURES_BEFORE_NOTICE = 3;
 
 const CONFLICTS: ReadonlySet<number> = new Set([
@@ -43,7 +46,7 @@ const TOO_LARGE: ReadonlySet<number> = new Set([
 
 export interface AppenderOptions {
   readonly warnings: RareWarnings;
-  readonly hasPeers: () => boolean;
+  readonly rightOfWay: RightOfWay;
   /** The writer with this key, if it is connected to this server. */
   readonly writerOf: (key: string) => Writer | undefined;
 }
@@ -62,6 +65,7 @@ export interface Submitted {
 
 export class Appender {
   readonly #partition: FollowedPartition;
+  readonly #name: string;
   readonly #options: AppenderOptions;
   readonly #laneOptions: LaneOptions;
   readonly #lanes = new Map<string, Lane>();
@@ -70,7 +74,6 @@ export class Appender {
   #isAppending = false;
   #batchBytesMax = BATCH_BYTES_MAX;
   #restarts = 0;
-  #wins = 0;
   #losses = 0;
   #waitsInVain = 0;
   /** Set while the broker has forgotten the producer, and accepts only 0. The value is the number that was refused. */
@@ -78,6 +81,7 @@ export class Appender {
 
   constructor(partition: FollowedPartition, options: AppenderOptions) {
     this.#partition = partition;
+    this.#name = `${partition.client.topic}-${partition.client.partition}`;
     this.#options = options;
     this.#laneOptions = {
       partition,
@@ -137,6 +141,8 @@ export class Appender {
   async #appendAll(): Promise<void> {
     const { changes, client } = this.#partition;
     for (let failures = 0; ;) {
+      const waitMs = this.#options.rightOfWay.waitMs(this.#name);
+      if (waitMs > 0 && this.#losses < LOSSES_BEFORE_ASKING) await changes.pause(waitMs);
       await this.#partition.whenCurrent();
       if (this.#restarts !== this.#partition.restarts) {
         this.#restarts = this.#partition.restarts;
@@ -165,7 +171,6 @@ export class Appender {
       }
     }
     this.#isAppending = false;
-    this.#wins = 0;
   }
 
   #nextBatch(): Pending[] {
@@ -211,23 +216,17 @@ export class Appender {
       return this.#findSequence(hasMoved);
     [this.#waitsInVain, this.#forgottenAt] = [0, undefined];
     const [{ lane }] = batch as [Pending];
-    await this.#giveWay(lane.writes[0] !== batch[0], clock.monotonicMs() - startMs);
-  }
-
-  async #giveWay(hasWon: boolean, roundMs: number): Promise<void> {
-    [this.#wins, this.#losses] = hasWon ? [this.#wins + 1, 0] : [0, this.#losses + 1];
-    const { changes, client } = this.#partition;
-    // After a loss there is chance in the pause, so that of several losers each wins some time.
-    const rounds = hasWon
-      ? Number(this.#wins % WINS_BEFORE_PAUSE === 0 && this.#options.hasPeers())
-      : fraction(client.cluster.host.random) / this.#losses ** 2;
-    if (rounds * roundMs >= 0.5) await changes.pause(Math.min(PAUSE_MS_MAX, rounds * roundMs));
+    this.#losses = lane.writes[0] === batch[0] ? this.#losses + 1 : 0;
+    if (this.#losses >= LOSSES_BEFORE_ASKING)
+      this.#options.rightOfWay.askFor(this.#name, clock.monotonicMs() - startMs);
   }
 
   /** The broker expects another number than the log shows: retention has removed the last batch, or it has forgotten it. */
   async #findSequence(hasMoved: () => boolean): Promise<void> {
     const partition = this.#partition;
     const { cluster, topic, partition: number } = partition.client;
+    // An Odradek broker from before rooms accepts a producer only over the newest connection that has lost a race.
+    partition.client.reconnect();
     await partition.sync();
     const producers = await new Admin(cluster).describeProducers([{ topic, partition: number }]);
     const shared = producers.find(({ producerId }) => producerId === SHARED_PRODUCER_ID);
