@@ -133,7 +133,7 @@ describe.each(tested)('the package, installed from %s,', (_, addressOf) => {
   it('loads the code for rooms only for an app', () => {
     const program = `
       const { startTestBroker } = require('odradek/testing');
-      const isForRooms = (file) => /odradek-rooms|odradek\\.mark/.test(require('node:fs').readFileSync(file, 'utf8'));
+      const isForRooms = (file) => /odradek-rooms|odradek\\.write/.test(require('node:fs').readFileSync(file, 'utf8'));
       const report = async (options) => {
         const broker = await startTestBroker(options);
         console.log(Object.keys(require.cache).some(isForRooms));
