@@ -198,6 +198,22 @@ describe("the app's server", () => {
   });
 });
 
+it('lets a test act as any user, under the rules', async () => {
+  const own = await startTestBroker({ app });
+  const [ann, eve] = [await own.connectAs({ id: 'ann' }), await own.connectAs({ id: 'eve' })];
+  const outcomeOf = async (client: typeof ann, owner: string): Promise<unknown> => {
+    const write = await client
+      .room('team/ann+eve')
+      .publish('tasks', { key: 'a', value: { owner } });
+    return write.settled();
+  };
+  expect(await outcomeOf(ann, 'ann')).toMatchObject({ state: 'sent' });
+  expect(await outcomeOf(eve, 'eve')).toMatchObject({ state: 'refused', reason: 'not your task' });
+  await expect(own.connectAs('ann' as never)).rejects.toThrow("{ id: 'ann' }");
+  await own.stop();
+  await expect(outcomeOf(ann, 'ann')).rejects.toMatchObject({ name: 'ClientClosed' });
+});
+
 it('explains mistakes', async () => {
   expect(() => broker.attach((() => {}) as never)).toThrow("Express' listen()");
   expect(() => broker.attach(site.server, { path: 'bus' })).toThrow('is not a path');

@@ -125,7 +125,7 @@ export const startBroker = async ({
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
   const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
-  const { attach, room, recheck, listRooms } = running.rooms ?? WITHOUT_APP;
+  const { attach, connectAs, room, recheck, listRooms } = running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
   return {
     brokers,
@@ -135,6 +135,7 @@ export const startBroker = async ({
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
     connect: (options) => connect({ host: hostFor(options), brokers, ...options }),
     attach,
+    connectAs,
     room,
     recheck,
     listRooms,
@@ -193,6 +194,7 @@ const needsApp = (): never => {
 };
 const WITHOUT_APP: HostedRooms = {
   attach: needsApp,
+  connectAs: async () => needsApp(),
   room: needsApp,
   recheck: async () => needsApp(),
   listRooms: async () => needsApp(),

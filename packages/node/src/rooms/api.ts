@@ -1,3 +1,5 @@
+import type { User } from '@odradek/rooms/app';
+import type { RoomClient } from '@odradek/rooms/client';
 import type { RecheckOptions, RoomServer, ServerRoom } from '@odradek/rooms/server';
 
 /** A server of `node:http` or `node:https`, or a secure one of `node:http2` with `allowHTTP1`. */
@@ -26,6 +28,11 @@ export interface HostedRooms {
    * @throws RangeError when the path is invalid or taken
    */
   attach(server: AttachableServer, options?: AttachOptions): () => void;
+  /**
+   * Connects a client within this process, to test the app's rules. They get `user` as if `authenticate` had returned
+   * it. Stopping the broker closes the client.
+   */
+  connectAs<U extends User>(user: U): Promise<RoomClient>;
   /** Reads, writes and deletes a room. No rule applies. Throws RangeError for an invalid name. */
   room(name: string): ServerRoom;
   /**

@@ -16,6 +16,7 @@ import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts'
 import { BrokerConfigError } from '../running-broker.ts';
 import type { HostedRooms } from './api.ts';
 import { openIndexFolder, type IndexFolder, type IndexPlace } from './index-folder.ts';
+import { LocalUsers } from './local-users.ts';
 import { acceptingPages } from './page-sockets.ts';
 
 export const ROOMS_CLIENT_ID = 'odradek-rooms';
@@ -38,6 +39,7 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   readonly #clock = createNodeClock();
   readonly #detachers = new Set<() => void>();
   #server!: RoomServer;
+  #localUsers: LocalUsers | undefined;
   #folder: IndexFolder | undefined;
   #closing: Promise<void> | undefined;
 
@@ -109,6 +111,11 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
     };
   };
 
+  readonly connectAs: HostedRooms['connectAs'] = async (user) => {
+    if (this.#closing !== undefined) throw new Error('the rooms have stopped');
+    return (this.#localUsers ??= new LocalUsers(this.#server, this.#options.logger)).connect(user);
+  };
+
   readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
   readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
@@ -161,6 +168,7 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   async #close(): Promise<void> {
     this.isReady = false;
     try {
+      await this.#localUsers?.close();
       await this.#server?.close();
     } finally {
       for (const detach of this.#detachers) detach();

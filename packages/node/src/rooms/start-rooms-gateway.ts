@@ -30,11 +30,11 @@ export async function startRoomsGateway(
     await rooms.close();
     throw error;
   }
-  const { attach, room, recheck, listRooms, ready } = rooms;
+  const { attach, connectAs, room, recheck, listRooms, ready } = rooms;
   const stop = (): Promise<void> => rooms.close();
   rooms.onFailure(() => {
     logger.error('the gateway stops', { error: rooms.failure });
     return stop();
   });
-  return { attach, room, recheck, listRooms, ready, stop, [Symbol.asyncDispose]: stop };
+  return { attach, connectAs, room, recheck, listRooms, ready, stop, [Symbol.asyncDispose]: stop };
 }
