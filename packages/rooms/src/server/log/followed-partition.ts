@@ -242,7 +242,7 @@ export class FollowedPartition {
       const { records, nextOffset } = fetched.read(cluster.host, topic, partition, this.nextOffset);
       for (const each of records) {
         const record = new LogRecord(each, this.hasRows);
-        if (this.#applyRecord(record)) applied.push(record);
+        if (this.#applyRecord(record) && this.#isInUse(record)) applied.push(record);
       }
       const isShared = batch.producerId === SHARED_PRODUCER_ID;
       this.#checkpoint = {
@@ -283,6 +283,11 @@ export class FollowedPartition {
       else if (mark === 'deleted') listener.onDeleted();
     }
     return mark === undefined;
+  }
+
+  /** Others are not kept in memory: an import would push out the records that pages need, and keep the collector busy. */
+  #isInUse({ room, writer }: LogRecord): boolean {
+    return writer !== undefined || this.#listeners.has(room);
   }
 
   #nowMs(): number {
