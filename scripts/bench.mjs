@@ -1,7 +1,7 @@
 // Measures the package `odradek` as a user installs it, beside other products and the limits of the machine.
 //
-// npm run bench -- [--rounds 3] [--seconds 10] [--only SCENARIO,...] [--peer kafka,nats,rabbitmq,zookeeper]
-//   [--out FILE [--keep]]
+// npm run bench -- [--rounds 3] [--seconds 10] [--only SCENARIO,...]
+//   [--peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo] [--out FILE [--keep]]
 //
 // test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
 // results that this run does not repeat.
@@ -36,6 +36,8 @@ const { outputFiles } = await build({
     'amqp-load',
     'zookeeper-load',
     'followers',
+    'room-members',
+    'room-peer-server',
     'profiler',
     'raw-server',
     'raw-append',

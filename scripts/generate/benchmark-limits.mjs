@@ -14,6 +14,11 @@ const NOTES = [
     text: 'In a window of one second, a single pause of the machine decides this percentile, and it hits the raw row as often as the others. Compare the lowest and the highest results: where the ranges overlap, the order of the rows means nothing.',
   },
   {
+    table: /^2,000 clients in 500 rooms/,
+    side: /./,
+    text: '`raw ws` is no strict limit. It runs on Node, and writes each message to each socket by itself. A server in another language, or one that combines writes, can need less. Where the ranges overlap, the order of the rows means nothing.',
+  },
+  {
     table: /^(acks=all|TLS, odradek)/,
     isAlwaysShown: true,
     text: 'This table comes from another run than the tables `produce`, so their raw rows are no limit for it: the speed of this virtual machine varies between runs. In the tables `acks=all`, the broker may also use both cores, while `produce` holds it to one. Only the ratio within a table holds.',

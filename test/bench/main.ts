@@ -18,11 +18,13 @@ import { encryption } from './encryption-scenario.ts';
 import { follow } from './follow-scenario.ts';
 import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
+import { millionRooms } from './million-rooms-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
 import { produce } from './produce-scenario.ts';
 import { profiles } from './profile-scenario.ts';
 import { queue } from './queue-scenario.ts';
 import { restarts } from './restart-scenario.ts';
+import { rooms } from './rooms-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
 import { tools } from './tools-scenario.ts';
@@ -69,6 +71,8 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   amqp,
   zookeeper,
   follow,
+  rooms,
+  'million-rooms': millionRooms,
   restarts,
   replication,
   failover,

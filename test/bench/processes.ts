@@ -4,8 +4,9 @@
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
+import { until } from '../support/until.ts';
 
 export interface Child<Ready> {
   readonly process: ChildProcess;
@@ -88,11 +89,14 @@ export const start = async <Ready>(
   };
 };
 
-/** Resident memory in MiB, from /proc. Undefined on systems without /proc. */
-export const residentMiB = (pid: number): number | undefined => {
+/** Resident memory in MiB, from /proc. 'VmHWM' is the highest so far. Undefined on systems without /proc. */
+export const residentMiB = (
+  pid: number,
+  field: 'VmRSS' | 'VmHWM' = 'VmRSS',
+): number | undefined => {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-    const match = /VmRSS:\s+(\d+) kB/.exec(status);
+    const match = new RegExp(`${field}:\\s+(\\d+) kB`).exec(status);
     return match === null ? undefined : Number(match[1]) / 1024;
   } catch {
     return undefined;
@@ -106,3 +110,21 @@ export const freePort = (): Promise<number> =>
       server.close(() => resolve(port));
     });
   });
+
+/** The CPU time of all threads of a process, in steps of 10 ms. Linux only. */
+export const cpuMs = (pid: number): number => {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
+  return 10 * (Number(fields[11]) + Number(fields[12]));
+};
+
+export const untilOpen = (target: { host: string; port: number }): Promise<void> =>
+  until(
+    () =>
+      new Promise<boolean>((resolve) => {
+        const socket = createConnection(target, () => {
+          socket.destroy();
+          resolve(true);
+        });
+        socket.once('error', () => resolve(false));
+      }),
+  );
