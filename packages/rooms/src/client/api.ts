@@ -159,7 +159,7 @@ export interface Room extends Store<RoomStatus> {
   update<V>(
     to: Writable<V>,
     key: string,
-    fields: Partial<NonNullable<NoInfer<V>>>,
+    fields: NoInfer<Partial<NonNullable<V>>>,
   ): Promise<RoomWrite>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;

@@ -200,6 +200,7 @@ export class Appender {
       partition.nextSequence !== nextSequence || partition.restarts !== restarts;
     const [timestampMs, startMs] = [clock.wallTimeMs(), clock.monotonicMs()];
     const records = batch.map(({ record }) => ({ ...record, timestampMs }));
+    for (const pending of batch) pending.wasSent = true;
     const sequence = nextSequence === this.#forgottenAt ? 0 : (nextSequence ?? 0);
     try {
       const offset = await partition.client.append(records, sequence);

@@ -24,6 +24,8 @@ export interface Pending {
   record: Omit<RecordInput, 'timestampMs'> | undefined;
   /** Set if `record` is a mark that makes this refusal final. */
   refusal: Refused | undefined;
+  /** Whether it has been in a batch, which may yet be appended although the write is decided again. */
+  wasSent: boolean;
   /** Increases whenever a decision that is being made becomes void. */
   version: number;
 }
@@ -53,7 +55,14 @@ export class Lane {
   }
 
   add(write: Write): Pending {
-    const pending = { write, lane: this, record: undefined, refusal: undefined, version: 0 };
+    const pending = {
+      write,
+      lane: this,
+      record: undefined,
+      refusal: undefined,
+      wasSent: false,
+      version: 0,
+    };
     this.writes.push(pending);
     this.#wake();
     return pending;
@@ -121,7 +130,7 @@ export class Lane {
       const hasTurn = (): boolean =>
         version === pending.version && rows.enter(rowOf(write), pending);
       try {
-        const decision = await this.#decide(write, hasTurn);
+        const decision = await this.#decide(pending, hasTurn);
         failures = 0;
         if (version !== pending.version) continue;
         if (decision === undefined) {
@@ -144,7 +153,10 @@ export class Lane {
   }
 
   /** Undefined if an earlier write to the same row has to end first. */
-  async #decide(write: Write, hasTurn: () => boolean): Promise<Decision | undefined> {
+  async #decide(
+    { write, wasSent }: Pending,
+    hasTurn: () => boolean,
+  ): Promise<Decision | undefined> {
     const { partition } = this.#options;
     const { room, writer, sequence } = write;
     const mayBeElsewhere = write.isRepeated || writer.mayBeRepeated;
@@ -161,8 +173,8 @@ export class Lane {
     if (earlier !== undefined)
       return { isFinal: true, outcome: 'reason' in decision ? decision : REFUSED_EARLIER };
     if ('value' in decision) return decision;
-    // Another server may be about to append the earlier attempt. The mark takes its sequence number, or comes too late.
-    if ('reason' in decision && mayBeElsewhere)
+    // An earlier attempt may be on its way to the log. The mark takes its sequence number, or comes too late.
+    if ('reason' in decision && (mayBeElsewhere || wasSent))
       return { value: null, headers: [], mark: 'refused', refusal: decision };
     // No append proves that this was the latest row. A newer one voids the decision.
     if (needsPrevious) await partition.sync();
