@@ -206,6 +206,12 @@ export const CAMPAIGNS = [
     rounds: 1,
   },
   {
+    name: 'rooms',
+    what: 'rooms in the simulator: brokers, room servers and browsers fail while users lose and regain their rights',
+    test: 'test/rooms/simulation.test.ts',
+    rounds: 20,
+  },
+  {
     name: 'amqp',
     what: 'kill -9 of brokers while AMQP clients send and receive, and damaged AMQP frames',
     test: ['test/amqp/cluster.test.ts', 'test/amqp/damaged-frames.test.ts'],

@@ -108,6 +108,18 @@ describe('writes to a room', () => {
     expect(first.values(id)).toEqual([0]);
   });
 
+  it('are not refused after a recheck if their batch is appended after all', async () => {
+    const { world, rules } = await startTestWorld({ servers: 2 });
+    const page = await WirePage.open(world, 'ann');
+    await page.answer(page.write(ROOM, 'messages', 0));
+    world.network.link('s1', 'b1').latencyMs = 3000;
+    const sequence = page.write(ROOM, 'messages', 1);
+    await world.wait(100);
+    rules.write = () => false;
+    await world.result(world.servers[1]!.server!.recheck());
+    expect(await page.answer(sequence)).toMatchObject({ type: 'written' });
+  });
+
   it('do not come behind later ones if their refusal was lost', async () => {
     const { world, rules } = await startTestWorld();
     const first = await WirePage.open(world, 'ann', { writer: 'outbox' });

@@ -1,0 +1,217 @@
+/**
+ * One simulation of rooms: three brokers, three room servers and five devices, while all of them fail, and while users
+ * lose and regain their rights. docs/simulator.md lists the rules that it checks.
+ */
+import { restartIfUnhealthy } from '../faults/disk-faults.ts';
+import { FaultInjector } from '../faults/fault-injector.ts';
+import type { FaultKind } from '../faults/fault-kinds.ts';
+import { SeededRandom } from '../seeded-random.ts';
+import { describeError, startClient, type SimulatedClient } from '../workload/client-host.ts';
+import { Chat, ROOMS, SHARED, USERS, tasks } from './chat.ts';
+import { Device } from './device.ts';
+import { differencesOf, problemsOfLog, readLog } from './final-check.ts';
+import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
+
+const OF_CLUSTER: readonly FaultKind[] = [
+  ...(['kill', 'powerCut', 'powerCutAll', 'stopInOrder', 'pause', 'slowDisk', 'fullDisk'] as const),
+  ...(['partition', 'oneWay', 'flapping', 'slowLink', 'lossyLink', 'reset'] as const),
+];
+const OF_CLIENTS: readonly FaultKind[] = [
+  'clientKill',
+  'clientPause',
+  'oneWay',
+  'slowLink',
+  'reset',
+];
+const BAN_INTERVAL_MS = 3000;
+/** A server that is killed does not answer. */
+const RECHECK_TIMEOUT_MS = 5000;
+const CHECK_INTERVAL_MS = 500;
+const LIVENESS_MS_MAX = 300_000;
+
+export interface RoomsResult {
+  readonly violation: string | undefined;
+  readonly hash: string;
+  readonly counts: Readonly<
+    Record<'written' | 'refused' | 'rowChanges' | 'bans' | 'faults', number>
+  >;
+}
+
+export type RoomsSimulationOptions = Pick<RoomsWorldOptions, 'seed' | 'jobs' | 'print'> & {
+  readonly seconds: number;
+};
+
+export function simulateRooms(options: RoomsSimulationOptions): Promise<RoomsResult> {
+  return new RoomsSimulation(options).run(options.seconds);
+}
+
+class RoomsSimulation {
+  readonly #world: RoomsWorld;
+  readonly #chat: Chat;
+  readonly #devices: readonly Device[];
+  readonly #random: SeededRandom;
+  readonly #counts = { written: 0, refused: 0, rowChanges: 0, bans: 0, faults: 0 };
+  #hasFaults = true;
+
+  constructor(options: RoomsSimulationOptions) {
+    this.#random = new SeededRandom(options.seed, 'rooms');
+    this.#chat = new Chat(() => this.#world.scheduler, new SeededRandom(options.seed, 'rules'));
+    this.#world = new RoomsWorld({ ...options, app: this.#chat.app, brokers: 3, servers: 3 });
+    this.#devices = [...USERS, USERS[0]].map(
+      (user, index) => new Device(this.#world, this.#chat, `d${index + 1}`, user),
+    );
+  }
+
+  async run(seconds: number): Promise<RoomsResult> {
+    const world = this.#world;
+    try {
+      await world.start();
+      for (const room of ROOMS)
+        await world.result(
+          world.servers[0]!.server!.room(room).publish(tasks, { key: SHARED, value: {} }),
+        );
+      await this.#runWithFaults(seconds);
+      if (world.violation === undefined) await this.#check();
+    } catch (error) {
+      world.violate(describeError(error));
+    }
+    return { violation: world.violation, hash: world.trace.hash, counts: this.#counts };
+  }
+
+  async #runWithFaults(seconds: number): Promise<void> {
+    const world = this.#world;
+    const injectors = [
+      this.#injector('cluster', OF_CLUSTER, []),
+      this.#injector('servers', OF_CLIENTS, world.servers),
+      this.#injector('devices', OF_CLIENTS, this.#devices),
+    ];
+    for (const each of [...this.#devices, ...injectors]) each.start();
+    const bans = Promise.all([
+      this.#banAndReadmit(USERS.slice(0, 2)),
+      this.#banAndReadmit(USERS.slice(2)),
+    ]);
+    for (let second = 0; second < seconds && world.violation === undefined; second++) {
+      await world.wait(1000);
+      for (const broker of world.brokers)
+        if (broker.state === 'down' && broker.failure !== undefined) broker.start();
+      for (const { process, disk } of world.servers) {
+        if (process !== undefined) continue;
+        if (this.#random.happens(0.3)) disk.replace();
+        else disk.cutPower();
+      }
+    }
+    [this.#hasFaults, this.#chat.areRulesFailing] = [false, false];
+    for (const injector of injectors) injector.stop();
+    for (const device of this.#devices) device.isWriting = false;
+    this.#counts.faults = injectors
+      .flatMap(({ counts }) => [...counts.values()])
+      .reduce((sum, count) => sum + count, 0);
+    let areReadmitted = false;
+    void bans.then(() => (areReadmitted = true));
+    await this.#reach(() => (areReadmitted ? undefined : 'a recheck does not end'));
+  }
+
+  async #check(): Promise<void> {
+    const world = this.#world;
+    const devices = this.#devices;
+    let flushed = 0;
+    await this.#reach(() => devices.find(({ front }) => front === undefined)?.machine);
+    for (const { front } of devices) void front!.flush().then(() => flushed++);
+    await this.#reach(() =>
+      flushed === devices.length
+        ? undefined
+        : `writes wait: ${JSON.stringify(devices.map(({ front }) => front!.getSnapshot()))}`,
+    );
+    // A batch of a server that was given up may still be on its way.
+    await world.wait(30_000);
+    const log = await world.result(
+      readLog(startClient(world.environment, 'reader', 'reader').cluster),
+    );
+    for (const problem of problemsOfLog(log, devices)) world.violate(problem);
+    await this.#reach(() => devices.flatMap((device) => [...differencesOf(log, device)])[0]);
+    this.#counts.written = log.said.length;
+    this.#counts.rowChanges = log.rows.length;
+    this.#counts.refused = devices.reduce((sum, { refused }) => sum + refused.size, 0);
+  }
+
+  /** Repairs the brokers until nothing is missing. */
+  async #reach(missing: () => string | undefined): Promise<void> {
+    const world = this.#world;
+    for (
+      let waitedMs = 0;
+      world.violation === undefined && missing() !== undefined;
+      waitedMs += CHECK_INTERVAL_MS
+    ) {
+      if (waitedMs >= LIVENESS_MS_MAX) return world.violate(`not live: ${missing()}`);
+      if (waitedMs % 10_000 === 0)
+        for (const broker of world.brokers) restartIfUnhealthy(broker, world);
+      await world.wait(CHECK_INTERVAL_MS);
+    }
+  }
+
+  async #banAndReadmit(users: readonly string[]): Promise<void> {
+    const { scheduler } = this.#world;
+    const { banned } = this.#chat;
+    const random = this.#random;
+    while (this.#hasFaults) {
+      await scheduler.sleep(random.waitAround(BAN_INTERVAL_MS));
+      const [user, room] = [random.pick(users), random.pick(ROOMS)];
+      banned.set(`${user} ${room}`, Infinity);
+      await this.#recheck(random.pick([{ user }, { room }, { user, room }]));
+      banned.set(`${user} ${room}`, scheduler.nowMs);
+      this.#counts.bans++;
+      await scheduler.sleep(random.waitAround(BAN_INTERVAL_MS));
+      banned.delete(`${user} ${room}`);
+      await this.#recheck({ user, room });
+    }
+  }
+
+  async #recheck(selection: { readonly user?: string; readonly room?: string }): Promise<void> {
+    const { scheduler, servers } = this.#world;
+    for (let isDone = false; !isDone;) {
+      const { server, process } = this.#random.pick(servers);
+      const asked =
+        server === undefined || process!.isPaused
+          ? []
+          : [
+              server.recheck(selection).then(
+                () => true,
+                () => false,
+              ),
+            ];
+      isDone = await Promise.race([
+        ...asked,
+        scheduler.sleep(RECHECK_TIMEOUT_MS).then(() => false),
+      ]);
+    }
+  }
+
+  #injector(
+    name: string,
+    kinds: readonly FaultKind[],
+    clients: readonly SimulatedClient[],
+  ): FaultInjector {
+    const { scheduler, trace, network, brokers, servers, environment } = this.#world;
+    const randomness = new SeededRandom(environment.seed, `faults of ${name}`);
+    const involved = name === 'devices' ? [...servers, ...clients] : [...brokers, ...servers];
+    const context = {
+      randomness,
+      trace,
+      network,
+      nodes: brokers,
+      clients,
+      machines: involved.map(({ machine }) => machine),
+      canLoseDisk: () => false,
+      othersHaveAll: () => false,
+      pauseClient({ process }: SimulatedClient): () => void {
+        trace.milestone(process!.name, 'is paused');
+        scheduler.pause(process!);
+        return () => scheduler.resume(process!);
+      },
+      after: (delayMs: number, run: () => void) =>
+        void scheduler.after(delayMs, undefined, 'fault', run),
+      cluster: undefined,
+    };
+    return new FaultInjector({ scheduler, randomness, context, kinds });
+  }
+}

@@ -1,0 +1,31 @@
+/** Runs the simulation of rooms under faults. With TEST_TRACE=1 it prints what happens. */
+import { simulateRooms } from '@odradek/simulator/rooms';
+import { hostJobs } from '@odradek/simulator/testing';
+import { describe, expect, it } from 'vitest';
+import { campaign } from '../support/campaign.ts';
+
+const SECONDS = 40;
+const { seeds, rounds, report } = campaign('rooms', 3);
+
+const print =
+  process.env['TEST_TRACE'] === '1'
+    ? ({ atMs, source, text }: { atMs: number; source: string; text: string }) =>
+        void process.stdout.write(`${atMs.toFixed(1)} ${source}: ${text}\n`)
+    : undefined;
+
+describe.each(seeds)('rooms under faults, from seed %i', (first) => {
+  it.each(Array.from({ length: rounds }, (_, round) => first + round))(
+    'keep every rule with seed %i',
+    async (seed) => {
+      const { violation, counts } = await simulateRooms({
+        seed,
+        seconds: SECONDS,
+        jobs: hostJobs(),
+        print,
+      });
+      expect(violation).toBeUndefined();
+      expect(counts.written).toBeGreaterThan(0);
+      report({ runs: 1, ...counts });
+    },
+  );
+});
