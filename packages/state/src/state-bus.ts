@@ -4,6 +4,15 @@
  */
 import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';
+import type { Room } from '@odradek/rooms/client';
+
+/** What views and collections of a room use. The results of `openBus` and `connect` for a room server both fit. */
+export interface RoomBus {
+  room(name: string): Room;
+  /** The name of a bus that stores its writes in the browser. */
+  readonly name?: string;
+  readonly getSnapshot?: () => object;
+}
 
 /**
  * The part of a bus that views and collections use. The results of `openBus` and `connect` both fit this interface.
@@ -59,6 +68,7 @@ export const hasServer = (bus: StateBus, topic: string): boolean =>
 
 /** Throws for a topic of the server that this browser does not copy. Changes would reach the server, and never return. */
 export function assertReadable(bus: StateBus, topic: string): void {
+  if (!('cluster' in bus)) throw new RangeError('this bus has only rooms: set the option `room`');
   if (bus.outbox !== undefined && !hasServer(bus, topic))
     throw new RangeError(
       `the topic ${topic} is not copied from the server: add it to \`mirror\` of openBus`,

@@ -3,12 +3,12 @@ import type { Message, Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';
 import { topic as describeTopic } from '@odradek/client/topic';
 import { asyncDispose } from '@odradek/ports';
-import { callGuarded, guardedOption } from './guarded.ts';
+import { callGuarded, guardedOption, report } from './guarded.ts';
 import { LayeredTopic } from './layered-topic.ts';
 import type { RefusedChange } from './refused-change.ts';
 import { formatsOf, Snapshots } from './snapshots.ts';
 import { assertReadable } from './state-bus.ts';
-import type { StateBus } from './state-bus.ts';
+import type { RoomBus, StateBus } from './state-bus.ts';
 import type { TopicPosition } from './topic-follower.ts';
 
 export interface ViewOptions<K, V, State> {
@@ -43,6 +43,25 @@ export interface ViewOptions<K, V, State> {
   readonly onInvalid?: (error: Error) => void;
 }
 
+/** An event of a room. Its partition is -1. */
+export interface RoomEvent<V> extends Message<string, V> {
+  /** The id of the user who has written it, verified by the server. */
+  readonly author: string | null;
+}
+
+/** The options of a view of one room. Its state is not stored: it is computed from the browser's copy at each start. */
+export interface RoomViewOptions<V, State> extends Omit<
+  ViewOptions<string, V, State>,
+  'bus' | 'reduce' | 'version'
+> {
+  /** A bus or a client that is connected to a room server, or a promise of one. */
+  readonly bus: RoomBus | Promise<RoomBus>;
+  /** The name of the room. */
+  readonly room: string;
+  /** As `reduce` of a view of a topic. */
+  readonly reduce: (state: State, event: RoomEvent<V>) => State;
+}
+
 /** Reading this many records at the start takes little time. */
 const EVENTS_PER_SNAPSHOT = 1_000;
 const DEFAULT_FORMATS = 'string,json';
@@ -69,8 +88,12 @@ const DEFAULT_FORMATS = 'string,json';
  * await bus.publish(sales, { value: { price: 12.5 } });
  * ```
  */
-export const view = <K, V, State>(options: ViewOptions<K, V, State>): View<State> =>
-  new TopicView(options);
+export function view<K, V, State>(options: ViewOptions<K, V, State>): View<State>;
+/** Computes state from the events that one room has in a topic. The state is `initial` again if the right to read ends. */
+export function view<V, State>(options: RoomViewOptions<V, State>): View<State>;
+export function view(options: object): View<unknown> {
+  return new TopicView(options as ViewOptions<unknown, unknown, unknown>);
+}
 
 /** The result of `view`. React's `useSyncExternalStore` accepts `subscribe` and `getSnapshot`. */
 export interface View<State> {
@@ -103,7 +126,7 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
   #hasRestarted = false;
   #snapshots: Snapshots | undefined;
   readonly #listeners = new Set<() => void>();
-  readonly #layers: Promise<LayeredTopic<K, V>>;
+  readonly #layers: Promise<{ close(): void }>;
   /** The state without unsent events. */
   #stored: State;
   #present: State;
@@ -117,7 +140,8 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     this.#topic = (
       typeof options.topic === 'string' ? describeTopic(options.topic) : options.topic
     ) as Topic<K, V | null>;
-    if (!(bus instanceof Promise)) assertReadable(bus, this.#topic.name);
+    const hasRoom = 'room' in options;
+    if (!hasRoom && !(bus instanceof Promise)) assertReadable(bus, this.#topic.name);
     const formats = formatsOf(this.#topic.key, this.#topic.value);
     const label = formats === undefined || formats === DEFAULT_FORMATS ? '' : `${formats}/`;
     if (formats !== undefined || version !== undefined)
@@ -131,7 +155,12 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     this.#present = initial;
     let ending!: Ending;
     const read = new Promise<void>((resolve, reject) => (ending = { resolve, reject }));
-    this.#layers = this.#open(ending);
+    const refused = guardedOption(
+      'onRefused',
+      options.onRefused,
+      `an event of ${this.#topic.name} was refused`,
+    );
+    this.#layers = hasRoom ? this.#openRoom(ending, refused) : this.#open(ending, refused);
     this.ready = Promise.all([this.#layers, read]).then(() => {});
     this.ready.catch(() => {});
   }
@@ -153,8 +182,31 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
     return this.close();
   }
 
-  async #open({ resolve, reject }: Ending): Promise<LayeredTopic<K, V>> {
-    const { initial, onRefused } = this.#options;
+  async #openRoom(
+    { resolve, reject }: Ending,
+    refused: (event: RefusedChange<K, V>) => void,
+  ): Promise<{ close(): void }> {
+    const { bus, room, initial } = this.#options as unknown as RoomViewOptions<V, State>;
+    const [opened, { reduceRoom }] = await Promise.all([bus, import('./room/index.ts')]);
+    return reduceRoom<State>(
+      { bus: opened, room, topic: this.#topic as Topic<string, unknown>, initial },
+      {
+        reduce: (state, event) => this.#after(state, event as Message<K, V>),
+        changed: (state) => this.#show(state),
+        ready: resolve,
+        failed: reject,
+        refused: refused as (event: RefusedChange) => void,
+        invalid: (error) => this.#invalid(asError(error)),
+        report,
+      },
+    );
+  }
+
+  async #open(
+    { resolve, reject }: Ending,
+    refused: (event: RefusedChange<K, V>) => void,
+  ): Promise<LayeredTopic<K, V>> {
+    const { initial } = this.#options;
     const bus = await this.#options.bus;
     assertReadable(bus, this.#topic.name);
     this.#snapshots = this.#id === undefined ? undefined : Snapshots.of(bus);
@@ -181,11 +233,7 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
         changed: () => this.#changed(layers),
         ready: resolve,
         failed: reject,
-        refused: guardedOption(
-          'onRefused',
-          onRefused,
-          `an event of ${this.#topic.name} was refused`,
-        ),
+        refused,
         invalid: (error) => this.#invalid(asError(error)),
       },
       snapshot?.position,
@@ -206,6 +254,10 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
   #changed(layers: LayeredTopic<K, V>): void {
     let present = this.#stored;
     for (const event of layers.unsent.values()) present = this.#after(present, event);
+    this.#show(present);
+  }
+
+  #show(present: State): void {
     if (this.#isClosed || Object.is(present, this.#present)) return;
     this.#present = present;
     for (const listener of [...this.#listeners]) callGuarded('a listener of a view', listener);

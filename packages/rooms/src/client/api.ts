@@ -60,6 +60,11 @@ export interface RefusedWrite<V = unknown> {
   readonly errorName: string;
   readonly reason: string;
   /** Deletes it, for all tabs. */
+  /** The write as it is stored. For an `update`, `removed` has the names of the removed fields. */
+  readonly record: Content & {
+    readonly timestampMs: number;
+    readonly removed: readonly string[] | undefined;
+  };
   discard(): Promise<void>;
   /** Writes it again, behind all pending writes. Rejects with RangeError if it was already discarded or resent. */
   resend(): Promise<RoomWrite>;
@@ -99,6 +104,8 @@ export interface Rows<V> extends Store<RowsSnapshot<V>> {
   get(key: string): RoomMessage<V> | undefined;
   /** `isReady` and `error` of the snapshot, without the copy of the rows. */
   getLoading(): Loading;
+  /** Whether the row has writes that have not come back from the server, also if they delete it. */
+  isPending(key: string): boolean;
   /** As `subscribe`, with the keys that have changed. There are none if only `isReady` or `error` has. */
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }

@@ -69,6 +69,10 @@ export class LiveTable<Row> {
     return layers.write({ ...message, key }, () => this.#codec.encode(message.value, edited));
   }
 
+  isUnsent(key: string): boolean {
+    return this.rows.isUnsent(key);
+  }
+
   close(): void {
     this.#isClosed = true;
     void this.#layers

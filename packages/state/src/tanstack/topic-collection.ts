@@ -15,8 +15,9 @@ import type {
 import { callGuarded, guardedOption } from '../guarded.ts';
 import type { RefusedChange } from '../refused-change.ts';
 import { assertReadable } from '../state-bus.ts';
-import type { StateBus } from '../state-bus.ts';
-import { LiveTable } from '../table/live-table.ts';
+import type { RoomBus, StateBus } from '../state-bus.ts';
+import { LiveTable, type LiveTableEvents } from '../table/live-table.ts';
+import { openRoomTable, type RowTable } from '../table/open-room-table.ts';
 import type { RowFormat } from '../table/row-codec.ts';
 import type { RowChange } from '../table/table.ts';
 import { Subsets } from './subsets.ts';
@@ -67,6 +68,24 @@ export interface TopicCollectionOptions<
   readonly onInvalid?: (error: Error) => void;
 }
 
+/** The options of a collection of one room. Its default id is `TOPIC@ROOM`. */
+export interface RoomCollectionOptions<
+  Row extends object,
+  Key extends string | number,
+  Value = Row,
+> extends Omit<TopicCollectionOptions<Row, Key, Value>, 'bus' | 'version'> {
+  /** A bus or a client that is connected to a room server, or a promise of one. */
+  readonly bus: RoomBus | Promise<RoomBus>;
+  /** The name of the room. */
+  readonly room: string;
+}
+
+/** A row of a room. */
+export type RoomRow<Row> = Row & {
+  /** The id of the user who has written the row last, verified by the server. It cannot be written. */
+  readonly $author?: string | null;
+};
+
 /** The functions in `collection.utils`. */
 export interface TopicCollectionUtils {
   /** Returns true while the row has changes that have not reached the server. It also works for deleted rows. */
@@ -99,7 +118,8 @@ type SyncParameters<Row extends object, Key extends string | number> = Parameter
  * A transaction of the collection is complete (`isPersisted`) when the browser has stored its changes. A row's property
  * `$hasPendingWrites` is true until all changes to that row have reached the server. Queries can use this property.
  *
- * @throws RangeError when the bus has a server, and the topic is not in the `mirror` option of `openBus`
+ * @throws RangeError when the bus has a server, and the topic is not in the `mirror` option of `openBus`, or when the
+ * topic has `merge`, which needs a room
  *
  * @example
  * ```ts
@@ -123,27 +143,43 @@ export function topicCollection<
   Row extends object,
   Key extends string | number = string,
   Value = Row,
->(options: TopicCollectionOptions<Row, Key, Value>): TopicCollectionConfig<Row, Key> {
+>(options: TopicCollectionOptions<Row, Key, Value>): TopicCollectionConfig<Row, Key>;
+/**
+ * Returns the options of a collection with the rows that one room has in a topic. With `merge: 'fields'` on the topic, an
+ * update sends only the changed fields. The collection loses its rows when the user's right to read the room ends.
+ */
+export function topicCollection<
+  Row extends object,
+  Key extends string | number = string,
+  Value = Row,
+>(options: RoomCollectionOptions<Row, Key, Value>): TopicCollectionConfig<RoomRow<Row>, Key>;
+export function topicCollection<Row extends object, Key extends string | number, Value>(
+  given: TopicCollectionOptions<Row, Key, Value> | RoomCollectionOptions<Row, Key, Value>,
+): TopicCollectionConfig<Row, Key> {
+  const options = given as TopicCollectionOptions<Row, Key, Value>;
   const { bus, getKey, syncMode = 'eager' } = options;
   const topic = asTableTopic(options.topic);
-  if (!(bus instanceof Promise)) assertReadable(bus, topic.name);
+  if (!('room' in given)) {
+    if (topic.merge) throw new RangeError(`${topic.name} has \`merge\`, which needs a \`room\``);
+    if (!(bus instanceof Promise)) assertReadable(bus, topic.name);
+  }
   const format = formatOf(options);
-  let table: LiveTable<Row> | undefined;
+  let table: RowTable<Row> | undefined;
   const write = async (mutations: readonly PendingMutation<Row>[]) => {
     if (table === undefined) throw new Error('the collection is not open: it has no subscriber');
-    const changes = mutations.map(({ key, modified, type }) =>
-      table!.write(String(key), withoutMarks(modified), type),
+    const changes = mutations.map(({ key, modified, type, original }) =>
+      table!.write(String(key), withoutMarks(modified), type, original as Row),
     );
     await Promise.all(changes);
   };
   return {
-    id: options.id ?? topic.name,
+    id: options.id ?? ('room' in given ? `${topic.name}@${given.room}` : topic.name),
     getKey,
     syncMode,
     // Without an index, a query with a limit loads all rows that fit its condition, and a join searches all rows.
     autoIndex: 'eager',
     defaultIndexType: BTreeIndex,
-    utils: { isUnsent: (key) => table?.rows.isUnsent(String(key)) ?? false },
+    utils: { isUnsent: (key) => table?.isUnsent(String(key)) ?? false },
     onInsert: ({ transaction }) => write(transaction.mutations),
     onUpdate: ({ transaction }) => write(transaction.mutations),
     onDelete: ({ transaction }) => write(transaction.mutations),
@@ -176,7 +212,7 @@ type SourceOptions<Row extends object, Key extends string | number> = Omit<
 /** Writes the rows of a table into a collection. */
 class CollectionSource<Row extends object, Key extends string | number> {
   readonly subsets = new Subsets<Row>();
-  readonly table: LiveTable<Row>;
+  readonly table: RowTable<Row>;
   readonly #options: SourceOptions<Row, Key>;
   readonly #parameters: SyncParameters<Row, Key>;
   /** The rows in the collection, by the key of their records. */
@@ -203,31 +239,36 @@ class CollectionSource<Row extends object, Key extends string | number> {
     const { bus, version } = options;
     const guarded = (call: () => unknown): void =>
       callGuarded(`a subscriber of the collection of ${topic.name}`, call);
-    this.table = new LiveTable(
-      { bus, topic, format, version, withoutMarks },
-      {
-        loaded: () => {
-          if (options.syncMode !== 'on-demand')
-            guarded(() => this.#write([...this.table.rows.entries()]));
-          resolveRows();
-        },
-        changed: (changes) => guarded(() => this.#changed(changes)),
-        ready: () => {
-          resolveRows();
-          guarded(() => parameters.markReady());
-        },
-        refused: guardedOption(
-          'onRefused',
-          options.onRefused,
-          `a change of ${topic.name} was refused`,
-        ),
-        invalid: (error) => this.#invalid(asError(error)),
-        failed: (error) => {
-          resolveRows();
-          if (parameters.collection.status !== 'error') guarded(() => parameters.markError(error));
-        },
+    const events: LiveTableEvents<Row> = {
+      loaded: () => {
+        if (options.syncMode !== 'on-demand')
+          guarded(() => this.#write([...this.table.rows.entries()]));
+        resolveRows();
       },
-    );
+      changed: (changes) => guarded(() => this.#changed(changes)),
+      ready: () => {
+        resolveRows();
+        guarded(() => parameters.markReady());
+      },
+      refused: guardedOption(
+        'onRefused',
+        options.onRefused,
+        `a change of ${topic.name} was refused`,
+      ),
+      invalid: (error) => this.#invalid(asError(error)),
+      failed: (error) => {
+        resolveRows();
+        if (parameters.collection.status !== 'error') guarded(() => parameters.markError(error));
+      },
+    };
+    const table = { bus, topic, format, version, withoutMarks: withoutMarks<Row> };
+    this.table =
+      'room' in options
+        ? openRoomTable(
+            { ...table, bus: bus as unknown as RoomBus, room: options.room as string },
+            events,
+          )
+        : new LiveTable(table, events);
   }
 
   /** Loads the rows that a query needs. */

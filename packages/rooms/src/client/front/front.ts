@@ -164,7 +164,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       if (!this.#plainTopics.has(topic)) this.#plainTopics.set(topic, asTopic(topic));
       return this.#plainTopics.get(topic)!;
     }
-    this.#describedTopics.set(topic.name, topic);
+    if (!topic.isRaw) this.#describedTopics.set(topic.name, topic);
     return topic;
   }
 

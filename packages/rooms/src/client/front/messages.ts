@@ -9,7 +9,10 @@ import { decodeRecords, encodeContent } from '../../wire/records.ts';
 import type { RoomMessage } from '../api.ts';
 import type { CopiedRecord, NewWrite, StoredWrite } from '../storage/format.ts';
 
-export type AnyTopic = Topic<string, unknown, unknown, unknown>;
+export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
+  /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
+  readonly isRaw?: boolean;
+}
 export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed'>;
 
 /** A server closes the connection at a larger message, and would do so at each attempt. */
@@ -53,13 +56,20 @@ export async function encodePatch(topic: AnyTopic, key: string, fields: unknown)
   if (removed.length > REMOVED_MAX || removed.join().length > REMOVED_LENGTH_MAX)
     throw new RangeError(`${topic.name}: too many fields are removed at once: use \`publish\``);
   try {
-    const value = serdes.json.serialize(fields);
+    const value = topic.isRaw ? joinFields(fields) : serdes.json.serialize(fields);
     return { key, body: encodeContent({ key, value, headers: [] }).slice(), removed };
   } catch (cause) {
     throw new SchemaMismatch(`${topic.name}'s value cannot be sent: ${messageOf(cause)}`, {
       cause,
     });
   }
+}
+
+function joinFields(fields: object): Uint8Array {
+  const texts = Object.entries(fields).flatMap(([name, text]) =>
+    text === undefined ? [] : `${JSON.stringify(name)}:${text}`,
+  );
+  return serdes.string.serialize(`{${texts.join()}}`);
 }
 
 function checkKey(key: unknown): void {

@@ -100,6 +100,7 @@ export class Refusals {
     return {
       ...{ id: idOf(writer, sequence), room, topic, key, errorName, reason },
       value: await this.#valueOf(write),
+      record: { ...contentOf(write), timestampMs: write.timestampMs, removed: write.removed },
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {
         const again = { ...write, timestampMs: clock.wallTimeMs() };

@@ -17,6 +17,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   readonly get = (key: string): RoomMessage<V> | undefined => this.#rows.get(key);
 
+  readonly isPending = (key: string): boolean => this.#writes.has(key);
+
   readonly getLoading = (): Loading => this.#shown;
 
   readonly onChange = (listener: (keys: readonly string[]) => void): (() => void) =>

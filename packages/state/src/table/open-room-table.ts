@@ -1,0 +1,42 @@
+/** Loads the code for the table of a room when it is first needed, so that other pages do not download it. */
+import { isSameValue } from '@odradek/client/same-value';
+import { report } from '../guarded.ts';
+import type { RoomTable, RoomTableOptions } from '../room/room-table.ts';
+import type { RoomBus } from '../state-bus.ts';
+import type { LiveTableEvents } from './live-table.ts';
+import { RowCodec } from './row-codec.ts';
+import { Table } from './table.ts';
+
+/** What a collection needs of the table of a topic or of a room. */
+export interface RowTable<Row> {
+  readonly rows: Table<Row>;
+  /** `original` is the row that the application has edited. */
+  write(key: string, row: Row, kind: 'insert' | 'update' | 'delete', original: Row): Promise<void>;
+  isUnsent(key: string): boolean;
+  close(): void;
+}
+
+export function openRoomTable<Row extends object>(
+  options: Pick<RoomTableOptions<Row>, 'format' | 'room' | 'topic' | 'withoutMarks'> & {
+    readonly bus: RoomBus | Promise<RoomBus>;
+  },
+  events: LiveTableEvents<Row>,
+): RowTable<Row> {
+  const rows = new Table<Row>(1);
+  const codec = new RowCodec(options.topic, options.format);
+  let table: RoomTable<Row> | undefined;
+  const opened = Promise.all([options.bus, import('../room/index.ts')]).then(
+    ([bus, code]) =>
+      (table = new code.RoomTable(
+        { ...options, bus, rows, codec, isSameValue },
+        { ...events, report },
+      )),
+  );
+  opened.catch(events.failed);
+  return {
+    rows,
+    write: async (...change) => (await opened).write(...change),
+    isUnsent: (key) => table?.isUnsent(key) ?? false,
+    close: () => void opened.then((it) => it.close()).catch(() => {}),
+  };
+}
