@@ -28,7 +28,6 @@ const nextPage = (text: string): Record<string, string> => ({
   'next-site/pages/[[...path]].js': `export default function Page() { return <h1>${text}</h1>; }`,
 });
 const vitePage = (text: string): Record<string, string> => ({
-  'vite-site/index.html': '<h1></h1><script type="module" src="/main.js"></script>',
   'vite-site/main.js': `document.querySelector('h1').textContent = '${text}'; import.meta.hot.accept();`,
 });
 
@@ -53,7 +52,12 @@ beforeAll(async () => {
   copyBuild(join(folder, 'package'));
   installation.install(packPackage(join(folder, 'package')), ...PACKAGES.split(' '));
   cpSync(join(import.meta.dirname, 'frameworks'), folder, { recursive: true });
-  write({ 'only-local.cjs': ONLY_LOCAL, ...nextPage('before'), ...vitePage('before') });
+  write({
+    'only-local.cjs': ONLY_LOCAL,
+    'vite-site/index.html': '<h1></h1><script type="module" src="/main.js"></script>',
+    ...nextPage('before'),
+    ...vitePage('before'),
+  });
   const stdin = { contents: CLIENT, resolveDir: folder };
   client = (await build({ stdin, bundle: true, format: 'esm', write: false })).outputFiles[0]!.text;
   browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
