@@ -199,7 +199,7 @@ describe("the app's server", () => {
 });
 
 it('lets a test act as any user, under the rules', async () => {
-  const own = await startTestBroker({ app });
+  const own = await startTestBroker({ app, logger });
   const [ann, eve] = [await own.connectAs({ id: 'ann' }), await own.connectAs({ id: 'eve' })];
   const outcomeOf = async (client: typeof ann, owner: string): Promise<unknown> => {
     const write = await client

@@ -203,6 +203,14 @@ describe('a broker of a cluster that is started again', () => {
     },
   );
 
+  it('gets the app of its cluster, without which it would offer pages more than rooms', async () => {
+    const files = { 'dir/cluster.properties': `${LAYOUT}\napp=/srv/app.js\n` };
+    const options = { http: true, dataDir: 'dir', nodeId: 2 };
+    expect(await findClusterMember(options, createFakeWorld({ files }))).toMatchObject({
+      app: '/srv/app.js',
+    });
+  });
+
   it('is not found in a folder without a cluster, or with --memory', async () => {
     expect(await find({ dataDir: 'elsewhere', nodeId: 2 })).toBeUndefined();
     expect(await find({ dataDir: 'dir', memory: true })).toBeUndefined();
