@@ -11,6 +11,7 @@ import type { Credentials } from '../credentials/token-source.ts';
 import { toSelection } from '../mirror/selection.ts';
 import type { MirrorOptions, MirrorSelection } from '../mirror/selection.ts';
 import { askToKeep } from '../origin-storage.ts';
+import type { BusRooms } from '../rooms/bus-rooms.ts';
 import { openStore } from '../users/open-store.ts';
 import type { Lockout, UserGuard } from '../users/user-guard.ts';
 import { shareWithoutPreload } from '../worker/share-broker.ts';
@@ -26,8 +27,17 @@ export interface OpenBusOptions extends Omit<ShareBrokerOptions, 'mirror'> {
    * The address of a server's WebSocket listener, for example "wss://events.example.org:9094". Without `ws://` or
    * `wss://` the protocol of the page is used. For several brokers of the same cluster pass a list. `publish` sends
    * records to this server.
+   *
+   * A path, such as "/bus", names the room server of the page's own origin, and means the same as `rooms`.
    */
   readonly upstream?: string | readonly string[];
+  /**
+   * The address of a room server: a path on the page's origin, or "wss://host/path". The bus then has `room`. This
+   * option can stand beside the `upstream` of a cluster.
+   */
+  readonly rooms?: string;
+  /** Gets the errors of rooms that no call can reject with. By default they are written to the console. */
+  readonly onError?: (error: unknown) => void;
   /**
    * Returns a token for the user of the page, for a server that requires a login. The bus calls this function again
    * before the token expires. While the server rejects the tokens, `getSnapshot().outbox.unauthenticated` has the
@@ -93,9 +103,10 @@ const ATTEMPTS_MAX = 3;
  * await bus.close();
  * ```
  */
-export async function openBus(options: OpenBusOptions): Promise<TabBus> {
-  const { upstream, credentials, user } = options;
-  if (credentials !== undefined && upstream === undefined)
+export async function openBus(given: OpenBusOptions): Promise<TabBus> {
+  const options = withRooms(given);
+  const { upstream, rooms, credentials, user } = options;
+  if (credentials !== undefined && (upstream ?? rooms) === undefined)
     throw new RangeError('`credentials` are for a server: set `upstream`');
   if (user !== undefined && (typeof user !== 'string' || user === ''))
     throw new RangeError('`user` must be a string that is not empty');
@@ -108,19 +119,28 @@ export async function openBus(options: OpenBusOptions): Promise<TabBus> {
   }
 }
 
+/** Moves an `upstream` that is a path to `rooms`. */
+export function withRooms(options: OpenBusOptions): OpenBusOptions {
+  const { upstream, rooms } = options;
+  if (typeof upstream !== 'string' || !upstream.startsWith('/')) return options;
+  if (rooms !== undefined) throw new RangeError('`upstream` and `rooms` both name a room server');
+  return { ...options, upstream: undefined, rooms: upstream };
+}
+
 /** Resolves with a `Lockout` if the user has changed while the bus was opened. */
 async function openForUser(
   options: OpenBusOptions,
   mirror: MirrorOptions | undefined,
 ): Promise<TabBus | Lockout> {
   const { name, upstream, credentials, user, userOfToken, persist, network, ...rest } = options;
-  const { mirror: _, ...ofBroker } = rest;
+  const { mirror: _, rooms: address, onError, ...ofBroker } = rest;
   const who = { name, user, credentials, userOfToken };
   const opened = await openStore(who);
   const { storageName } = opened.store;
   let guard: UserGuard | undefined;
   let local: Cluster | undefined;
   let uplink: Uplink | undefined;
+  let rooms: BusRooms | undefined;
   let guardExists!: (guard: UserGuard) => void;
   const whenGuarded = new Promise<UserGuard>((resolve) => (guardExists = resolve));
   const guarded = credentials && (async () => (await whenGuarded).credentials());
@@ -133,28 +153,32 @@ async function openForUser(
   let isOver = false;
   try {
     const client = await untilOpen(shared.clientHost.clock, shared, async () => {
-      const [clientPart, serverPart] = await Promise.all([
+      const [clientPart, serverPart, roomsPart] = await Promise.all([
         loaded('the bus', import('./tab-bus.ts')),
         upstream === undefined
           ? undefined
           : loaded('the connection to the server', import('./uplink.ts')),
+        address === undefined ? undefined : loaded('rooms', import('../rooms/bus-rooms.ts')),
       ]);
       // `untilOpen` may have given up while the code was loaded.
       if (isOver) return clientPart;
       guardExists((guard ??= new clientPart.UserGuard(who, opened)));
       local ??= clientPart.connectLocally(storageName, shared, network);
-      await local.metadata({ topics: [] });
+      const ofRooms = { address: address!, guard, user, credentials: guarded, network, onError };
+      rooms ??= roomsPart && new roomsPart.BusRooms(ofRooms);
+      await Promise.all([local.metadata({ topics: [] }), rooms?.started]);
       const server = { name: storageName, local, upstream: upstream!, network };
       uplink = await serverPart?.Uplink.open({ ...server, credentials: guarded });
       return clientPart;
     });
     if (guard!.lockout !== undefined) return guard!.lockout;
     if (persist === true) void askToKeep();
-    return (bus = new client.TabBus({ name, guard: guard!, local: local!, shared, uplink }));
+    return (bus = new client.TabBus({ name, guard: guard!, local: local!, shared, uplink, rooms }));
   } finally {
     isOver = true;
     if (bus === undefined) {
       local?.close();
+      await rooms?.close();
       await uplink?.close();
       await shared.close();
       guard?.close();
@@ -166,6 +190,7 @@ async function openForUser(
 function mirrorOptions({ mirror, upstream, config }: OpenBusOptions): MirrorOptions | undefined {
   if (mirror === undefined && (upstream === undefined || config?.['controller.quorum.voters']))
     return undefined;
-  if (upstream === undefined) throw new RangeError('`mirror` needs a server: set `upstream`');
+  if (upstream === undefined)
+    throw new RangeError('`mirror` needs a server: set `upstream` to the address of a cluster');
   return { ...toSelection(mirror ?? []), upstream };
 }

@@ -17,10 +17,12 @@ import type { Outbox } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
 import { preloadClient } from '@odradek/client/preload';
 import { ErrorCode } from '@odradek/protocol/core';
+import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { IdlePreload } from '../idle-preload.ts';
 import { isWantedBy, toSelection } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
-import { eraseStore, finishSignOuts } from '../users/erase.ts';
+import type { BusRooms } from '../rooms/bus-rooms.ts';
+import { eraseStore, finishSignOuts, roomDatabaseOf } from '../users/erase.ts';
 import { UnsentRecords } from '../users/sign-out.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 import type { UserGuard } from '../users/user-guard.ts';
@@ -43,6 +45,7 @@ export interface TabBusParts {
   readonly local: Cluster;
   readonly shared: SharedBroker;
   readonly uplink: Uplink | undefined;
+  readonly rooms: BusRooms | undefined;
 }
 
 const OUTBOX_TOPIC = 'odradek.outbox';
@@ -59,6 +62,7 @@ export class TabBus extends Bus {
   readonly #guard: UserGuard;
   readonly #shared: SharedBroker;
   readonly #uplink: Uplink | undefined;
+  readonly #rooms: BusRooms | undefined;
   readonly #report: TabReport;
   /** The calls of `publish` that have not stored their message yet. */
   readonly #publishing = new Set<Promise<unknown>>();
@@ -70,19 +74,21 @@ export class TabBus extends Bus {
   #stopping: Promise<void> | undefined;
   #erasing: Promise<SignedOut> | undefined;
 
-  constructor({ name, guard, local, shared, uplink }: TabBusParts) {
+  constructor({ name, guard, local, shared, uplink, rooms }: TabBusParts) {
     super(local, { mayCreateTopics: true });
     this.name = name;
     this.storageName = guard.storageName;
     this.#guard = guard;
     this.#shared = shared;
     this.#uplink = uplink;
+    this.#rooms = rooms;
     this.#report = new TabReport({
       name: this.storageName,
       guard,
       shared,
       status: this.status,
       uplink,
+      rooms,
     });
     guard.subscribe(() => this.#report.userChanged(() => this.#closeIfLockedOut()));
     // The broker starts again when the storage was cleared or erased.
@@ -173,9 +179,30 @@ export class TabBus extends Bus {
     });
   }
 
-  /** Resolves when the server has accepted or refused all messages that any tab has published so far. */
+  /**
+   * Returns a room of the app, the same object for the same name. It is joined while any of its stores, loops or
+   * listeners is in use. Everything but presence and signals also works offline.
+   *
+   * @throws RangeError when the name is invalid, or the bus was opened without a room server
+   */
+  room(name: string): Room {
+    return this.#withRooms().room(name);
+  }
+
+  /**
+   * As `onRefused` of a room, for all rooms. If nobody listens, a refusal goes to `onError`.
+   *
+   * @throws RangeError when the bus was opened without a room server
+   */
+  onRefused(listener: (write: RefusedWrite) => void): () => void {
+    return this.#withRooms().onRefused(listener);
+  }
+
+  /** Resolves when the server has accepted or refused all messages that any tab has published so far, also in rooms. */
   flush(options?: WaitOptions): Promise<void> {
-    return this.#uplinked().outbox.flush(options);
+    if (this.#rooms === undefined) return this.#uplinked().outbox.flush(options);
+    const outboxes = [this.#rooms.front, this.outbox];
+    return Promise.all(outboxes.map((outbox) => outbox?.flush(options))).then(() => {});
   }
 
   /**
@@ -183,11 +210,12 @@ export class TabBus extends Bus {
    * `getSnapshot().outbox.stalled` contains the error. Any tab can call this method.
    */
   resume(options?: ResumeOptions): void {
-    const { senderElection } = this.#uplinked();
+    const uplink = this.#rooms === undefined ? this.#uplinked() : this.#uplink;
     if (this.#isLeaving) return;
     // An application calls this after a login, which may be that of another user.
     this.#guard.check();
-    senderElection.resume(options);
+    uplink?.senderElection.resume(options);
+    this.#rooms?.front.resume();
   }
 
   /**
@@ -242,6 +270,7 @@ export class TabBus extends Bus {
       this.#shared.preload(),
       preloadClient(),
       import('./uplink.ts'),
+      import('../rooms/bus-rooms.ts'),
       import('@odradek/compression/portable'),
     ];
     await loaded('working offline', Promise.all(parts));
@@ -300,7 +329,19 @@ export class TabBus extends Bus {
       }
       return (await loaded('the outbox', import('./uplink.ts'))).countUnsent(this.cluster);
     });
-    if (unsent && !(unsent.pending + unsent.refused <= count)) throw new UnsentRecords(unsent);
+    const inRooms = await this.#unsentInRooms();
+    const pending = (unsent?.pending ?? 0) + (inRooms?.pending ?? 0);
+    const refused = (unsent?.refused ?? 0) + (inRooms?.refused ?? 0);
+    if (pending + refused > 0 && !(pending + refused <= count))
+      throw new UnsentRecords({ pending, refused });
+  }
+
+  async #unsentInRooms(): Promise<{ pending: number; refused: number } | undefined> {
+    if (this.#rooms !== undefined) return this.#rooms.front.unsent();
+    // Other tabs may have been opened with rooms.
+    const databases = await indexedDB.databases();
+    if (!databases.some(({ name }) => name === roomDatabaseOf(this.storageName))) return undefined;
+    return (await loaded('rooms', import('../rooms/bus-rooms.ts'))).countUnsentOf(this.storageName);
   }
 
   /** Unlike `close`, this waits for nothing: no further record may be read or written. */
@@ -310,6 +351,7 @@ export class TabBus extends Bus {
     this.#report.close();
     this.cluster.close();
     this.server?.close();
+    void this.#rooms?.close();
     // The broker would otherwise run until the application's handlers have ended.
     this.#stopBroker().catch(() => {});
     this.close({ timeoutMs: 0 }).catch(() => {});
@@ -318,7 +360,7 @@ export class TabBus extends Bus {
 
   /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
   #erase(): Promise<SignedOut> {
-    return (this.#erasing ??= this.#stopBroker()
+    return (this.#erasing ??= Promise.all([this.#stopBroker(), this.#rooms?.close()])
       .then(() => eraseStore(this.name, this.storageName))
       .then((isErased) => {
         this.#report.setLeftovers(!isErased);
@@ -340,6 +382,7 @@ export class TabBus extends Bus {
     this.#preload.close();
     this.#stopErasing();
     this.#report.close();
+    await this.#rooms?.close();
     await this.#uplink?.close();
     await super.closeParts();
     await this.#stopBroker();
@@ -347,7 +390,17 @@ export class TabBus extends Bus {
 
   #uplinked(): Uplink {
     if (this.#uplink === undefined)
-      throw new RangeError('the bus has no server: open it with `upstream`');
+      throw new RangeError(
+        this.#rooms === undefined
+          ? 'the bus has no server: open it with `upstream`'
+          : 'the server of this bus has rooms: use `publish`, `timeline` and `rows` of `bus.room(name)`',
+      );
     return this.#uplink;
+  }
+
+  #withRooms(): BusRooms['front'] {
+    if (this.#rooms === undefined)
+      throw new RangeError('the bus has no room server: open it with an `upstream` such as "/bus"');
+    return this.#rooms.front;
   }
 }

@@ -7,7 +7,9 @@
  */
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot, BusStatus } from '@odradek/client';
+import type { RoomsSnapshot } from '@odradek/rooms/client';
 import { originStorage } from '../origin-storage.ts';
+import type { BusRooms } from '../rooms/bus-rooms.ts';
 import type { ClosedReason } from '../users/register.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import type { WorkerStatus } from '../worker/control.ts';
@@ -45,8 +47,13 @@ export interface TabBusSnapshot extends BusSnapshot {
    */
   readonly problems: readonly string[];
   readonly storage: StorageReport;
-  /** The records that wait for the server: `pending`, `oldestTimestampMs` and more. Undefined without `upstream`. */
+  /**
+   * The records that wait for the server: `pending`, `oldestTimestampMs` and more. All fields but `sent` and `notices`
+   * include the writes to rooms. Undefined without a server.
+   */
   readonly outbox: UplinkSnapshot | undefined;
+  /** The connection to the room server, and the writes to rooms. Undefined without a room server. */
+  readonly rooms: RoomsSnapshot | undefined;
   /** The state of the copied topics. Undefined until a tab wants a topic and the leading tab has reported it. */
   readonly mirror: MirrorSnapshot | undefined;
 }
@@ -66,6 +73,7 @@ interface Sources {
   readonly shared: SharedBroker;
   readonly status: BusStatus;
   readonly uplink: Uplink | undefined;
+  readonly rooms?: BusRooms | undefined;
 }
 
 type HostReport = Pick<WorkerStatus, 'durability' | 'problems' | 'mirror'>;
@@ -97,7 +105,7 @@ export class TabReport {
 
   constructor(sources: Sources) {
     this.#sources = sources;
-    const { name, shared, status, uplink } = sources;
+    const { name, shared, status, uplink, rooms } = sources;
     const { clock } = shared.clientHost;
     this.#channel = new BroadcastChannel(`odradek/${name}/report`);
     this.#channel.addEventListener('message', ({ data }) => this.#receive(data as ReportMessage));
@@ -116,6 +124,7 @@ export class TabReport {
       }),
       status.subscribe(() => this.#changed()),
       uplink?.subscribe(() => this.#changed()) ?? (() => {}),
+      rooms?.subscribe(() => this.#changed()) ?? (() => {}),
       () => clock.clearTimeout(timer),
     ];
     check();
@@ -153,9 +162,9 @@ export class TabReport {
   }
 
   #compose(): TabBusSnapshot {
-    const { guard, status, uplink } = this.#sources;
+    const { guard, status, uplink, rooms } = this.#sources;
     const lockout = guard?.lockout;
-    const outbox = uplink?.getSnapshot();
+    const outbox = rooms?.outboxWith(uplink?.getSnapshot()) ?? uplink?.getSnapshot();
     const problems = this.#failure === undefined ? (this.#host?.problems ?? []) : [this.#failure];
     const leftovers = this.#hasLeftovers ? [NOT_ERASED] : [];
     const snapshot: TabBusSnapshot = {
@@ -164,9 +173,10 @@ export class TabReport {
       closed: lockout?.reason,
       isLeader: this.#isLeader,
       durability: this.#host?.durability,
-      problems: [...problems, ...leftovers],
+      problems: [...problems, ...(rooms?.problems ?? []), ...leftovers],
       storage: this.#storage,
       outbox,
+      rooms: rooms?.getSnapshot(),
       mirror: this.#mirror,
     };
     if (lockout === undefined) return snapshot;

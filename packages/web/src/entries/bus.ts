@@ -5,6 +5,7 @@
 import { makeWorker } from '#worker-maker';
 import { openBus as openBusWith } from '../bus/index.ts';
 import type { OpenBusOptions, TabBus } from '../bus/index.ts';
+import { withRooms } from '../bus/open-bus.ts';
 
 export * from '../bus/index.ts';
 
@@ -40,7 +41,9 @@ export * from '../bus/index.ts';
 export const openBus = async (options: OpenBusOptions): Promise<TabBus> => {
   // `openBusWith` needs these parts when the program of the worker is loaded. So both are loaded at the same time.
   void import('../bus/tab-bus.ts').catch(() => {});
-  if (options.upstream !== undefined) void import('../bus/uplink.ts').catch(() => {});
+  const { upstream, rooms } = withRooms(options);
+  if (upstream !== undefined) void import('../bus/uplink.ts').catch(() => {});
+  if (rooms !== undefined) void import('../rooms/bus-rooms.ts').catch(() => {});
   const worker = options.worker ?? (await makeWorker('tab', options.storage));
   return openBusWith({ ...options, ...(worker && { worker }) });
 };

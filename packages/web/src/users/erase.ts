@@ -13,6 +13,9 @@ const RETRY_MS = 50;
 const PAUSE_MS = 5_000;
 const PAUSE_MS_MAX = 640_000;
 
+/** The IndexedDB database with the outbox and the copies of a store's rooms. */
+export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
+
 /** Erases a store that the register lists as signed out. Resolves with false if some of its data is left. */
 export async function eraseStore(name: string, storageName: string): Promise<boolean> {
   const isUnused = await eventually(async () => !(await isInUse(storageName)));
@@ -23,6 +26,7 @@ export async function eraseStore(name: string, storageName: string): Promise<boo
     eraseIndexedDbVolume(storageName),
     // The snapshots of collections and views.
     eraseDatabase(`odradek.state/${storageName}`),
+    eraseDatabase(roomDatabaseOf(storageName)),
   ]);
   // A tab that still has the bus open, for example a frozen one, can create the storage again when it continues.
   if (isUnused && isFolderGone && databases.every((each) => each === 'deleted'))

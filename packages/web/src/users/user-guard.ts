@@ -87,6 +87,17 @@ export class UserGuard {
     return token;
   };
 
+  /**
+   * A room server has found `user` in a cookie or a token. Rejects unless the tab may go on.
+   *
+   * @param isOwner - false if the stored rooms belong to somebody else
+   */
+  async admit(user: string | undefined, isOwner: boolean): Promise<void> {
+    if (isOwner || this.user !== undefined) await this.#confirm(user, REPLACED);
+    if (!isOwner) this.#lockOut(REPLACED);
+    if (this.#lockout !== undefined) throw new AuthenticationFailed(this.#lockout.message);
+  }
+
   /** Looks at the register and at a new token. */
   check(): void {
     this.checkRegister();
@@ -142,7 +153,7 @@ export class UserGuard {
   }
 
   /** Resolves with undefined if the tab is locked out. */
-  async #confirm(tokenUser: string | undefined): Promise<Register | undefined> {
+  async #confirm(tokenUser: string | undefined, ifOther?: Lockout): Promise<Register | undefined> {
     if (this.#lockout !== undefined) return undefined;
     const { name, user: named } = this.#options;
     const visitor = { user: tokenUser, isNamed: named !== undefined };
@@ -152,7 +163,7 @@ export class UserGuard {
     if (typeof verdict === 'string') {
       if (verdict === 'otherUser' && tokenUser !== undefined) this.#announce(tokenUser);
       const isMismatch = named !== undefined && tokenUser !== undefined && tokenUser !== named;
-      const other = isMismatch ? mismatch(named, tokenUser) : REPLACED;
+      const other = ifOther ?? (isMismatch ? mismatch(named, tokenUser) : REPLACED);
       this.#lockOut(verdict === 'signedOut' ? SIGNED_OUT : other);
       return undefined;
     }

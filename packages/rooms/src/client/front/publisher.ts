@@ -77,13 +77,14 @@ export class Publisher {
 
   /** Counts in the storage, so the result includes what any tab has stored so far. */
   async unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
-    const { pending = 0, refused = 0 } = (await this.#head()) ?? {};
-    return { pending, refused };
+    await this.#last;
+    return countUnsent(this.#options.storage);
   }
 
   async flush(options?: WaitOptions): Promise<void> {
     if (this.#isClosed) throw new ClientClosed('the client is closed');
-    const head = await this.#head();
+    await this.#last;
+    const head = await this.#options.storage.transact('read', readHead).catch(storageFailed);
     if (head === undefined) return;
     this.#wants.send({ type: 'stored' });
     const isKnown = head.writer === this.#mirror.writer && this.#mirror.counts().pending > 0;
@@ -99,11 +100,6 @@ export class Publisher {
 
   get #maxPending(): number {
     return this.#options.maxPending ?? 100_000;
-  }
-
-  async #head(): Promise<Head | undefined> {
-    await this.#last;
-    return this.#options.storage.transact('read', readHead).catch(storageFailed);
   }
 
   async #store(batch: readonly Queued[]): Promise<void> {
@@ -153,6 +149,14 @@ export class Publisher {
       'the outbox of rooms is full: wait for `flush`, and discard the refused writes',
     );
   }
+}
+
+export async function countUnsent(
+  storage: RoomStorage,
+): Promise<{ readonly pending: number; readonly refused: number }> {
+  const { pending = 0, refused = 0 } =
+    (await storage.transact('read', readHead).catch(storageFailed)) ?? {};
+  return { pending, refused };
 }
 
 /** A write that does not fit is undefined in the result. */

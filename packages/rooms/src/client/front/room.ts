@@ -85,6 +85,7 @@ export class FrontRoom implements api.Room {
       },
     };
     this.#status = new StatusStore(this.#context);
+    if (front.isClosed()) this.#status.status = LEFT;
     this.getSnapshot = this.#status.getSnapshot;
     this.subscribe = this.#status.subscribe;
     this.presence = new PresenceStore(this.#context);

@@ -100,16 +100,20 @@ export class Ledger {
 
   async #read(): Promise<void> {
     const doubted = [...this.#doubted];
-    const [added, kept] = await this.#storage.transact('read', (transaction, head) => {
+    this.#doubted.clear();
+    const reading = this.#storage.transact('read', (transaction, head) => {
       const read = (sequences: readonly number[]) =>
         Promise.all(sequences.map((it) => transaction.get(WRITES, it) as Promise<StoredWrite>));
       const length = head.sequence - this.#sequence;
       const next = Array.from({ length }, (_, index) => this.#sequence + 1 + index);
       return Promise.all([read(next), read(doubted)]);
     });
+    const [added, kept] = await reading.catch((error: unknown) => {
+      for (const sequence of doubted) this.#doubted.add(sequence);
+      throw error;
+    });
     const removed = doubted.filter((_, index) => kept[index] === undefined);
     for (const sequence of removed) this.#refused.delete(sequence);
-    for (const sequence of doubted) this.#doubted.delete(sequence);
     for (const write of added) this.pending.set(write.sequence, write);
     this.#sequence += added.length;
     if (added.length + removed.length === 0) return;

@@ -51,10 +51,13 @@ export class Watch extends Part<'watch'> {
 
 /** One member for all fronts, with the state that was set last. */
 export class OwnPresence extends Part<'presence'> {
-  #sent: string | null = null;
+  /** Undefined if it is not known what the server has. */
+  #sent: string | null | undefined = null;
+  #nextAtMs = 0;
 
+  /** Goes by the clock, because the timers of a hidden tab fire once a second, and it may serve a visible one. */
   wanted(): void {
-    if (!this.retry.isSet) this.#send();
+    if (!this.retry.isSet || this.context.clock.monotonicMs() >= this.#nextAtMs) this.#send();
   }
 
   override released(): void {
@@ -69,7 +72,8 @@ export class OwnPresence extends Part<'presence'> {
 
   /** The server has dropped a state that it may accept later. */
   repeat(): void {
-    this.retry.set(RETRY_MS, () => this.restart());
+    this.#sent = undefined;
+    this.#pause(RETRY_MS);
   }
 
   close(): void {
@@ -86,7 +90,12 @@ export class OwnPresence extends Part<'presence'> {
     this.#sent = state;
     if (isSmall(this.context, this.room.name, 'presence', state))
       this.context.server.send({ type: 'presence', room: this.room.name, state });
-    this.retry.set(COALESCE_MS, () => this.#send());
+    this.#pause(COALESCE_MS);
+  }
+
+  #pause(delayMs: number): void {
+    this.#nextAtMs = this.context.clock.monotonicMs() + delayMs;
+    this.retry.set(delayMs, () => this.#send());
   }
 }
 

@@ -65,7 +65,8 @@ export class RoomTable {
 
   receive(name: string, message: FromServer): void {
     const room = this.#rooms.get(name);
-    if (message.type === 'denied' && message.errorName === 'NotAllowed') {
+    const denial = message.type === 'written' ? room?.denial : message.type === 'denied' && message;
+    if (denial && denial.errorName === 'NotAllowed') {
       this.#host.shelf.dropSpareOf(name);
       this.#host.ledger.strip((write) => write.room === name);
     }

@@ -38,6 +38,7 @@ export interface ServerLinkOptions {
 
 /** One try to connect, and the connection that it has opened. What belongs to an earlier one is ignored. */
 interface Attempt {
+  readonly startedAtMs: number;
   owner?: string | undefined;
   connection?: Connection;
   liveness?: Liveness;
@@ -50,6 +51,8 @@ const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
 const WELCOME_MS = 30_000;
 /** A connection that ends sooner counts as a failed attempt. */
 const STABLE_MS = 10_000;
+/** All tabs report the same change of the network. An attempt that is younger than this is not begun again. */
+const FRESH_MS = 1_000;
 const PATIENCE_MAX = 16;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check']);
 const LAST_ANSWERS = new Set(['done', 'checked', 'failed']);
@@ -88,7 +91,8 @@ export class ServerLink {
     if (this.#isClosed) return;
     if (this.welcome !== undefined) return this.#attempt!.liveness!.probe();
     this.#failures = 0;
-    void this.#connect();
+    const ageMs = this.#options.clock.monotonicMs() - (this.#attempt?.startedAtMs ?? -Infinity);
+    if (ageMs >= FRESH_MS) void this.#connect();
   }
 
   /** Does nothing while the link is not online. */
@@ -121,7 +125,7 @@ export class ServerLink {
   async #connect(): Promise<void> {
     const { dial, credentials, random, writer, owner } = this.#options;
     this.#end('destroy');
-    const attempt: Attempt = (this.#attempt = {});
+    const attempt: Attempt = (this.#attempt = { startedAtMs: this.#options.clock.monotonicMs() });
     this.#timer.set(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
     try {
       attempt.owner = await owner();

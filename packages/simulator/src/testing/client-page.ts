@@ -1,0 +1,124 @@
+/** A browser for tests of the rooms client: a storage, one session at a time, and any number of fronts. */
+import type { Connection } from '@odradek/ports';
+import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
+import type { FrontOptions, RoomStorage, SessionOptions, Store } from '@odradek/rooms/client';
+import { FrameReader, type FromPage } from '@odradek/rooms/wire';
+import type { RoomsWorld } from '../rooms/rooms-world.ts';
+import { ROOMS_PORT } from '../rooms/server-node.ts';
+import type { Process } from '../time/process.ts';
+import { startClient } from '../workload/client-host.ts';
+
+let pageCount = 0;
+
+export class ClientPage {
+  readonly machine = `browser${++pageCount}`;
+  readonly errors: (Error & { errorName?: string })[] = [];
+  /** What all sessions have sent. */
+  readonly sent: FromPage[] = [];
+  /** When they have dialed. */
+  readonly dialedAtMs: number[] = [];
+  readonly storage: RoomStorage;
+  /** The token. */
+  user: string;
+  /** Makes each change of the storage fail with this error. */
+  storageError: Error | undefined;
+  session: RoomSession | undefined;
+  readonly #world: RoomsWorld;
+  readonly #fronts: RoomFront[] = [];
+  readonly #connections: Connection[] = [];
+  #process: Process | undefined;
+  #unlinks: (() => void)[] = [];
+  #isOffline = false;
+  #starts = 0;
+
+  constructor(world: RoomsWorld, user: string) {
+    const memory = new MemoryStorage();
+    this.#world = world;
+    this.user = user;
+    this.storage = {
+      transact: (mode, work) =>
+        mode !== 'read' && this.storageError
+          ? Promise.reject(this.storageError)
+          : memory.transact(mode, work),
+    };
+  }
+
+  /** A front in a tab of its own, which outlives the sessions. */
+  front(options: Partial<FrontOptions> = {}): RoomFront {
+    const { clock, random } = this.#start().cluster.host;
+    const onError = (error: unknown): void => void this.errors.push(error as Error);
+    const front = new RoomFront({ clock, random, storage: this.storage, onError, ...options });
+    this.#fronts.push(front);
+    if (this.session !== undefined) this.#link(front, this.session);
+    return front;
+  }
+
+  /** Starts a session for all fronts. An earlier one is left running. */
+  async lead(options: Partial<SessionOptions> = {}): Promise<RoomSession> {
+    const { process, cluster } = this.#start();
+    const { clock, random } = cluster.host;
+    const storage: RoomStorage = {
+      transact: (mode, work) =>
+        process.isAlive ? this.storage.transact(mode, work) : new Promise(() => {}),
+    };
+    const credentials = async (): Promise<string> => this.user;
+    const dial = (): Promise<Connection> => this.#dial(process);
+    const session = await this.#world.result(
+      RoomSession.open({ clock, random, storage, credentials, dial, ...options }),
+    );
+    [this.#process, this.session] = [process, session];
+    for (const front of this.#fronts) this.#link(front, session);
+    return session;
+  }
+
+  /** Ends the session's tab, which stores nothing more. */
+  crash(): void {
+    this.#process!.end();
+    for (const unlink of this.#unlinks.splice(0)) unlink();
+    this.session = undefined;
+  }
+
+  setOffline(isOffline: boolean): void {
+    this.#isOffline = isOffline;
+    if (isOffline) for (const connection of this.#connections.splice(0)) connection.destroy();
+    else this.session?.wake();
+  }
+
+  #start(): ReturnType<typeof startClient> {
+    return startClient(this.#world.environment, this.machine, `${this.machine} ${++this.#starts}`);
+  }
+
+  #link(front: RoomFront, session: RoomSession): void {
+    const sessionEnd = session.attach((messages) => frontEnd.receive(messages));
+    const frontEnd: ReturnType<RoomFront['attach']> = front.attach((messages) =>
+      sessionEnd.receive(messages),
+    );
+    this.#unlinks.push(() => frontEnd.detach());
+  }
+
+  async #dial(process: Process): Promise<Connection> {
+    const { network, servers, scheduler } = this.#world;
+    this.dialedAtMs.push(scheduler.nowMs);
+    if (this.#isOffline) throw new Error('offline');
+    const dial = network.dialFrom(process);
+    const connection = await dial({ host: servers[0]!.machine, port: ROOMS_PORT });
+    const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+    const send = connection.send.bind(connection);
+    connection.send = (chunks) => {
+      for (const chunk of chunks) frames.add(chunk, false);
+      for (let frame; (frame = frames.next());) this.sent.push(frame.message as FromPage);
+      return send(chunks);
+    };
+    this.#connections.push(connection);
+    return connection;
+  }
+}
+
+/** Subscribes, and returns a function that gives the snapshot, with a list of all snapshots so far. */
+export function watched<Snapshot>(
+  store: Store<Snapshot>,
+): (() => Snapshot) & { readonly all: Snapshot[]; readonly stop: () => void } {
+  const all: Snapshot[] = [];
+  const stop = store.subscribe(() => all.push(store.getSnapshot()));
+  return Object.assign(() => store.getSnapshot(), { all, stop });
+}
