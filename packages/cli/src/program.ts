@@ -19,6 +19,7 @@ import { addLinkCommands } from './commands/link/definition.ts';
 import { addMoveCommand } from './commands/move/definition.ts';
 import { addProduceCommand } from './commands/produce/definition.ts';
 import { addQuotaCommands } from './commands/quota/definition.ts';
+import { addRoomCommands } from './commands/room/definition.ts';
 import { addTailCommand } from './commands/tail/definition.ts';
 import { addTopCommand } from './commands/top/definition.ts';
 import { addTopicCommands } from './commands/topic/definition.ts';
@@ -76,6 +77,7 @@ const COMMANDS: ReadonlyMap<string, AddCommands> = new Map<string, AddCommands>(
   ['produce', addProduceCommand],
   ['tail', addTailCommand],
   ['group', addGroupCommands],
+  ['room', addRoomCommands],
   ['cluster', addClusterCommand],
   ['gateway', addGatewayCommand],
   ['amqp', addAmqpCommand],

@@ -36,12 +36,16 @@ export function formatTable(
 const widthOf = (text: string): number =>
   /^[\x20-\x7e]*$/.test(text) ? text.length : stringWidth(visible(text));
 
-export const writeTable = (
+/** Without `hasHeadings`, the rows continue an earlier table. */
+export function writeTable(
   world: World,
   headings: readonly string[],
   rows: readonly (readonly (string | number)[])[],
-): Promise<void> =>
-  world.stdout.write(formatTable(headings, rows, styleFor(world, world.stdout).bold));
+  hasHeadings = true,
+): Promise<void> {
+  const table = formatTable(headings, rows, styleFor(world, world.stdout).bold);
+  return world.stdout.write(hasHeadings ? table : table.slice(table.indexOf('\n') + 1));
+}
 
 /** Prints rows as JSON, one object per line, or as a table. Instead of an empty table, prints the message `none`. */
 export async function writeRows<Row>(
@@ -72,5 +76,5 @@ export const writeJson = (world: World, rows: readonly unknown[]): Promise<void>
   world.stdout.write(rows.map((row) => `${JSON.stringify(row)}\n`).join(''));
 
 /** Escapes control characters, so that each row remains one line. */
-const oneLine = (text: string): string =>
+export const oneLine = (text: string): string =>
   text.replace(/[\u0000-\u001f\u007f]/g, (character) => JSON.stringify(character).slice(1, -1));

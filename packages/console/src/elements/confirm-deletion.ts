@@ -1,5 +1,5 @@
 /**
- * A dialog that deletes a topic or group. To confirm, the user must type the name of the topic or group. Fires the
+ * A dialog that deletes a topic, group or room. To confirm, the user must type its name. Fires the
  * events "deleted" and "closed".
  */
 import { LitElement, css, html } from 'lit';
@@ -28,12 +28,12 @@ export class ConfirmDeletionElement extends LitElement {
       }
     `,
   ];
-  /** "topic" or "group". */
+  /** "topic", "group" or "room". */
   what = '';
   name = '';
   /** A text that explains the effects of the deletion. It is shown after the name. */
   consequence = '';
-  /** Deletes the topic or group. */
+  /** Deletes what is named. */
   deletion: () => Promise<void> = async () => {};
   declare typed: string;
   declare error: Error | undefined;

@@ -65,6 +65,8 @@ export class ConsoleElement extends LitElement {
   declare protected notification: Notification | undefined;
   declare protected isHelping: boolean;
   #entry: ViewEntry | undefined;
+  /** The views with `isOffered` that this cluster has. */
+  readonly #offered = new Set<ViewEntry>();
   #notificationTimer: ReturnType<typeof setTimeout> | undefined;
   #stopMoving: (() => void) | undefined;
   #stopWatching: Unsubscribe | undefined;
@@ -98,6 +100,7 @@ export class ConsoleElement extends LitElement {
       this.view.context = this.#contextOf(this.bus);
     if (!changed.has('bus') && !changed.has('navigation')) return;
     this.#entry = undefined;
+    this.#offered.clear();
     // The next user must not see the data of the last one.
     if (this.bus === undefined) this.view = undefined;
     this.#follow();
@@ -123,6 +126,7 @@ export class ConsoleElement extends LitElement {
       return;
     }
     this.#entry = entry;
+    for (const view of views) void this.#offer(view, bus);
     try {
       const element = await entry.load();
       if (entry !== this.#entry) return;
@@ -136,6 +140,19 @@ export class ConsoleElement extends LitElement {
       this.#entry = undefined;
       this.failure = messageOf(error);
     }
+  }
+
+  /** A failure is not shown here: the open view shows it, and the next view asks again. */
+  async #offer(view: ViewEntry, bus: Bus): Promise<void> {
+    if (this.#offered.has(view) || !(await view.isOffered?.(bus).catch(() => false))) return;
+    if (bus === this.bus) this.#offered.add(view);
+    this.requestUpdate();
+  }
+
+  get #tabs(): readonly ViewEntry[] {
+    return views.filter(
+      (view) => view.title !== undefined && (!view.isOffered || this.#offered.has(view)),
+    );
   }
 
   #contextOf(bus: Bus): ConsoleContext {
@@ -168,7 +185,7 @@ export class ConsoleElement extends LitElement {
           ${logo}<b>Odradek</b>
         </a>
         <nav aria-label="Views">
-          ${this.signIn === undefined ? views.map((view) => this.#tab(view)) : nothing}
+          ${this.signIn === undefined ? this.#tabs.map((view) => this.#tab(view)) : nothing}
         </nav>
         ${this.signIn === undefined ? this.#status() : nothing} ${this.#signOut()}
         <button
@@ -209,8 +226,7 @@ export class ConsoleElement extends LitElement {
     `;
   }
 
-  #tab({ title, path }: ViewEntry): TemplateResult | typeof nothing {
-    if (title === undefined) return nothing;
+  #tab({ title, path }: ViewEntry): TemplateResult {
     const isHere = (this.#entry?.path ?? '').split('/')[0] === path;
     return html`<a
       href=${this.navigation.hrefOf(`/${path}`)}
@@ -259,11 +275,10 @@ export class ConsoleElement extends LitElement {
   }
 
   readonly #onKey = (event: KeyboardEvent): void => {
-    const tabs = views.filter(({ title }) => title !== undefined);
     const isHandled = handleKey(event, {
       view: this.view,
       goToTab: (index) => {
-        const tab = tabs[index];
+        const tab = this.#tabs[index];
         if (tab !== undefined) this.navigation.go(`/${tab.path}`);
       },
       help: () => (this.isHelping = true),

@@ -7,6 +7,8 @@
  * 3. Add the view to the list in this file.
  * 4. Add a test to test/console, which has a test for each view.
  */
+import type { Bus } from '@odradek/client';
+import { listApps } from '@odradek/rooms/operator/apps';
 import type { ElementClass, View } from './view.ts';
 
 export interface ViewEntry {
@@ -17,6 +19,8 @@ export interface ViewEntry {
   readonly path: string;
   /** Entries with a title appear in the navigation, in the order of this list. */
   readonly title?: string;
+  /** Whether the cluster has anything for this view. Until then, it is left out of the navigation. */
+  readonly isOffered?: (bus: Bus) => Promise<boolean>;
   /** Called when the view is first opened. */
   readonly load: () => Promise<ElementClass & (new () => View)>;
 }
@@ -71,6 +75,16 @@ export const views: readonly ViewEntry[] = [
   {
     path: 'actors/:broker/:kind/:name',
     load: async () => (await import('../actors/actor-page.ts')).ActorPageElement,
+  },
+  {
+    path: 'rooms',
+    title: 'Rooms',
+    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
+    load: async () => (await import('../rooms/room-list.ts')).RoomListElement,
+  },
+  {
+    path: 'rooms/:room',
+    load: async () => (await import('../rooms/room-page.ts')).RoomPageElement,
   },
 ];
 

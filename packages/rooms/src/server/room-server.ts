@@ -12,6 +12,8 @@ import {
 } from './log/create-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
+import { answer } from './operators/answers.ts';
+import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './pages/pages.ts';
 import { ControlChannel } from './peers/control-channel.ts';
 import { Presence } from './peers/presence.ts';
@@ -53,6 +55,9 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
     writerOf: (key) => pages.writerOf(key),
   });
   const services = { app, clock, random, warnings, logs, presence, rechecks, serverWriter };
+  const desk = new QuestionDesk(channel, services, (question) =>
+    answer(services, server, question),
+  );
 
   // `recheck` needs only the control topic, so it does not wait until the index is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
@@ -66,6 +71,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
       serverWriter,
     );
     await channel.changes.until(() => channel.confirmed.number >= first);
+    desk.isReady = true;
   });
   // The host decides what a failed start means.
   ready.catch(() => {});
@@ -86,7 +92,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
     await Promise.all([indexes.close(), stopped]);
   };
   let closing: Promise<void> | undefined;
-  return {
+  const server: RoomServer = {
     app,
     ready,
     hasTopics: topicsExist,
@@ -104,6 +110,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
     },
     close: () => (closing ??= close()),
   };
+  return server;
 }
 
 async function whenTopicsExist(

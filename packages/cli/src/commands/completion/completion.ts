@@ -1,7 +1,7 @@
 /**
  * Implements `odradek complete -- WORDS`, which shells call for tab completion. It prints the possible completions of
- * the last word. Commands and options are completed by the package @bomb.sh/tab. Topic and group names are fetched from
- * the broker.
+ * the last word. Commands and options are completed by the package @bomb.sh/tab. The names of topics, groups, apps and
+ * rooms are fetched from the broker.
  */
 import createTab from '@bomb.sh/tab/commander';
 import { Admin } from '@odradek/client';
@@ -43,13 +43,15 @@ const describeProgram = (world: World): Command =>
 interface Names {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
+  readonly apps?: readonly string[];
+  readonly rooms?: readonly string[];
 }
 
 /**
  * commander gives arguments and options a name in the help text, such as `topic` or `group`. By this name, the function
  * finds those for which it offers topics or groups.
  */
-function offerNames(tab: Tab, { topics, groups }: Names): void {
+function offerNames(tab: Tab, { topics, groups, apps = [], rooms = [] }: Names): void {
   const offer =
     (names: readonly string[]) =>
     (complete: (value: string, description: string) => void): void => {
@@ -57,12 +59,14 @@ function offerNames(tab: Tab, { topics, groups }: Names): void {
     };
   for (const [name, command] of tab.commands) {
     for (const [argument, { variadic }] of command.arguments) {
-      const offered = argument === 'topic' ? topics : argument === 'group' ? groups : undefined;
+      const offered = { topic: topics, group: groups, room: rooms }[argument];
       if (offered !== undefined) command.argument(argument, offer(offered), variadic);
     }
     for (const option of command.options.values()) {
       if (option.value === 'topic') option.handler = offer(topics);
       if (option.value === 'group') option.handler = offer(groups);
+      if (name.startsWith('room ') && option.value === 'app') option.handler = offer(apps);
+      if (option.value === 'room') option.handler = offer(rooms);
     }
     if (name === 'completion') command.argument('shell', offer(SHELLS));
   }
@@ -78,13 +82,17 @@ async function askNames(world: World, words: readonly string[]): Promise<Names> 
     ['up', 'doctor', 'completion', 'top', 'user', 'quota', 'tree', 'link'].includes(first)
   )
     return NO_NAMES;
-  const brokers = brokersIn(words);
+  const brokers = optionIn(words, '--brokers', '-b');
   // Completion asks for no password.
   const silent = { ...world, stdin: { ...world.stdin, isTerminal: false } };
   const asked = withCluster(
     silent,
     { timeout: ASK_TIMEOUT_MS / 1000, ...(brokers !== undefined && { brokers }) },
     async (cluster): Promise<Names> => {
+      if (first === 'room') {
+        const { namesToComplete } = await import('../room/names.ts');
+        return { groups: [], ...(await namesToComplete(cluster, words, optionIn(words, '--app'))) };
+      }
       const admin = new Admin(cluster);
       const wantsGroups = first === 'group' || words.includes('-g') || words.includes('--group');
       const [topics, groups] = await Promise.all([
@@ -106,8 +114,8 @@ async function askNames(world: World, words: readonly string[]): Promise<Names> 
 const noNamesAfterTimeout = (): Promise<Names> =>
   new Promise((resolve) => setTimeout(() => resolve(NO_NAMES), ASK_TIMEOUT_MS).unref());
 
-function brokersIn(words: readonly string[]): string | undefined {
-  const at = words.findIndex((word) => word === '-b' || word === '--brokers');
-  const joined = words.find((word) => word.startsWith('--brokers='));
-  return joined?.slice('--brokers='.length) ?? (at < 0 ? undefined : words[at + 1]);
+function optionIn(words: readonly string[], long: string, short = long): string | undefined {
+  const at = words.findIndex((word) => word === short || word === long);
+  const joined = words.find((word) => word.startsWith(`${long}=`));
+  return joined?.slice(long.length + 1) ?? (at < 0 ? undefined : words[at + 1]);
 }

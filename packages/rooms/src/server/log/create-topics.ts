@@ -4,6 +4,7 @@ import { configsOf } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { App } from '../../app/rules.ts';
+import { controlTopicOf } from '../../operator/apps.ts';
 
 const DAY_MS = 86_400_000;
 /** A server that builds its index anew recognises a repeated write only while the write's record is in the log. */
@@ -26,8 +27,7 @@ export interface TopicFacts {
   readonly tombstonesMs: number;
 }
 
-/** Carries rechecks, presence and signals between servers. */
-export const controlTopicOf = (appName: string): string => `odradek.rooms.${appName}.control`;
+export { controlTopicOf };
 /** Keeps read markers, and the number of partitions with which each topic has begun. */
 export const stateTopicOf = (appName: string): string => `odradek.rooms.${appName}.state`;
 

@@ -8,7 +8,7 @@ import type { PartitionClient } from '../log/partition-client.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, backoffMs } from '../waiting.ts';
 
-/** The key of the servers' messages. Records with other keys are not for this class. */
+/** The key of the servers' messages. Records with other keys go to `listen`. */
 const KEY = 'server';
 const FETCH_BYTES = 1024 * 1024;
 const FETCH_WAIT_MS = 10_000;
@@ -41,6 +41,7 @@ export class ControlChannel {
   readonly #client: PartitionClient;
   readonly #warnings: RareWarnings;
   readonly #participants: Participant<object>[] = [];
+  readonly #listeners = new Map<string, (value: Uint8Array) => void>();
   #sent = this.confirmed;
   #unconfirmed: Uint8Array | undefined;
   #isWanted = false;
@@ -60,6 +61,17 @@ export class ControlChannel {
 
   add<Fields extends object>(participant: Participant<Fields>): void {
     this.#participants.push(participant as Participant<object>);
+  }
+
+  /** Passes on the records with another key than that of the servers' messages. `listener` must not throw. */
+  listen(key: string, listener: (value: Uint8Array) => void): void {
+    this.#listeners.set(key, listener);
+  }
+
+  /** Tries once to write a record. */
+  async append(key: string, value: Uint8Array): Promise<void> {
+    const timestampMs = this.#client.cluster.host.clock.wallTimeMs();
+    await this.#client.append([{ key: utf8Encode(key), value, timestampMs }]);
   }
 
   /** Asks for a message, even if nothing has accumulated. Returns the number that it will have. */
@@ -105,9 +117,7 @@ export class ControlChannel {
       const parts = this.#participants.map((participant) => participant.collect());
       this.#unconfirmed = utf8Encode(JSON.stringify(Object.assign({}, ...parts, sender)));
     }
-    await this.#client.append([
-      { key: utf8Encode(KEY), value: this.#unconfirmed!, timestampMs: clock.wallTimeMs() },
-    ]);
+    await this.append(KEY, this.#unconfirmed!);
     if (!(await this.changes.until(() => this.confirmed === this.#sent, READ_BACK_MS)))
       throw this.#client.error(
         ErrorCode.REQUEST_TIMED_OUT,
@@ -137,7 +147,7 @@ export class ControlChannel {
   }
 
   #receive(key: string, value: Uint8Array): void {
-    if (key !== KEY) return;
+    if (key !== KEY) return this.#listeners.get(key)?.(value);
     try {
       const message = JSON.parse(utf8Decode(value)) as Sender;
       if (typeof message.server !== 'string' || typeof message.number !== 'number')

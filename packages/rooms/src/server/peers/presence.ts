@@ -73,6 +73,11 @@ export class Presence {
     return [...(this.#rooms.get(room)?.members.values() ?? [])];
   }
 
+  /** The rooms that have members. */
+  occupiedRooms(): string[] {
+    return [...this.#rooms].flatMap(([room, { members }]) => (members.size > 0 ? room : []));
+  }
+
   /** Returns a function that ends the watching. */
   watch(room: string, watcher: Watcher): () => void {
     this.#open(room).watchers.add(watcher);

@@ -1,0 +1,115 @@
+/** What the command and the console do with the rooms of an app. It needs only Kafka's protocol. */
+import type { Cluster } from '@odradek/client';
+import type { AbortSignalLike } from '@odradek/ports';
+import { problemOfRoom } from '../records/keys.ts';
+import { Questioner } from './questioner.ts';
+import {
+  OFFSETS_PER_ANSWER_MAX,
+  ROOMS_PER_ANSWER_MAX,
+  type AppTopic,
+  type Exchanges,
+  type RoomDescription,
+  type RoomSummary,
+} from './questions.ts';
+import { follow, readAt, type StoredRecord } from './stored-records.ts';
+
+export interface RoomsPage {
+  readonly rooms: readonly RoomSummary[];
+  /** Pass it as `after` to get more. The next page can be empty. */
+  readonly next: string | undefined;
+}
+
+export interface RecordsPage {
+  /** Oldest first. */
+  readonly records: readonly StoredRecord[];
+  /** Pass it as `before` to get older records. Undefined if there are none. */
+  readonly older: number | undefined;
+  /** The records that are written later, and 'deleted' where the room is deleted. */
+  follow(signal: AbortSignalLike): AsyncIterable<StoredRecord | 'deleted'>;
+}
+
+/** Its calls reject with `RoomServerError` if no room server runs, and with RangeError for an invalid name of a room. */
+export class RoomOperator {
+  readonly #cluster: Cluster;
+  readonly #questioner: Questioner;
+
+  constructor(cluster: Cluster, app: string) {
+    this.#cluster = cluster;
+    this.#questioner = new Questioner(cluster, app);
+  }
+
+  async topics(): Promise<readonly AppTopic[]> {
+    return (await this.#questioner.call()).topics;
+  }
+
+  /** Up to `count` rooms that have records, in no particular order. With `isOnline`, those with members, by name. */
+  async list({ after, count, ...filter }: Exchanges['list']['question']): Promise<RoomsPage> {
+    const rooms: RoomSummary[] = [];
+    // Each server has its own order.
+    let [, server, place] = /^(.*?)\.(.*)$/s.exec(after ?? '') ?? [];
+    if (after !== undefined && server === undefined)
+      throw new RangeError('`after` must be the `next` of an earlier list');
+    do {
+      const wanted = Math.min(ROOMS_PER_ANSWER_MAX, count - rooms.length);
+      const question = { ...filter, after: place, count: wanted };
+      const answer = await this.#questioner.ask('list', question, server);
+      rooms.push(...answer.rooms);
+      [server, place] = [answer.server, answer.next];
+    } while (place !== undefined && rooms.length < count);
+    return { rooms, next: place === undefined ? undefined : `${server}.${place}` };
+  }
+
+  async describe(room: string): Promise<RoomDescription> {
+    const { topics, online, members } = await this.#questioner.ask('describe', named(room));
+    return { room, topics, online, members };
+  }
+
+  /** The last `count` events, or the rows that were changed last, in front of the offset `before`. */
+  async records(
+    room: string,
+    topic: string,
+    { count, before }: { readonly count: number; readonly before?: number | undefined },
+  ): Promise<RecordsPage> {
+    const ask = (wanted: number, end: number | undefined) =>
+      this.#questioner.ask('offsets', {
+        ...named(room),
+        topic,
+        before: end,
+        count: Math.min(OFFSETS_PER_ANSWER_MAX, wanted),
+      });
+    const first = await ask(count, before);
+    let { offsets, hasOlder } = first;
+    while (hasOlder && offsets.length < count) {
+      const earlier = await ask(count - offsets.length, offsets[0]);
+      [offsets, hasOlder] = [earlier.offsets.concat(offsets), earlier.hasOlder];
+    }
+    const place = { room, topic, partition: first.partition };
+    return {
+      records: await readAt(this.#cluster, place, offsets),
+      older: hasOlder ? offsets[0] : undefined,
+      follow: (signal) => follow(this.#cluster, place, first.nextOffset, signal),
+    };
+  }
+
+  /** As `delete` of the app's server code. After `OutcomeUnknown` it can be repeated. */
+  async delete(room: string): Promise<{ readonly isErased: boolean }> {
+    const { isErased } = await this.#questioner.ask('delete', named(room));
+    return { isErased };
+  }
+
+  async recheck(selection: Exchanges['recheck']['question']): Promise<void> {
+    if (selection.room !== undefined) named(selection.room);
+    await this.#questioner.ask('recheck', selection);
+  }
+
+  /** The cluster stays open. */
+  close(): Promise<void> {
+    return this.#questioner.close();
+  }
+}
+
+function named(room: string): { readonly room: string } {
+  const problem = problemOfRoom(room);
+  if (problem !== undefined) throw new RangeError(problem);
+  return { room };
+}

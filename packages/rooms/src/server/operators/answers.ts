@@ -1,0 +1,99 @@
+/** Checks the question of an operator, and finds its answer. No answer contains the content of a record. */
+import {
+  OFFSETS_PER_ANSWER_MAX,
+  ROOMS_PER_ANSWER_MAX,
+  type Exchanges,
+  type RoomDescription,
+  type RoomMember,
+} from '../../operator/questions.ts';
+import type { RoomServer } from '../api.ts';
+import type { Services } from '../pages/page.ts';
+import { topicOf } from '../server-room.ts';
+import type { Fields } from './question-desk.ts';
+import { listOnline, listStored, summariesOf } from './summaries.ts';
+
+/** Of JSON. A character can take three bytes. */
+const MEMBER_CHARACTERS_MAX = 128 * 1024;
+
+export async function answer(
+  services: Services,
+  server: Pick<RoomServer, 'room' | 'recheck'>,
+  question: Fields,
+): Promise<Exchanges[keyof Exchanges]['answer']> {
+  const text = (name: string): string | undefined => {
+    const value = question[name];
+    if (value === undefined || typeof value === 'string') return value;
+    throw new RangeError(`\`${name}\` must be a string`);
+  };
+  const whole = (name: string, min: number, max: number): number => {
+    const value = question[name] as number;
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    throw new RangeError(`\`${name}\` must be a whole number from ${min} to ${max}`);
+  };
+  const room = (): ReturnType<RoomServer['room']> => server.room(text('room') ?? '');
+  const topic = (): string => topicOf(services, text('topic') ?? '').name;
+  switch (question['type']) {
+    case 'list': {
+      const topics = text('topic') === undefined ? [...services.app.topics.keys()] : [topic()];
+      const list = question['isOnline'] === true ? listOnline : listStored;
+      return list(services, topics, text('after'), whole('count', 1, ROOMS_PER_ANSWER_MAX));
+    }
+    case 'describe':
+      return describe(services, room().name);
+    case 'offsets': {
+      const end = Number.MAX_SAFE_INTEGER;
+      const before = question['before'] === undefined ? end : whole('before', 0, end);
+      const count = whole('count', 1, OFFSETS_PER_ANSWER_MAX);
+      return lastOffsets(services, room().name, topic(), before, count);
+    }
+    case 'delete':
+      return room().delete();
+    case 'recheck': {
+      const [user, name] = [text('user'), text('room')];
+      await server.recheck({
+        ...(user !== undefined && { user }),
+        ...(name !== undefined && { room: name }),
+      });
+      return {};
+    }
+    default:
+      throw new RangeError('the room server does not know this question: it may be older');
+  }
+}
+
+async function describe(services: Services, room: string): Promise<RoomDescription> {
+  const [summary] = await summariesOf(services, [room], [...services.app.topics.keys()]);
+  const all = services.presence.membersOf(room);
+  const members: RoomMember[] = [];
+  let characters = 0;
+  for (const member of all) {
+    characters += JSON.stringify(member).length;
+    if (characters > MEMBER_CHARACTERS_MAX) break;
+    members.push(member);
+  }
+  return { ...summary!, online: all.length, members };
+}
+
+async function lastOffsets(
+  { logs }: Services,
+  room: string,
+  topic: string,
+  before: number,
+  count: number,
+): Promise<Exchanges['offsets']['answer']> {
+  const { partition } = logs.of(topic, room);
+  await partition.sync();
+  const { nextOffset } = partition;
+  const end = Math.min(before, nextOffset);
+  const found = await partition.ask(async (index) =>
+    partition.hasRows
+      ? Array.from((await index.rows(room, -1)).offsets).filter((offset) => offset < end)
+      : index.events(room, { after: -1, before: end }, count + 1, 'newest'),
+  );
+  return {
+    partition: partition.client.partition,
+    offsets: found.slice(-count),
+    hasOlder: found.length > count,
+    nextOffset,
+  };
+}

@@ -1,0 +1,111 @@
+/** Lists rooms for an operator, with what each has in the app's topics. */
+import type { Exchanges, RoomSummary, TopicUse } from '../../operator/questions.ts';
+import { problemOfRoom } from '../../records/keys.ts';
+import { listRooms } from '../list-rooms.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { Services } from '../pages/page.ts';
+
+/** Of rooms times topics in one answer, which limits its size and its work. */
+const USES_MAX = 2000;
+/** To count the events of all authors. */
+const NO_AUTHOR = '\u0000';
+const ALL = { after: -1, before: Number.MAX_SAFE_INTEGER };
+
+type Listing = Exchanges['list']['answer'];
+
+const fitting = (count: number, topics: readonly string[]): number =>
+  Math.min(count, Math.ceil(USES_MAX / topics.length));
+
+/** Goes through the topics in turn, and lists a room with the first that has it. `after` is `TOPIC/PLACE`. */
+export async function listStored(
+  services: Services,
+  topics: readonly string[],
+  after: string | undefined,
+  count: number,
+): Promise<Listing> {
+  if (topics.length === 0) return { rooms: [] };
+  const [, number, place] = /^(\d+)\/(.*)$/s.exec(after ?? '0/') ?? [];
+  const at = Number(number);
+  const topic = topics[at];
+  if (topic === undefined) throw new RangeError('`after` must be the `next` of an earlier list');
+  const logs = services.logs.partitionsOf(topic);
+  const earlier = topics.slice(0, at);
+  const wanted = fitting(count, topics);
+  const listed = await listRooms(logs, place || undefined, wanted);
+  // A Kafka program can write keys that name no room.
+  let names = listed.rooms.map(({ room }) => room).filter((it) => problemOfRoom(it) === undefined);
+  for (const other of earlier) {
+    const found = await lookUp(services, names, other);
+    names = names.filter((room) => !found.some(({ rooms }) => rooms.has(room)));
+  }
+  const rooms = await summariesOf(services, names, topics.slice(at));
+  if (listed.next !== undefined) return { rooms, next: `${at}/${listed.next}` };
+  return { rooms, next: at + 1 < topics.length ? `${at + 1}/` : undefined };
+}
+
+/** `after` is the name of a room. */
+export async function listOnline(
+  services: Services,
+  topics: readonly string[],
+  after: string | undefined,
+  count: number,
+): Promise<Listing> {
+  const all = services.presence.occupiedRooms().filter((room) => room > (after ?? ''));
+  const names = all.sort().slice(0, fitting(count, topics));
+  const rooms = await summariesOf(services, names, topics);
+  return { rooms, next: all.length > names.length ? names.at(-1) : undefined };
+}
+
+export async function summariesOf(
+  services: Services,
+  names: readonly string[],
+  topics: readonly string[],
+): Promise<RoomSummary[]> {
+  const uses = new Map(names.map((room) => [room, [] as TopicUse[]]));
+  for (const topic of topics)
+    for (const { partition, rooms } of await lookUp(services, names, topic)) {
+      const offsets = Array.from(rooms.values(), ({ lastOffset }) => lastOffset);
+      for (const { room, timestampMs } of await partition.readAll(offsets.sort((a, b) => a - b))) {
+        const count = rooms.get(room)?.count;
+        if (count !== undefined)
+          uses.get(room)!.push({ topic, count, lastTimestampMs: timestampMs });
+      }
+    }
+  return Array.from(uses, ([room, used]) => ({
+    room,
+    topics: used,
+    online: services.presence.membersOf(room).length,
+  }));
+}
+
+interface Found {
+  readonly partition: FollowedPartition;
+  /** Only those that have records. */
+  readonly rooms: Map<string, { readonly count: number; readonly lastOffset: number }>;
+}
+
+async function lookUp(
+  { logs }: Services,
+  names: readonly string[],
+  topic: string,
+): Promise<Found[]> {
+  const found = new Map<FollowedPartition, Found['rooms']>();
+  for (const room of names) {
+    const { partition } = logs.of(topic, room);
+    if (!found.has(partition)) {
+      await partition.sync();
+      found.set(partition, new Map());
+    }
+    const [count, lastOffset] = await partition.ask(async (index) => {
+      if (!partition.hasRows)
+        return Promise.all([
+          index.countEvents(room, -1, NO_AUTHOR, Infinity),
+          index.events(room, ALL, 1, 'newest').then(([last]) => last),
+        ]);
+      const { offsets } = await index.rows(room, -1);
+      return [offsets.length, offsets[offsets.length - 1]] as const;
+    });
+    if (lastOffset !== undefined) found.get(partition)!.set(room, { count, lastOffset });
+  }
+  return Array.from(found, ([partition, rooms]) => ({ partition, rooms }));
+}

@@ -1,0 +1,125 @@
+/** Tests the view of rooms, with a gateway in front of the broker that serves the console. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { startGateway, type EmbeddedGateway } from '../../packages/node/src/entries/broker.ts';
+import { defineApp } from '../../packages/rooms/src/entry.ts';
+import { messages, tasks, teamApp } from '../rooms/hosting/team-site.ts';
+import { controlBrokers } from '../support/broker-control-node.ts';
+import type { ControlledBroker } from '../support/broker-control.ts';
+import { quietLogger } from '../support/broker-logs.ts';
+import { until } from '../support/until.ts';
+import { ConsoleBrowser } from './console-page.ts';
+import { Controls } from './controls.ts';
+
+const ROOM = 'team/ann+bob';
+const MARKUP = '<img src=x onerror=alert(1)>';
+const logger = quietLogger('the rooms');
+
+describe('rooms in the console', () => {
+  const brokers = controlBrokers();
+  const browser = new ConsoleBrowser();
+  let broker: ControlledBroker;
+  let address: string;
+  let gateway: EmbeddedGateway | undefined;
+  beforeAll(async () => {
+    broker = await brokers.start();
+    address = `${broker.kafka.host}:${broker.kafka.port}`;
+  });
+  afterAll(async () => {
+    await browser[Symbol.asyncDispose]();
+    await gateway?.stop();
+    await brokers[Symbol.asyncDispose]();
+  });
+
+  async function fill(rooms: EmbeddedGateway): Promise<void> {
+    const say = (room: string, text: string, author: string) =>
+      rooms.room(room).publish(messages, { value: { text }, author });
+    const many = Array.from({ length: 60 }, (_, number) => number);
+    await Promise.all(many.map((number) => say(`team/${number}`, 'hello', 'cat')));
+    await Promise.all(many.map((n) => say(ROOM, `message ${n}`, n % 2 ? 'ann' : 'bob')));
+    await say(ROOM, `${MARKUP} ${'a long text '.repeat(40)}`, MARKUP);
+    const task = { key: 'buy-milk', value: { owner: 'ann', text: 'Buy milk' }, author: 'ann' };
+    await rooms.room(ROOM).publish(tasks, task);
+    for (const user of [{ id: 'ann', name: MARKUP }, { id: 'bob' }])
+      (await rooms.connectAs(user)).room(ROOM).presence.set({ isTyping: user.id === 'bob' });
+  }
+
+  it('are offered with an app, and can be paged, read and deleted', async () => {
+    await using console = await browser.open(broker.webSocket);
+    const { page } = console;
+    const controls = new Controls();
+    await controls.watch(page);
+    const button = (name: string) => page.getByRole('button', { name, exact: true });
+    const tab = (name: string) => page.getByRole('navigation').getByRole('link', { name });
+    await console.goTo('/rooms');
+    await page.getByText('No app with rooms').waitFor();
+    expect(await tab('Rooms').count()).toBe(0);
+    gateway = await startGateway({ brokers: address, app: teamApp(), logger });
+    await fill(gateway);
+    const rooms = { a: { read: () => true } };
+    const app = defineApp({ name: 'shop', topics: [], authenticate: () => undefined, rooms });
+    await using shop = await startGateway({ brokers: address, app, logger });
+    await shop.ready;
+    await tab('Links').click();
+    await tab('Rooms').click();
+
+    const links = page.getByRole('region', { name: 'Rooms' }).getByRole('link');
+    await page.getByText('Page 1').waitFor();
+    const first = await links.allTextContents();
+    await console.expectNoProblems('rooms');
+    await button('Next').click();
+    await page.getByText('Page 2').waitFor();
+    await links.first().waitFor();
+    expect([first.length, new Set([...first, ...(await links.allTextContents())]).size]).toEqual([
+      50, 61,
+    ]);
+    await button('Previous').click();
+    await page.getByText('Page 1').waitFor();
+    await page.getByLabel('App').selectOption('shop');
+    await page.getByText('No rooms yet').waitFor();
+    await page.getByLabel('App').selectOption('app');
+    await button('With members online').click();
+    await until(async () => (await links.allTextContents()).join() === ROOM);
+    await page.getByLabel('Name of a room').fill(ROOM);
+    await button('Go to room').click();
+
+    await page.getByRole('row', { name: 'bob {"isTyping":true}' }).waitFor();
+    await page.getByRole('row', { name: 'ann {"text":"message 59"}' }).waitFor();
+    await page.getByRole('cell', { name: `${MARKUP} ann` }).waitFor();
+    expect(await page.locator('img').count()).toBe(0);
+    await console.expectNoProblems('room');
+    await button('Older').click();
+    await page.getByText('"message 0"').waitFor();
+    expect(await button('Older').isDisabled()).toBe(true);
+    await button('Newer').click();
+    await gateway.room(ROOM).publish(messages, { value: 'just now' });
+    await page.getByText('just now').waitFor();
+    await button('tasks 1').click();
+    await page.getByRole('row', { name: 'ann buy-milk' }).waitFor();
+    await button('messages 62').click();
+    await page.getByText('just now').waitFor();
+
+    await page.goto(page.url().replace(/#.*/, '#/rooms/team%2F7'));
+    await page.getByRole('row', { name: 'cat {"text":"hello"}' }).waitFor();
+    await button('Delete room').click();
+    await page.getByLabel('Type its name').fill('team/7');
+    await button('Delete').click();
+    await page.getByText('Deleted room team/7. The brokers now erase it').waitFor();
+    expect(await gateway.room('team/7').read(messages)).toEqual([]);
+    expect(await gateway.room('team/8').read(messages)).toHaveLength(1);
+    expect(controls.unused.filter((name) => name.startsWith('odradek-room'))).toEqual([]);
+  });
+
+  it('fit a narrow, dark screen', async () => {
+    await using console = await browser.open(broker.webSocket, { isNarrow: true, isDark: true });
+    const { page } = console;
+    const isTooWide = () => page.evaluate('document.documentElement.scrollWidth > innerWidth');
+    await console.goTo('/rooms');
+    await page.getByText('Page 1').waitFor();
+    await console.expectNoProblems('rooms-narrow');
+    expect(await isTooWide()).toBe(false);
+    await console.goTo(`/rooms/${encodeURIComponent(ROOM)}`);
+    await page.getByText('message 59').waitFor();
+    await console.expectNoProblems('room-narrow');
+    expect(await isTooWide()).toBe(false);
+  });
+});
