@@ -97,8 +97,23 @@ it('an index of rooms of format 1 gives the answers that it gave then', async ()
 
 const PAGE = `
   import { restoreStorage } from '../compatibility/browser-storage.js';
-  import { openBus } from '@odradek/web/bus';
+  import { BusNetwork, openBus } from '@odradek/web/bus';
   app.restore = restoreStorage;
+  app.readRoom = async () => {
+    const network = new BusNetwork();
+    network.cut('server');
+    await using bus = await openBus({ name: 'chat', user: 'ada', upstream: '/bus', network });
+    const room = bus.room('team');
+    const ready = (store, isReady = (it) => it.isReady) =>
+      new Promise((resolve) => store.subscribe(() => isReady(store.getSnapshot()) && resolve(store.getSnapshot())));
+    return {
+      messages: (await ready(room.timeline('messages'))).messages.map((it) => [it.value, it.author, it.isPending]),
+      row: (await ready(room.rows('tasks'))).rows.get('a').value,
+      unread: await ready(room.unread('messages'), (count) => count > 0),
+      refused: (await new Promise((resolve) => bus.onRefused(resolve))).value,
+      pending: bus.getSnapshot().outbox.pending,
+    };
+  };
   app.visit = async (options) => {
     await using bus = await openBus(options);
     await bus.flush();
@@ -121,4 +136,21 @@ it('a register of format 1 gives each user their own drafts and unsent records',
         `"an order of ${user}"`,
       ]);
     }
+});
+
+it('the rooms of format 1 have their copies and their unsent writes', async () => {
+  await using site = await startSite({ code: PAGE });
+  const { page } = await site.open('');
+  await page.evaluate(`app.restore(${JSON.stringify(await storedData('rooms-2f1e8c22'))})`);
+  expect(await page.evaluate('app.readRoom()')).toEqual({
+    messages: [
+      ['unread', 'bob', false],
+      ['sent', 'ada', false],
+      ['pending', 'ada', true],
+    ],
+    row: { x: 2 },
+    unread: 1,
+    refused: 'refused',
+    pending: 2,
+  });
 });

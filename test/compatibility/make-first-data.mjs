@@ -1,9 +1,10 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|rooms|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -13,10 +14,10 @@ import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earli
 const [kind, ...paths] = process.argv.slice(2);
 const [checkout, file] = paths.map((it) => resolve(it));
 
-async function runProgram(contents) {
+async function writeProgram(contents) {
   const program = join(checkout, '.cache', `${kind}.mjs`);
   const banner = {
-    js: "import { createRequire as from } from 'node:module'; const require = from(import.meta.url);",
+    js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
   };
   const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'];
   await writeFile(
@@ -28,8 +29,11 @@ async function runProgram(contents) {
       banner,
     }),
   );
-  execFileSync(process.execPath, [program], { stdio: 'inherit' });
+  return program;
 }
+
+const runProgram = async (contents) =>
+  execFileSync(process.execPath, [await writeProgram(contents)], { stdio: 'inherit' });
 
 const MAKERS = {
   async backup() {
@@ -120,6 +124,47 @@ const MAKERS = {
       await volume.close();
     `);
     return takeFiles(directory);
+  },
+
+  /** A browser has copies of a room's events, rows and unread count, and a refused write, a pending one and a patch. */
+  async rooms() {
+    const program = await writeProgram(`
+      import { createServer } from 'node:http';
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { defineApp, topic } from './packages/rooms/src/entry.ts';
+      const broker = await startBroker({ port: 0, app: defineApp({
+        topics: [topic('messages'), topic('tasks', { keep: 'latest', merge: 'fields' })],
+        authenticate: () => ({ id: 'ada' }),
+        origins: ['http://127.0.0.1:*'],
+        rooms: { team: { read: () => true, write: { messages: (_, { value }) => value !== 'refused', tasks: () => true } } },
+      }) });
+      await broker.room('team').publish('messages', { value: 'unread', author: 'bob' });
+      const server = createServer().listen(0, '127.0.0.1', () => console.log(server.address().port));
+      broker.attach(server);
+    `);
+    const server = spawn(process.execPath, [program], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const port = Number(await once(server.stdout, 'data'));
+    const page = `
+      import { BusNetwork, openBus } from '@odradek/web/bus';
+      globalThis.fill = async (rooms) => {
+        const network = new BusNetwork();
+        const bus = await openBus({ name: 'chat', user: 'ada', rooms, network });
+        const room = bus.room('team');
+        for (const store of [room.timeline('messages'), room.rows('tasks'), room.unread('messages')])
+          store.subscribe(() => {});
+        for (const value of ['sent', 'refused']) await room.publish('messages', { value });
+        await room.publish('tasks', { key: 'a', value: { x: 1, y: 1 } });
+        await bus.flush();
+        await new Promise((resolve) => setTimeout(resolve, 2000));
+        network.cut('server');
+        await room.publish('messages', { value: 'pending' });
+        await room.update('tasks', 'a', { x: 2, y: undefined });
+        await bus.close();
+      };
+    `;
+    return fillBrowser(checkout, page, [[`ws://127.0.0.1:${port}/bus`]]).finally(() =>
+      server.kill(),
+    );
   },
 
   /** Two users share a browser. Each has a draft and an unsent record. */

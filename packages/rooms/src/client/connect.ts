@@ -5,7 +5,6 @@ import {
   NoBrokerReachable,
   OutcomeUnknown,
 } from '@odradek/client/errors';
-import { asyncDispose } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';
 import type { RoomClient } from './api.ts';
 import { RoomFront } from './front/front.ts';
@@ -85,8 +84,9 @@ export async function connectToRooms(options: RoomConnectOptions): Promise<RoomC
     flush: (waiting) => front.flush(waiting),
     resume: () => front.resume(),
     close,
-    [asyncDispose as typeof Symbol.asyncDispose]: close,
-  } as RoomClient;
+    // Bundlers translate `await using` to the second symbol for browsers that lack the first.
+    [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close,
+  } as Omit<RoomClient, typeof Symbol.asyncDispose> as RoomClient;
 }
 
 async function welcomed(front: RoomFront, { address, signal }: RoomConnectOptions): Promise<void> {

@@ -12,6 +12,7 @@ import { toSelection } from '../mirror/selection.ts';
 import type { MirrorOptions, MirrorSelection } from '../mirror/selection.ts';
 import { askToKeep } from '../origin-storage.ts';
 import type { BusRooms } from '../rooms/bus-rooms.ts';
+import { watchPageCache } from '../tabs/page-cache.ts';
 import { openStore } from '../users/open-store.ts';
 import type { Lockout, UserGuard } from '../users/user-guard.ts';
 import { shareWithoutPreload } from '../worker/share-broker.ts';
@@ -165,7 +166,8 @@ async function openForUser(
       guardExists((guard ??= new clientPart.UserGuard(who, opened)));
       local ??= clientPart.connectLocally(storageName, shared, network);
       const ofRooms = { address: address!, guard, user, credentials: guarded, network, onError };
-      rooms ??= roomsPart && new roomsPart.BusRooms(ofRooms);
+      const database = clientPart.roomDatabaseOf(storageName);
+      rooms ??= roomsPart && new roomsPart.BusRooms({ ...ofRooms, database, watchPageCache });
       await Promise.all([local.metadata({ topics: [] }), rooms?.started]);
       const server = { name: storageName, local, upstream: upstream!, network };
       uplink = await serverPart?.Uplink.open({ ...server, credentials: guarded });

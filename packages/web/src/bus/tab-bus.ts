@@ -37,6 +37,7 @@ import { whenCopied } from './when-copied.ts';
 
 // `openBus` loads these parts together with this module.
 export { UserGuard } from '../users/user-guard.ts';
+export { roomDatabaseOf } from '../users/erase.ts';
 export { connectLocally } from './local-cluster.ts';
 
 export interface TabBusParts {
@@ -339,9 +340,9 @@ export class TabBus extends Bus {
   async #unsentInRooms(): Promise<{ pending: number; refused: number } | undefined> {
     if (this.#rooms !== undefined) return this.#rooms.front.unsent();
     // Other tabs may have been opened with rooms.
-    const databases = await indexedDB.databases();
-    if (!databases.some(({ name }) => name === roomDatabaseOf(this.storageName))) return undefined;
-    return (await loaded('rooms', import('../rooms/bus-rooms.ts'))).countUnsentOf(this.storageName);
+    const database = roomDatabaseOf(this.storageName);
+    if (!(await indexedDB.databases()).some(({ name }) => name === database)) return undefined;
+    return (await loaded('rooms', import('../rooms/bus-rooms.ts'))).countUnsentIn(database);
   }
 
   /** Unlike `close`, this waits for nothing: no further record may be read or written. */

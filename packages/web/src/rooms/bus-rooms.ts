@@ -6,8 +6,7 @@ import type { BusNetwork } from '../bus/bus-network.ts';
 import type { UplinkSnapshot } from '../bus/uplink.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
-import { watchPageCache } from '../tabs/page-cache.ts';
-import { roomDatabaseOf } from '../users/erase.ts';
+import type { watchPageCache } from '../tabs/page-cache.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { dialRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
@@ -17,6 +16,9 @@ import { lobbyOf } from './tab-protocol.ts';
 export interface BusRoomsOptions {
   readonly address: string;
   readonly guard: UserGuard;
+  /** These two are passed in. An import would cut their modules out of the first download, as further files. */
+  readonly database: string;
+  readonly watchPageCache: typeof watchPageCache;
   /** The option `user` of `openBus`. */
   readonly user: string | undefined;
   readonly credentials: Credentials | undefined;
@@ -30,8 +32,8 @@ const LOSSES = ['StorageCleared', 'RecordsLost'];
 const LOSSES_MAX = 20;
 
 /** For a bus without rooms, whose user has used them in another tab or on another day. */
-export async function countUnsentOf(storageName: string): ReturnType<typeof countUnsent> {
-  const database = new RoomDatabase(roomDatabaseOf(storageName));
+export async function countUnsentIn(name: string): ReturnType<typeof countUnsent> {
+  const database = new RoomDatabase(name);
   return countUnsent(database).finally(() => database.close());
 }
 
@@ -52,10 +54,10 @@ export class BusRooms {
   #closing: Promise<void> | undefined;
 
   constructor(options: BusRoomsOptions) {
-    const { address, guard, network } = options;
+    const { address, network } = options;
     this.#options = options;
     this.#url = roomsUrlOf(address);
-    this.#database = new RoomDatabase(roomDatabaseOf(guard.storageName));
+    this.#database = new RoomDatabase(options.database);
     this.front = new RoomFront({
       ...this.#host,
       storage: this.#database,
@@ -74,7 +76,7 @@ export class BusRooms {
       this.front.subscribe(() => this.#changed()),
       // The leader may be hidden, with slow timers, when the user returns to this tab.
       watchNetwork(() => this.front.resume()),
-      watchPageCache({ stored: () => suspend(true), restored: () => suspend(false) }),
+      options.watchPageCache({ stored: () => suspend(true), restored: () => suspend(false) }),
       network?.subscribe(() => {
         this.#takePart();
         this.front.resume();
@@ -138,7 +140,7 @@ export class BusRooms {
     this.#election ??= new RoomElection({
       clock: this.#host.clock,
       lobby: lobbyOf(guard.storageName),
-      database: roomDatabaseOf(guard.storageName),
+      database: this.#options.database,
       front: this.front,
       session: () => this.#sessionOptions(),
       onSession: (problem) => {
