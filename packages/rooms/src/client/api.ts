@@ -93,6 +93,16 @@ export interface Timeline<V> extends Store<TimelineSnapshot<V>> {
   loadOlder(count?: number): Promise<void>;
 }
 
+/** What has changed since `replay` last called its listener. */
+export interface ReplayChange<V> extends Loading {
+  /** Whether all events of earlier calls are void. */
+  readonly isFirst: boolean;
+  /** The next events that the server has accepted, oldest first. */
+  readonly added: readonly RoomMessage<V>[];
+  /** All events that are pending now. */
+  readonly pending: readonly RoomMessage<V>[];
+}
+
 export interface RowsSnapshot<V> extends Loading {
   /** By key, with the pending changes of this browser. */
   readonly rows: ReadonlyMap<string, RoomMessage<V>>;
@@ -172,6 +182,8 @@ export interface Room extends Store<RoomStatus> {
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
   /** `last` is 50 by default. `Infinity` loads all events. */
   timeline<V>(of: Readable<V>, options?: { readonly last?: number }): Timeline<V>;
+  /** All events, and then each change, also offline. Unlike a timeline it builds no list. Returns a function that ends it. */
+  replay<V>(of: Readable<V>, listener: (change: ReplayChange<V>) => void): () => void;
   rows<V>(of: Readable<V>): Rows<NonNullable<V>>;
   unread(of: Readable<unknown>): Unread;
   readonly presence: Presence;

@@ -18,28 +18,20 @@ export function reduceRoom<State>(
   events: RoomViewEvents<State>,
 ): { close(): void } {
   const source = new RoomTopic(options, events);
-  const timeline = source.room.timeline(source.raw, { last: Infinity });
   const after = (state: State, message: RawMessage): State => {
     const event = source.eventOf(message);
     return event === undefined ? state : events.reduce(state, event);
   };
-  /** The state after the first `count` messages of `shown`, which are confirmed. */
   let confirmed = options.initial;
-  let count = 0;
   let shown: readonly RawMessage[] = [];
-  const update = (): void => {
-    const snapshot = timeline.getSnapshot();
-    const { messages } = snapshot;
-    if (messages !== shown) {
-      const isContinued = messages[0] === shown[0] && messages[count - 1] === shown[count - 1];
-      if (!isContinued) [confirmed, count] = [options.initial, 0];
-      shown = messages;
-      while (messages[count]?.isPending === false) confirmed = after(confirmed, messages[count++]!);
-      events.changed(messages.slice(count).reduce(after, confirmed));
-    }
-    source.tell(snapshot);
-  };
-  const unsubscribe = timeline.subscribe(update);
+  const unsubscribe = source.room.replay(source.raw, (change) => {
+    const { isFirst, added, pending } = change;
+    confirmed = added.reduce(after, isFirst ? options.initial : confirmed);
+    if (isFirst || added.length > 0 || pending !== shown)
+      events.changed(pending.reduce(after, confirmed));
+    shown = pending;
+    source.tell(change);
+  });
   source.onRefused(
     async ({ record: { value }, value: plain }) => {
       const decoded = value && (await source.decode(value));

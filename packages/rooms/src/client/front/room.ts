@@ -9,6 +9,7 @@ import type { AnyTopic, Encoded } from './messages.ts';
 import { PresenceStore, toJson } from './presence.ts';
 import type { Publisher } from './publisher.ts';
 import type { Refusals } from './refusals.ts';
+import { Replay } from './replay.ts';
 import { RowsStore } from './rows.ts';
 import { TimelineStore, checkCount } from './timeline.ts';
 import { UnreadStore } from './unread.ts';
@@ -117,6 +118,11 @@ export class FrontRoom implements api.Room {
     const topic = this.#topicWith('events', of);
     checkCount('last', last);
     return this.#store(topic, `${last}`, () => new TimelineStore<V>(this.#context, topic, last));
+  }
+
+  replay<V>(of: api.Readable<V>, listener: (change: api.ReplayChange<V>) => void): () => void {
+    const replay = new Replay<V>(this.#context, this.#topicWith('events', of));
+    return replay.subscribe(() => listener(replay.getSnapshot()));
   }
 
   rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {

@@ -38,7 +38,11 @@ export async function listStored(
     const found = await lookUp(services, names, other);
     names = names.filter((room) => !found.some(({ rooms }) => rooms.has(room)));
   }
-  const rooms = await summariesOf(services, names, topics.slice(at));
+  const uses = new Map(listed.rooms.map(({ room, ...use }) => [room, { topic, ...use }]));
+  const rooms = (await summariesOf(services, names, topics.slice(at + 1))).map((summary) => ({
+    ...summary,
+    topics: [uses.get(summary.room)!, ...summary.topics],
+  }));
   if (listed.next !== undefined) return { rooms, next: `${at}/${listed.next}` };
   return { rooms, next: at + 1 < topics.length ? `${at + 1}/` : undefined };
 }
