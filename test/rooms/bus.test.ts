@@ -1,14 +1,16 @@
 /** Tests the rooms of `openBus` and `connect` in real tabs, against a room server that is mounted in the page's site. */
+import { createServer, connect as dial } from 'node:net';
 import type { Page, WebSocket } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { defineApp, refuse } from '../../packages/rooms/src/entry.ts';
 import type { TabBusSnapshot } from '../../packages/web/src/bus/index.ts';
 import { serveSite } from '../page/page.ts';
+import { startInProcess } from '../support/in-process-broker.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { messages, siteOf, type Site } from './hosting/team-site.ts';
+import { listening, messages, siteOf, type Site } from './hosting/team-site.ts';
 
 /** With "deaf" in its address, the page does not learn that it is frozen, as in browsers that do not tell. */
 const code = `
@@ -32,6 +34,7 @@ const code = `
       room = bus.room('team/' + name);
       (chat = room.timeline('messages')).subscribe(() => {});
     },
+    connect: async (brokers) => ('room' in (await connect({ brokers })) ? 'rooms' : 'brokers'),
     network: (change) => network[change]('server'),
     publish: (value) => failure(() => room.publish('messages', { value })),
     shown: () => chat.getSnapshot().messages.map((it) => it.value + (it.isPending ? '?' : '')).join(),
@@ -58,6 +61,7 @@ const code = `
 
 declare const tab: {
   open(name: string, options: object): Promise<void>;
+  connect(brokers: string): Promise<string>;
   network(change: 'cut' | 'mend'): void;
   publish(value: string): Promise<string | undefined>;
   shown(): string;
@@ -137,7 +141,9 @@ async function open(options: object = { user: 'ann' }, hash = ''): Promise<Page>
   page.on('websocket', (socket) => {
     const sent: string[] = [];
     sockets.push({ page, socket, sent });
-    socket.on('framesent', ({ payload }) => sent.push(/"type":"(\w+)"/.exec(`${payload}`)![1]!));
+    socket.on('framesent', ({ payload }) =>
+      sent.push(/"type":"(\w+)"/.exec(`${payload}`)?.[1] ?? ''),
+    );
   });
   await page.goto(`http://${site.host}/#${hash}`);
   await start(page, options);
@@ -287,9 +293,40 @@ it('reports a storage that was cleared, and goes on with an empty one', async ()
   await shows(page, 'a');
 });
 
+it('rejects a write for which the quota has no space, and stores the next one', async () => {
+  // The browser caches the free space, so the quota is set for an origin that it has not seen.
+  const origin = `http://${site.host.replace('127.0.0.1', 'localhost')}`;
+  const page = await browser.tabs.newPage();
+  pages.push(page);
+  const devtools = await browser.tabs.newCDPSession(page);
+  await devtools.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: 5_000_000 });
+  await page.goto(origin);
+  await start(page, { user: 'ann', isCut: true, storage: 'indexeddb' });
+  const full = await page.evaluate(() =>
+    tab.publish(Array.from({ length: 600_000 }, Math.random).join()),
+  );
+  await publish(page, 'a');
+  expect([full, (await shown(page)).slice(0, 10)]).toEqual(['StorageFailed', 'a?']);
+});
+
 it('has the same calls with `connect`, which stores nothing', async () => {
   const page = await open({ isOnline: true });
   await publish(page, 'a');
   await shows(page, 'a');
   expect(await stored(page)).toBeUndefined();
+
+  // A proxy may serve a Kafka listener under any path.
+  const kafka = await startInProcess({ memory: true });
+  const proxy = createServer((socket) =>
+    socket.once('data', (request) => {
+      const upstream = dial(kafka.addresses.http!);
+      upstream.write(String(request).replace('/events', '/kafka'));
+      for (const end of [socket, upstream]) end.on('error', () => {});
+      socket.pipe(upstream).pipe(socket);
+    }),
+  );
+  used({ [Symbol.asyncDispose]: () => (proxy.close(), kafka.dispose()) });
+  const addresses = [`ws://${await listening(proxy)}/events`, site.url];
+  const kinds = await page.evaluate((all) => Promise.all(all.map(tab.connect)), addresses);
+  expect(kinds).toEqual(['brokers', 'rooms']);
 });

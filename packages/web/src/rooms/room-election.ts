@@ -2,7 +2,6 @@
  * Keeps a tab's front linked to the one session of all tabs. The tab with a Web Lock runs the session. If that tab
  * hangs or is frozen, another one steals the lock, and its session fences the old one in the storage.
  */
-import { messageOf } from '@odradek/client/errors';
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { LinkEnd, ToFront, ToSession } from '@odradek/rooms/client';
 import { Lead } from './lead.ts';
@@ -94,7 +93,7 @@ export class RoomElection {
       });
       return 0;
     } catch (error) {
-      this.#options.onSession(`the storage of rooms cannot be opened: ${messageOf(error)}`);
+      this.#options.onSession(`the storage of rooms cannot be opened: ${String(error)}`);
       return (this.#retryMs = Math.min(RETRY_MS_MAX, 2 * this.#retryMs));
     }
   }

@@ -1,6 +1,6 @@
 /** Adds writes to the stored outbox. It needs no session: the sequence numbers come from the storage's transactions. */
 import type { WaitOptions } from '@odradek/client';
-import { ClientClosed, messageOf } from '@odradek/client/errors';
+import { ClientClosed } from '@odradek/client/errors';
 import { OutboxFull } from '@odradek/client/outbox-full';
 import type { Random } from '@odradek/ports';
 import type { RoomWrite } from '../api.ts';
@@ -183,6 +183,6 @@ function append(
 
 function storageFailed(error: unknown): never {
   if (error instanceof ClientClosed) throw error;
-  const reason = `the outbox cannot be used: ${messageOf(error)}`;
+  const reason = `the outbox cannot be used: ${String(error)}`;
   throw Object.assign(new RoomError({ errorName: 'StorageFailed', reason }), { cause: error });
 }

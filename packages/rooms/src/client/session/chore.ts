@@ -1,4 +1,3 @@
-import { messageOf } from '@odradek/client/errors';
 import type { Clock, Random } from '@odradek/ports';
 import { Timer, backoffMs } from '../timer.ts';
 
@@ -48,7 +47,8 @@ export class Chore {
       }
       [this.problem, this.#failures] = [undefined, 0];
     } catch (error) {
-      this.problem = messageOf(error);
+      // A browser's QuotaExceededError may have only its name.
+      this.problem = String(error);
       if (!this.#isClosed)
         this.#timer.set(backoffMs(this.#host.random, this.#failures++), () => this.request());
     }

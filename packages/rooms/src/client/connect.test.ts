@@ -1,0 +1,160 @@
+/** Tests the client against a scripted server, for orders and faults that a real server rarely shows. */
+import type { ConnectionHandler } from '@odradek/ports';
+import { ManualClock, seededRandom } from '@odradek/ports/testing';
+import { utf8Encode } from '@odradek/protocol/core';
+import { expect, it } from 'vitest';
+import { FrameReader, encodeRecord, frameHead, joined } from '../wire/index.ts';
+import type { FromPage, FromServer, MessageOf } from '../wire/index.ts';
+import { connectToRooms } from './connect.ts';
+
+const HEARTBEAT_MS = 20_000;
+const limits = { recordBytes: 1e6, signalBytes: 99, unansweredWrites: 16, unansweredBytes: 1e7 };
+const record = encodeRecord({
+  ...{ offset: 5, timestampMs: 1, author: 'ann' },
+  ...{ key: 'k', value: utf8Encode('1'), headers: [] },
+});
+
+class ScriptedConnection {
+  readonly remoteAddress = 'server';
+  readonly got: FromPage[] = [];
+  bufferedBytes = 0;
+  handler!: ConnectionHandler;
+  readonly #frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+
+  start(handler: ConnectionHandler): void {
+    this.handler = handler;
+    const user = { id: 'ann' };
+    const welcome = { user, member: 'm', rows: ['tasks'], heartbeatMs: HEARTBEAT_MS, limits };
+    void Promise.resolve().then(() => this.say({ type: 'welcome', ...welcome }));
+  }
+
+  send(chunks: readonly Uint8Array[]): boolean {
+    this.#frames.add(joined(chunks), false);
+    this.got.push(this.#frames.next()!.message as FromPage);
+    return true;
+  }
+
+  say(message: FromServer, body: Uint8Array = new Uint8Array(0)): void {
+    this.handler.onBytes(joined([frameHead(message, body.length), body]), true);
+  }
+
+  all<Type extends FromPage['type']>(type: Type): MessageOf<FromPage, Type>[] {
+    return this.got.filter((it) => it.type === type) as MessageOf<FromPage, Type>[];
+  }
+
+  pause(): void {}
+  resume(): void {}
+  close(): void {}
+  destroy(): void {}
+}
+
+async function start() {
+  const clock = new ManualClock();
+  const connections: ScriptedConnection[] = [];
+  const errors: unknown[] = [];
+  let tokens = 0;
+  const client = await connectToRooms({
+    ...{ clock, random: seededRandom(1), address: 'server' },
+    credentials: async () => `token ${++tokens}`,
+    dial: async () => connections[connections.push(new ScriptedConnection()) - 1]!,
+    onError: (error) => errors.push(error),
+  });
+  const wait = async (delayMs = 0): Promise<void> => {
+    for (let leftMs = delayMs; leftMs >= 0; leftMs -= 500) {
+      await new Promise((resolve) => setImmediate(resolve));
+      clock.advance(Math.min(500, leftMs));
+    }
+  };
+  return { clock, client, connections, errors, wait, server: connections[0]! };
+}
+
+it.each(['written first', 'records first'])('replaces a pending message: %s', async (order) => {
+  const { client, server, wait } = await start();
+  const timeline = client.room('a').timeline('messages');
+  const shown: string[] = [];
+  timeline.subscribe(() => {
+    const { messages } = timeline.getSnapshot();
+    shown.push(messages.map(({ id, offset }) => `${id} ${offset}`).join());
+  });
+  await wait();
+  const { id } = server.all('follow')[0]!;
+  server.say({ type: 'live', id, hasOlder: false });
+  const write = await client.room('a').publish('messages', { value: 1 });
+  await wait();
+  const steps = [
+    () => server.say({ type: 'written', sequence: 1, offset: 5 }),
+    () => server.say({ type: 'records', id, own: [[5, 1]] }, record),
+  ];
+  for (const step of order === 'written first' ? steps : steps.reverse()) {
+    step();
+    await wait(1000);
+  }
+  expect(shown.slice(shown.findIndex(Boolean))).toEqual([`${write.id} -1`, `${write.id} 5`]);
+});
+
+it('repeats a write on the next connection, and ignores the earlier one', async () => {
+  const { client, connections, server, wait } = await start();
+  await client.room('a').publish('messages', { value: 1 });
+  await wait(10_000);
+  server.say({ type: 'refused', sequence: 1, errorName: 'NotAllowed', reason: 'late' });
+  await wait();
+  expect(connections[1]!.all('write')).toMatchObject([{ sequence: 1, isRepeated: true }]);
+  expect(client.getSnapshot()).toMatchObject({ connection: 'online', pending: 1, refused: 0 });
+});
+
+it('keeps a silent connection while its upload makes progress', async () => {
+  const { client, connections, server, wait } = await start();
+  server.bufferedBytes = 100;
+  await client.room('a').publish('messages', { value: 1 });
+  for (; server.bufferedBytes > 0; server.bufferedBytes -= 1) await wait(1000);
+  expect(connections).toHaveLength(1);
+  await wait(10_000);
+  expect(connections).toHaveLength(2);
+});
+
+it('asks after a sleep whether the connection lives, and gives it up if it does not', async () => {
+  const { clock, connections, server, wait } = await start();
+  clock.suspend(100 * HEARTBEAT_MS);
+  server.say({ type: 'pong' });
+  await wait(HEARTBEAT_MS);
+  expect([connections.length, server.all('ping').length]).toEqual([1, 1]);
+  await wait(HEARTBEAT_MS);
+  expect(connections).toHaveLength(2);
+});
+
+it('answers `renew` with a new token', async () => {
+  const { server, wait } = await start();
+  server.say({ type: 'renew' });
+  await wait();
+  expect(server.got).toMatchObject([{ token: 'token 1' }, { type: 'token', token: 'token 2' }]);
+});
+
+it('stops fetching rows whose digest never fits, and says so', async () => {
+  const { client, server, wait } = await start();
+  const rows = client.room('a').rows('tasks');
+  rows.subscribe(() => {});
+  await wait();
+  for (let round = 0; round < 10 && round < server.all('follow').length; round++) {
+    const { id } = server.all('follow')[round]!;
+    server.say({ type: 'records', id }, record);
+    server.say({ type: 'live', id, digest: 1 });
+    await wait();
+  }
+  expect(server.all('follow')).toHaveLength(3);
+  expect(rows.getSnapshot()).toMatchObject({ isReady: true, error: { errorName: 'CopyDiffers' } });
+});
+
+it('reports the writes that are left when it closes, and leaves no timer', async () => {
+  const { clock, client, errors, wait } = await start();
+  client
+    .room('a')
+    .timeline('messages')
+    .subscribe(() => {});
+  const write = await client.room('a').publish('messages', { value: 1 });
+  const outcome = write.settled().catch(({ name }: Error) => name);
+  const closing = client.close();
+  await wait(31_000);
+  await closing;
+  expect([await outcome, errors]).toMatchObject(['ClientClosed', [{ name: 'OutcomeUnknown' }]]);
+  expect(clock.pendingTimers).toBe(0);
+});
