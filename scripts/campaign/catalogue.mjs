@@ -212,6 +212,12 @@ export const CAMPAIGNS = [
     rounds: 20,
   },
   {
+    name: 'team-chat-kafka',
+    what: 'examples/team-chat on two gateways in front of Apache Kafka, while each of them is killed; needs Java and Maven',
+    test: 'test/rooms/team-chat/apache-kafka.campaign.ts',
+    rounds: 1,
+  },
+  {
     name: 'amqp',
     what: 'kill -9 of brokers while AMQP clients send and receive, and damaged AMQP frames',
     test: ['test/amqp/cluster.test.ts', 'test/amqp/damaged-frames.test.ts'],

@@ -48,6 +48,10 @@ export function findProgram(name, machine = THIS_MACHINE) {
     .find(machine.isFile);
 }
 
+/** Debian installs it in a folder that is not in the PATH of ordinary users. */
+export const findNginx = (machine = THIS_MACHINE) =>
+  findProgram('nginx', machine) ?? ['/usr/sbin/nginx'].find(machine.isFile);
+
 export const findWholeChromium = (machine = THIS_MACHINE) => findBrowser(CHROMIUM, machine);
 
 export const findChromium = (machine = THIS_MACHINE) =>

@@ -35,6 +35,9 @@ const pages: Readonly<Record<string, string>> = {
   'docs/coordination.md': '',
   'docs/groups.md': '',
   'docs/mirrors.md': '',
+  'docs/rooms.md': `
+    const db = { isMember: async () => true, removeMember: async () => {} };
+  `,
   'docs/state.md': '',
   'docs/transactions.md': '',
   'docs/tutorial.md': '',

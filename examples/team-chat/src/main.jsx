@@ -1,0 +1,61 @@
+import { openBus } from 'odradek/bus';
+import { useState } from 'react';
+import { createRoot } from 'react-dom/client';
+import { Chat, Entry, Tasks, useStore } from './room.jsx';
+import { messages } from './topics.js';
+
+const { user } = localStorage;
+const root = createRoot(document.querySelector('main'));
+if (import.meta.env.PROD) navigator.serviceWorker.register(`/service-worker.js?${import.meta.url}`);
+
+async function signIn(name) {
+  const { ok } = await fetch('/sign-in', { method: 'POST', body: name });
+  if (!ok) return alert('Use up to 20 letters or digits.');
+  localStorage.user = name;
+  location.reload();
+}
+
+async function signOut(bus) {
+  const { pending } = bus.getSnapshot().outbox;
+  if (pending > 0 && !confirm(`Delete ${pending} unsent changes?`)) return;
+  await fetch('/sign-out', { method: 'POST' });
+  localStorage.removeItem('user');
+  await bus.signOut({ discardUnsent: true });
+  location.reload();
+}
+
+function RoomButton({ room, ...props }) {
+  const unread = useStore(room.unread(messages));
+  return (
+    <button {...props}>
+      {room.name} {unread > 0 && <mark>{unread}</mark>}
+    </button>
+  );
+}
+
+function App({ bus }) {
+  const rooms = ['team/general', 'team/random', `private/${user}`].map((name) => bus.room(name));
+  const [room, setRoom] = useState(rooms[0]);
+  const { state, reason } = useStore(room);
+  return (
+    <>
+      <nav>
+        {rooms.map((each) => (
+          <RoomButton
+            key={each.name}
+            room={each}
+            aria-current={each === room}
+            onClick={() => setRoom(each)}
+          />
+        ))}
+        <output>{reason ?? state}</output>
+        <button onClick={() => signOut(bus)}>Sign out {user}</button>
+      </nav>
+      <Chat key={`chat ${room.name}`} room={room} />
+      <Tasks key={`tasks ${room.name}`} bus={bus} room={room} user={user} />
+    </>
+  );
+}
+
+if (user) root.render(<App bus={await openBus({ name: 'team-chat', upstream: '/bus', user })} />);
+else root.render(<Entry label="Your name" onEnter={signIn} />);

@@ -1,0 +1,81 @@
+import { createCollection, useLiveQuery } from '@tanstack/react-db';
+import { topicCollection } from 'odradek/tanstack-db';
+import { useEffect, useState, useSyncExternalStore } from 'react';
+import { messages, tasks } from './topics.js';
+
+export const useStore = (store) => useSyncExternalStore(store.subscribe, store.getSnapshot);
+
+export const Entry = ({ label, onEnter, ...props }) => (
+  <form action={(form) => void onEnter(form.get('text'))}>
+    <input
+      name="text"
+      aria-label={label}
+      placeholder={label}
+      required
+      maxLength={4000}
+      {...props}
+    />
+  </form>
+);
+
+export function Chat({ room }) {
+  const timeline = room.timeline(messages, { last: 20 });
+  const { messages: shown, hasOlder } = useStore(timeline);
+  const others = useStore(room.presence).filter(({ isSelf }) => !isSelf);
+  const [isTyping, setTyping] = useState(false);
+  useEffect(() => void room.presence.set({ isTyping }), [room, isTyping]);
+  useEffect(() => () => room.presence.clear(), [room]);
+  useEffect(() => void room.unread(messages).markRead(), [room, shown]);
+  const send = (text) =>
+    room.publish(messages, { value: { text } }).then(() => setTyping(false), alert);
+  return (
+    <section aria-label="Chat">
+      <div role="log">
+        {shown.toReversed().map(({ id, author, value, isPending }) => (
+          <p key={id} aria-busy={isPending}>
+            <b>{author}</b> {value.text}
+          </p>
+        ))}
+        {hasOlder && <button onClick={() => timeline.loadOlder(20).catch(alert)}>Older</button>}
+      </div>
+      <small>
+        {others
+          .map(({ user, state }) => `${user.id} is ${state?.isTyping ? 'typing' : 'here'}`)
+          .join(', ')}
+      </small>
+      <Entry
+        label="Message"
+        onEnter={send}
+        onInput={({ target }) => setTyping(target.value !== '')}
+      />
+    </section>
+  );
+}
+
+export function Tasks({ bus, room, user }) {
+  const [refusal, onRefused] = useState();
+  const options = { bus, topic: tasks, room: room.name, getKey: ({ id }) => id, onRefused };
+  const [list] = useState(() => createCollection(topicCollection(options)));
+  const { data } = useLiveQuery((q) => q.from({ task: list }).orderBy(({ task }) => task.text));
+  const add = (text) => list.insert({ id: crypto.randomUUID(), text, owner: user, isDone: false });
+  return (
+    <section aria-label="Tasks">
+      <Entry label="New task" onEnter={add} />
+      {data.map(({ id, text, owner, isDone, $hasPendingWrites }) => (
+        <label key={id} aria-busy={$hasPendingWrites}>
+          <input
+            type="checkbox"
+            checked={isDone}
+            onChange={() => list.update(id, (task) => void (task.isDone = !isDone))}
+          />
+          {text} <small>{owner}</small>
+        </label>
+      ))}
+      {refusal && (
+        <button role="alert" onClick={() => refusal.discard().then(() => onRefused())}>
+          Refused: {refusal.reason}
+        </button>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,82 @@
+/** Builds examples/team-chat with the package as users install it, and runs its server as a process. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { freePort } from '../../support/free-port.ts';
+import { run } from '../../support/run.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { until } from '../../support/until.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+export const EXAMPLE = join(ROOT, 'examples/team-chat');
+/** In this folder, the import `odradek` finds the built package. */
+const FOLDER = join(ROOT, '.cache/reader/team-chat');
+const PRODUCTION = { NODE_ENV: 'production', SECRET: 'a secret that only these tests know' };
+
+export async function buildChat(): Promise<void> {
+  rmSync(FOLDER, { recursive: true, force: true });
+  cpSync(EXAMPLE, FOLDER, {
+    recursive: true,
+    filter: (path) => !['data', 'dist'].includes(basename(path)),
+  });
+  const vite = join(ROOT, 'node_modules/vite/bin/vite.js');
+  const { code, stderr } = await run(process.execPath, [vite, 'build', FOLDER], {
+    env: { ...process.env, ...PRODUCTION },
+  });
+  if (code !== 0) throw new Error(`the example cannot be built: ${stderr}`);
+}
+
+export class ChatServer {
+  readonly port: number;
+  /** What all its runs have printed. */
+  output = '';
+  readonly #folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  readonly #variables: Readonly<Record<string, string>>;
+  #child: ChildProcess | undefined;
+
+  private constructor(
+    port: number,
+    folder: Awaited<ReturnType<typeof temporaryFolder>>,
+    variables: Record<string, string>,
+  ) {
+    this.port = port;
+    this.#folder = folder;
+    this.#variables = variables;
+  }
+
+  /** The server does not run yet. */
+  static async create(variables: Record<string, string> = {}): Promise<ChatServer> {
+    return new ChatServer(await freePort(), await temporaryFolder(), variables);
+  }
+
+  async start(): Promise<void> {
+    const env = {
+      ...process.env,
+      ...PRODUCTION,
+      PORT: String(this.port),
+      DATA_DIR: this.#folder.path,
+      ...this.#variables,
+    };
+    const child = (this.#child = spawn(process.execPath, ['server.js'], {
+      cwd: FOLDER,
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    }));
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => (this.output += chunk.toString()));
+    await until(async () => {
+      if (child.exitCode !== null) throw new Error(`the server has exited: ${this.output}`);
+      return (await fetch(`http://127.0.0.1:${this.port}/`).catch(() => undefined))?.ok === true;
+    });
+  }
+
+  async kill(): Promise<void> {
+    if (this.#child?.kill('SIGKILL')) await once(this.#child, 'exit');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    await this.#folder[Symbol.asyncDispose]();
+  }
+}

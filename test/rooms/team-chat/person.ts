@@ -1,0 +1,114 @@
+/** A person who uses the team chat in a tab. */
+import type { Tab, TabBrowser } from '../../support/tab-browsers.ts';
+import { until } from '../../support/until.ts';
+
+/** What the page shows. Messages and tasks that are not sent yet end with "?". */
+export interface Screen {
+  readonly status: string;
+  readonly rooms: readonly string[];
+  readonly messages: readonly string[];
+  readonly others: string;
+  /** With "+" in front if they are done. */
+  readonly tasks: readonly string[];
+  readonly refusal: string;
+}
+
+let tabCount = 0;
+
+export class Person {
+  readonly #tab: Tab;
+
+  private constructor(tab: Tab) {
+    this.#tab = tab;
+  }
+
+  /** Opens a tab. With a name, signs in. */
+  static async open(browser: TabBrowser, origin: string, name?: string): Promise<Person> {
+    const person = new Person(await browser.open(`${origin}/?tab=${++tabCount}`));
+    if (name !== undefined) await person.enters('Your name', name);
+    await person.#waitsFor('nav');
+    return person;
+  }
+
+  async enters(label: string, ...texts: readonly string[]): Promise<void> {
+    await this.#waitsFor(`[aria-label="${label}"]`);
+    await this.#tab.evaluate(
+      async ([name, all]) => {
+        const input = document.querySelector<HTMLInputElement>(`[aria-label="${name}"]`)!;
+        for (const text of all) {
+          input.value = text;
+          input.form!.requestSubmit();
+          // React empties the form after each entry. Timers would be slow in a hidden tab.
+          while (all.length > 1 && input.value !== '')
+            await new Promise((resolve) => {
+              const { port1, port2 } = new MessageChannel();
+              port1.onmessage = resolve;
+              port2.postMessage(null);
+            });
+        }
+      },
+      [label, texts] as const,
+    );
+  }
+
+  types(text: string): Promise<void> {
+    return this.#tab.evaluate((typed) => {
+      const input = document.querySelector<HTMLInputElement>('[aria-label=Message]')!;
+      input.value = typed;
+      input.dispatchEvent(new Event('input', { bubbles: true }));
+    }, text);
+  }
+
+  /** Clicks on the button or task whose text begins so, as soon as there is one. */
+  clicks(text: string): Promise<void> {
+    return until(() =>
+      this.#tab.evaluate((wanted) => {
+        const all = [...document.querySelectorAll<HTMLElement>('button, label')];
+        const found = all.find((each) => each.textContent.startsWith(wanted));
+        found?.click();
+        return found !== undefined;
+      }, text),
+    );
+  }
+
+  sees(): Promise<Screen> {
+    return this.#tab.evaluate(() => {
+      const texts = (selector: string): string[] =>
+        [...document.querySelectorAll(selector)].map(
+          (each) =>
+            `${each.querySelector(':checked') ? '+' : ''}${each.textContent.trim()}${each.getAttribute('aria-busy') === 'true' ? '?' : ''}`,
+        );
+      return {
+        status: texts('output').join(),
+        rooms: texts('nav [aria-current]'),
+        messages: texts('[role=log] p').toReversed(),
+        others: texts('[aria-label=Chat] > small').join(),
+        tasks: texts('[aria-label=Tasks] label'),
+        refusal: texts('[role=alert]').join(),
+      };
+    });
+  }
+
+  /** Resolves when the page's files are stored for a start without a network. */
+  isInstalled(): Promise<void> {
+    return this.#tab.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+  }
+
+  async signsOut(): Promise<void> {
+    await this.clicks('Sign out');
+    await this.#waitsFor('[aria-label="Your name"]');
+  }
+
+  closes(): Promise<void> {
+    return this.#tab.close();
+  }
+
+  /** Also across a reload. */
+  #waitsFor(selector: string): Promise<void> {
+    return until(() =>
+      this.#tab
+        .evaluate((wanted) => document.querySelector(wanted) !== null, selector)
+        .catch(() => false),
+    );
+  }
+}

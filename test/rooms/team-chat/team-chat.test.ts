@@ -1,0 +1,103 @@
+/** Drives examples/team-chat in real browsers: on one broker, and on three behind nginx while one is killed. */
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { freePort } from '../../support/free-port.ts';
+import { startNginx } from '../../support/nginx.ts';
+import { tabBrowsers } from '../../support/tab-browsers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { ChatServer, EXAMPLE, buildChat } from './chat-server.ts';
+import { Person } from './person.ts';
+import { numbered, scrollsBack, shows, signIn, writeWhileServersAreKilled } from './stories.ts';
+
+beforeAll(buildChat);
+
+it('the team chat has at most 250 lines without its styles', () => {
+  const files = ['', 'src', 'public'].flatMap((folder) =>
+    readdirSync(join(EXAMPLE, folder)).map((name) => join(EXAMPLE, folder, name)),
+  );
+  const code = files
+    .filter((path) => /\.(jsx?|html)$/.test(path))
+    .map((path) => readFileSync(path, 'utf8'));
+  expect(code.length).toBeGreaterThan(5);
+  expect(code.join('').split('\n').length - 1).toBeLessThanOrEqual(250);
+});
+
+describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
+  it('works on one broker, and while that is down', async () => {
+    await using server = await ChatServer.create();
+    await server.start();
+    await using profile = await temporaryFolder();
+    await using browser = await start(profile.path);
+    const [ada, bob] = await signIn(browser, server.port);
+
+    await shows(ada, { status: 'joined', others: 'bob is here' });
+    await bob.types('hel');
+    await shows(ada, { others: 'bob is typing' });
+    await bob.enters('Message', '<b>hello</b>');
+    await shows(ada, { others: 'bob is here', messages: ['bob <b>hello</b>'] });
+
+    await ada.clicks('team/random');
+    await ada.enters('Message', ...numbered('m', 25));
+    await shows(bob, { others: '', rooms: ['team/general', 'team/random 25', 'private/bob'] });
+    await bob.clicks('team/random');
+    await shows(bob, {
+      messages: numbered('ada m', 20, 5),
+      rooms: ['team/general', 'team/random', 'private/bob'],
+    });
+    expect(await scrollsBack(bob, 25)).toEqual(numbered('ada m', 25));
+
+    for (const person of [ada, bob]) await person.clicks('team/general');
+    await ada.enters('New task', 'deploy', 'review');
+    await shows(bob, { tasks: ['deploy ada', 'review ada'] });
+
+    await bob.isInstalled();
+    await server.kill();
+    await shows(bob, { status: expect.not.stringMatching(/^joined$/), others: '' });
+    await ada.clicks('deploy');
+    await bob.clicks('review');
+    await bob.enters('Message', 'offline 1', 'offline 2');
+    const offline = {
+      messages: ['bob <b>hello</b>', 'bob offline 1?', 'bob offline 2?'],
+      tasks: ['deploy ada', '+review ada?'],
+    };
+    await shows(bob, offline);
+    const again = await Person.open(browser, `http://localhost:${server.port}`);
+    await shows(again, offline);
+    await bob.closes();
+
+    await server.start();
+    const online = {
+      messages: ['bob <b>hello</b>', 'bob offline 1', 'bob offline 2'],
+      tasks: ['+deploy ada', 'review ada'],
+    };
+    await shows(ada, { ...online, refusal: '' });
+    await shows(again, { ...online, refusal: 'Refused: only its owner may edit a task' });
+    await again.clicks('Refused');
+    await shows(again, { refusal: '' });
+    await again.signsOut();
+    await shows(ada, { others: '' });
+  });
+
+  it('works on three brokers behind nginx, while one is killed', async () => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join(',');
+    const member = (id: number): Promise<ChatServer> =>
+      ChatServer.create({
+        CONFIG: JSON.stringify({
+          'node.id': id,
+          'controller.quorum.voters': voters,
+          'broker.session.timeout.ms': 4000,
+        }),
+      });
+    await using first = await member(1);
+    await using second = await member(2);
+    await using third = await member(3);
+    const servers = [first, second, third];
+    await Promise.all(servers.map((server) => server.start()));
+    await using nginx = await startNginx(servers.map(({ port }) => port));
+    await using profile = await temporaryFolder();
+    await using browser = await start(profile.path);
+    await writeWhileServersAreKilled(await signIn(browser, nginx.port), servers);
+  });
+});
