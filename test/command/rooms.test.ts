@@ -190,7 +190,7 @@ describe('odradek room', () => {
       await until(async () => {
         await odradek(`complete -- ${line}`);
         return String(log.mock.calls).includes(name);
-      }, 15_000);
+      });
       return String(log.mock.calls);
     };
     expect(await offered('room tail --app app team', 'team/7')).not.toContain('$');
