@@ -4,7 +4,7 @@ import { startBroker, startGateway } from 'odradek/broker';
 import { defineApp, refuse } from 'odradek/rooms';
 import { messages, tasks } from './src/topics.js';
 
-const { PORT = 3000, DATA_DIR: dataDir = 'data', CONFIG = '{}', KAFKA, SECRET } = process.env;
+const { PORT = 3000, DATA_DIR: dataDir = '.odradek', CONFIG = '{}', KAFKA, SECRET } = process.env;
 const isProduction = process.env.NODE_ENV === 'production';
 const password = isProduction ? SECRET : 'a secret that is only for development';
 const cookie = { cookieName: 'session', password, cookieOptions: { secure: false } };

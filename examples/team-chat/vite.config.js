@@ -1,3 +1,8 @@
 import react from '@vitejs/plugin-react';
 
-export default { plugins: [react()], build: { manifest: 'files.json' } };
+export default {
+  plugins: [react()],
+  build: { manifest: 'files.json' },
+  // The dev server would hand out the broker's files, which contain all rooms.
+  server: { fs: { deny: ['.env*', '**/.odradek/**'] }, watch: { ignored: ['**/.odradek/**'] } },
+};

@@ -18,7 +18,7 @@ export async function buildChat(): Promise<void> {
   rmSync(FOLDER, { recursive: true, force: true });
   cpSync(EXAMPLE, FOLDER, {
     recursive: true,
-    filter: (path) => !['data', 'dist'].includes(basename(path)),
+    filter: (path) => !['.odradek', 'dist'].includes(basename(path)),
   });
   const vite = join(ROOT, 'node_modules/vite/bin/vite.js');
   const { code, stderr } = await run(process.execPath, [vite, 'build', FOLDER], {
