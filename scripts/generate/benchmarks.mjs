@@ -163,8 +163,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   \`raw ws\` only passes the bytes on, with the package \`ws\`.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
-  connected client, to a room that nobody has read yet, with the files in the page cache. A round takes the median of 300
-  joins. The memory is the resident size, and is read once. The download is all that a new client receives, with the
+  connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are
+  dropped from the page cache before each join. The broker reads whole batches, here ten of 128 KiB for a room, so the
+  producer's batch size decides most of this time. The memory is the resident size, and is read once. The download is all that a new client receives, with the
   HTTP response. A start lasts from the creation of the process until a new client has the records of a room. Under
   load, the broker is killed while the producer writes 500,000 more records as fast as it can.
 

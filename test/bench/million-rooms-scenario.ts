@@ -2,6 +2,7 @@
  * Measures whether a room costs more when there are many. Two brokers run side by side. A Kafka producer gives each of
  * their rooms ten records, one room after the other, so the records of a room are spread over the whole log.
  */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectTcp, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -25,12 +26,18 @@ const RECORDS_PER_ROOM = 10;
 const VALUE_BYTES = 150;
 const RECORDS_PER_SEND = 1000;
 const SENDS_IN_FLIGHT = 8;
-const JOINS_PER_TURN = 20;
 const TURNS_PER_ROUND = 15;
 /** The broker is killed after so many further records. That is more than it reads again at a start. */
 const RECORDS_BEFORE_KILL = 500_000;
 /** A prime, so that no room is joined twice. */
 const ROOM_STRIDE = 7919;
+
+/** Some machines drop idle pages within a minute. So the benchmark decides what is in the page cache. */
+const PLACES = {
+  'the page cache': { joinsPerTurn: 20, dd: ['of=/dev/null', 'bs=1M'] },
+  'the disk': { joinsPerTurn: 2, dd: ['iflag=nocache', 'count=0'] },
+};
+type Place = keyof typeof PLACES;
 
 /** JSON of `VALUE_BYTES`. */
 const valueOf = (room: number, turn: number): string =>
@@ -40,18 +47,26 @@ class Site {
   readonly side: string;
   readonly #context: Context;
   readonly #rooms: number;
+  readonly #folder: string;
   #broker!: Child<RoomsAddresses>;
   #joins = 0;
 
   constructor(context: Context, rooms: number) {
     this.#context = context;
     this.#rooms = rooms;
+    this.#folder = join(context.folder, `data-${rooms}`);
     this.side = `${rooms.toLocaleString('en')} rooms`;
   }
 
   async start(): Promise<void> {
-    const folder = join(this.#context.folder, `data-${this.#rooms}`);
-    this.#broker = await startRoomBroker(this.#context, folder);
+    this.#broker = await startRoomBroker(this.#context, this.#folder);
+  }
+
+  /** Reads the log and the index into the page cache, or drops them from it. A merge may remove a file meanwhile. */
+  moveFilesTo(place: Place): void {
+    const dd = ['dd', 'if={}', 'status=none', ...PLACES[place].dd];
+    const files = [this.#folder, '-ignore_readdir_race', '-type', 'f', '-size', '+100k'];
+    execFileSync('find', [...files, '-exec', ...dd, ';']);
   }
 
   async stop(): Promise<void> {
@@ -77,12 +92,13 @@ class Site {
     );
   }
 
-  /** The times in which a connected client joins rooms that nobody has read yet, and has their records. */
-  joinsMs(): Promise<number[]> {
+  /** The times in which a connected client joins a room and has its records. */
+  joinsMs(place: Place): Promise<number[]> {
     return this.#withClient(async (client) => {
       await read(client, this.#nextRoom());
       const times: number[] = [];
-      while (times.length < JOINS_PER_TURN) {
+      while (times.length < PLACES[place].joinsPerTurn) {
+        if (place === 'the disk') this.moveFilesTo(place);
         const startMs = performance.now();
         await read(client, this.#nextRoom());
         times.push(performance.now() - startMs);
@@ -184,16 +200,21 @@ async function read(client: RoomClient, number: number): Promise<void> {
 }
 
 /** The sites take short turns, so that a busy moment of the machine hits both. The first round only warms them up. */
-async function joins({ rounds }: Context, sites: readonly Site[]): Promise<Measurement[]> {
+async function joins(
+  { rounds }: Context,
+  sites: readonly Site[],
+  place: Place,
+): Promise<Measurement[]> {
   const sides = sites.map(({ side }) => ({ side, samples: [] as number[] }));
   for (let number = 0; number <= rounds; number++) {
+    for (const site of sites) site.moveFilesTo(place);
     const times = sites.map((): number[] => []);
     for (let turn = 0; turn < TURNS_PER_ROUND; turn++)
-      for (const [at, site] of sites.entries()) times[at]!.push(...(await site.joinsMs()));
+      for (const [at, site] of sites.entries()) times[at]!.push(...(await site.joinsMs(place)));
     if (number > 0)
       for (const [at, { samples }] of sides.entries()) samples.push(median(times[at]!));
   }
-  return compare('many rooms: join and read the last 50 records', 'ms', sides);
+  return compare(`many rooms: join and read the last 50 records from ${place}`, 'ms', sides);
 }
 
 export async function millionRooms(shared: Context): Promise<Measurement[]> {
@@ -215,13 +236,14 @@ export async function millionRooms(shared: Context): Promise<Measurement[]> {
       await site.load();
     }
     return [
-      ...(await joins(context, sites)),
+      ...(await joins(context, sites, 'the page cache')),
       ...memory('memory after the load and the joins', 'VmRSS'),
       ...memory('highest memory', 'VmHWM'),
       ...(await measureInTurns(context, 'many rooms: download of a page', 'bytes', [
         { side: 'the values of its records', measure: async () => RECORDS_PER_ROOM * VALUE_BYTES },
         ...sidesOf((site) => site.downloadedBytes()),
       ])),
+      ...(await joins(context, sites, 'the disk')),
       ...(await inTurns('start after kill -9', 'ms', (site) => site.restartMs())),
       ...(await inTurns('start after kill -9 under load', 'ms', (site) =>
         site.restartUnderLoadMs(),
