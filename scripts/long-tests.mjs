@@ -64,6 +64,7 @@ export const LONG_TESTS = [
     'test/console/links.test.ts',
     'test/page/demo-server.test.ts',
     'test/page/shared-list.test.ts',
+    'test/rooms/team-chat/team-chat.test.ts',
     'test/security/member-tab.test.ts',
     'test/simulator/absence.test.ts',
     'test/simulator/same-trace.test.ts',
