@@ -156,18 +156,19 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
 - **2,000 clients in 500 rooms** (\`--only rooms --peer socket.io,centrifugo\`). One publisher sends 1,000 messages of
   200 bytes a second, and each reaches the four members of its room. Every client has its own connection, and uses its
   product's own library. All clients share one process and one core, so their CPU time adds to the latency, which lasts
-  from the call that publishes until a member has the message. Other CPU times and the memory are the server's.
-  Odradek has its default settings, so it asks the app's rule and flushes each message to the
-  disk before it delivers it. Only the app's \`recordsPerSecond\` is raised, because one user sends everything. The
-  other servers check nothing and write nothing to the disk. Centrifugo keeps the last 100 messages of a room in memory.
-  \`raw ws\` only passes the bytes on, with the package \`ws\`.
+  from the call that publishes until a member has the message. Other CPU times and the memory are the server's. Odradek
+  has its default settings, so it asks the app's rule and flushes each message to the disk before it delivers it. Only
+  the app's \`recordsPerSecond\` is raised, because one user sends everything. The other servers check nothing and write
+  nothing to the disk. Centrifugo keeps the last 100 messages of a room in memory. \`raw ws\` only passes the bytes on,
+  with the package \`ws\`.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are
   dropped from the page cache before each join. The broker reads whole batches, here ten of 128 KiB for a room, so the
-  producer's batch size decides most of this time. The memory is the resident size, and is read once. The download is all that a new client receives, with the
-  HTTP response. A start lasts from the creation of the process until a new client has the records of a room. Under
-  load, the broker is killed while the producer writes 500,000 more records as fast as it can.
+  producer's batch size decides most of this time. The memory is the resident size, and is read once. The download is
+  all that a new client receives, with the HTTP response. A start lasts from the creation of the process until a new
+  client has the records of a room. Under load, the broker is killed while the producer writes 500,000 more records as
+  fast as it can. Most of a start is the scan of the log's last segment, which the first start reads from the disk.
 
 ${sections.join('\n\n')}
 ${profiles(measurements)}`;
