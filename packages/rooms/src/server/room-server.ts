@@ -6,6 +6,7 @@ import { listRooms } from './list-rooms.ts';
 import {
   RoomsConfigError,
   controlTopicOf,
+  createControlTopic,
   createTopics,
   stateTopicOf,
   type TopicFacts,
@@ -62,7 +63,7 @@ export function startRoomServer(options: RoomServerOptions): RoomServer {
   // `recheck` needs only the control topic, so it does not wait until the index is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
   const ready = topicsExist.then(async (topics) => {
-    void channel.run();
+    void channel.run(() => createControlTopic(app, cluster, options.replicationFactor));
     const first = channel.send();
     const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
     await logs.open(

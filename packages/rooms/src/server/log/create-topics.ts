@@ -55,27 +55,17 @@ export async function createTopics(
       },
     })),
     { name: stateTopicOf(app.name), keep: 'latest', partitions: 1, configs: {} },
-    {
-      name: controlTopicOf(app.name),
-      keep: { ms: CONTROL_MS },
-      partitions: 1,
-      configs: { 'segment.ms': String(CONTROL_MS) },
-    },
+    controlTopic(app),
   ];
   const admin = new Admin(cluster);
   const { topics } = await cluster.metadata({ topics: wanted.map(({ name }) => name) });
   const facts: TopicFacts[] = [];
   for (const topic of wanted) {
-    const { name, partitions } = topic;
+    const { name } = topic;
     const code = topics.find((each) => each.name === name)?.errorCode;
     try {
       if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        await admin.createTopic({
-          name,
-          configs: { ...configsOf(topic), ...topic.configs },
-          ...(partitions !== undefined && { partitions }),
-          ...(replicationFactor !== undefined && { replicationFactor }),
-        });
+        await create(admin, topic, replicationFactor);
       facts.push(await factsOf(topic, cluster, admin, logger));
     } catch (cause) {
       if (!(cause instanceof BrokerError) || cause.retriable || PASSING.has(cause.code))
@@ -86,6 +76,41 @@ export async function createTopics(
     }
   }
   return facts;
+}
+
+/** For a running server. Unlike the other topics, this one has nothing that an operator could want to restore first. */
+export async function createControlTopic(
+  app: App,
+  cluster: Cluster,
+  replicationFactor: number | undefined,
+): Promise<void> {
+  try {
+    await create(new Admin(cluster), controlTopic(app), replicationFactor);
+  } catch (error) {
+    if (!(error instanceof BrokerError && error.code === ErrorCode.TOPIC_ALREADY_EXISTS))
+      throw error;
+  }
+}
+
+const controlTopic = (app: App): Wanted => ({
+  name: controlTopicOf(app.name),
+  keep: { ms: CONTROL_MS },
+  partitions: 1,
+  configs: { 'segment.ms': String(CONTROL_MS) },
+});
+
+async function create(
+  admin: Admin,
+  topic: Wanted,
+  replicationFactor: number | undefined,
+): Promise<void> {
+  const { name, partitions } = topic;
+  await admin.createTopic({
+    name,
+    configs: { ...configsOf(topic), ...topic.configs },
+    ...(partitions !== undefined && { partitions }),
+    ...(replicationFactor !== undefined && { replicationFactor }),
+  });
 }
 
 /** Another server has been faster, or the cluster is still starting. */

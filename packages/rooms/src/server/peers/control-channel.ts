@@ -2,8 +2,11 @@
  * The topic in which servers tell each other of rechecks, members and signals. A server has one message on its way at a
  * time, and sends the next when it has read that one back. What accumulates meanwhile goes into one message.
  */
+import { BrokerError } from '@odradek/client';
 import { Fetched } from '@odradek/client/internals';
+import { batchesIn } from '@odradek/protocol';
 import { ErrorCode, utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { NOTHING_READ, batchMarkOf, isInLog, type Checkpoint } from '../log/checkpoint.ts';
 import type { PartitionClient } from '../log/partition-client.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, backoffMs } from '../waiting.ts';
@@ -46,6 +49,11 @@ export class ControlChannel {
   #unconfirmed: Uint8Array | undefined;
   #isWanted = false;
   #nextOffset: number | undefined;
+  #lastBatch: Checkpoint['lastBatch'];
+  /** Whether the last fetch has succeeded. */
+  #isFollowing = false;
+  /** Whether `#nextOffset` has just been looked up. */
+  #isAtNewPlace = false;
 
   constructor(serverId: string, client: PartitionClient, warnings: RareWarnings) {
     this.serverId = serverId;
@@ -85,11 +93,14 @@ export class ControlChannel {
   }
 
   /** Runs until `changes` is closed. */
-  async run(): Promise<void> {
-    await Promise.all([this.#repeat(() => this.#read()), this.#repeat(() => this.#write())]);
+  async run(createTopic: () => Promise<void>): Promise<void> {
+    await Promise.all([
+      this.#repeat(() => this.#read(), createTopic),
+      this.#repeat(() => this.#write()),
+    ]);
   }
 
-  async #repeat(step: () => Promise<void>): Promise<void> {
+  async #repeat(step: () => Promise<void>, createTopic?: () => Promise<void>): Promise<void> {
     const { topic, cluster } = this.#client;
     for (let failures = 0; !this.changes.isClosed;) {
       try {
@@ -98,11 +109,18 @@ export class ControlChannel {
         await step();
         failures = 0;
       } catch (error) {
-        if (++failures >= FAILURES_BEFORE_WARNING && !this.changes.isClosed)
-          this.#warnings.warn('pages get no records until the servers can use their topic again', {
-            topic,
-            error,
-          });
+        if (++failures < FAILURES_BEFORE_WARNING || this.changes.isClosed) continue;
+        this.#warnings.warn('pages get no records until the servers can use their topic again', {
+          topic,
+          error,
+        });
+        if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+          await createTopic?.().catch((cause: unknown) =>
+            this.#warnings.warn('the topic of the servers cannot be created', {
+              topic,
+              error: cause,
+            }),
+          );
       }
     }
   }
@@ -128,12 +146,15 @@ export class ControlChannel {
   async #read(): Promise<void> {
     const { cluster, topic } = this.#client;
     const offset = this.#nextOffset;
+    const isUnbroken = this.#isAtNewPlace || (this.#isFollowing && this.#client.isStillConnected);
+    this.#isFollowing = this.#isAtNewPlace = false;
     const data =
-      offset === undefined
-        ? undefined
-        : await this.#client.follow(offset, FETCH_BYTES, FETCH_WAIT_MS);
+      offset !== undefined && (isUnbroken || (await this.#isSameLog()))
+        ? await this.#client.follow(offset, FETCH_BYTES, FETCH_WAIT_MS)
+        : undefined;
     if (data === undefined) {
       this.#nextOffset = await this.#client.offsetAt('end');
+      [this.#lastBatch, this.#isAtNewPlace] = [undefined, true];
       if (offset !== undefined) for (const participant of this.#participants) participant.onGap();
       return this.changes.notify();
     }
@@ -143,7 +164,16 @@ export class ControlChannel {
       for (const { key, value } of records)
         if (key !== null && value !== null) this.#receive(utf8Decode(key), value);
     }
+    for (const batch of batchesIn(data.records ?? new Uint8Array(0)))
+      this.#lastBatch = batchMarkOf(batch);
+    this.#isFollowing = true;
     this.changes.notify();
+  }
+
+  /** A topic that was restored or created again can have other messages, and so rechecks, below the same offset. */
+  async #isSameLog(): Promise<boolean> {
+    const lastBatch = this.#lastBatch;
+    return lastBatch !== undefined && isInLog(this.#client, { ...NOTHING_READ, lastBatch });
   }
 
   #receive(key: string, value: Uint8Array): void {

@@ -14,13 +14,14 @@ const LEASE_MS = 500;
 /** For clocks that run at different speeds. */
 const MARGIN_MS = 10;
 const TIMEOUT_MS = 60_000;
-/** More than these in one message become one recheck of everybody. */
-const SELECTIONS_MAX = 1000;
+/** Of JSON in one message, which has to fit into a batch. More become one recheck of everybody. */
+const CHARACTERS_MAX = 64 * 1024;
 
 export class Rechecks {
   readonly #channel: ControlChannel;
   readonly #clock: Clock;
   #waiting: RecheckOptions[] = [];
+  #characters = 0;
 
   constructor(channel: ControlChannel, clock: Clock, apply: (selection: RecheckOptions) => void) {
     this.#channel = channel;
@@ -33,7 +34,9 @@ export class Rechecks {
   }
 
   async announce(selection: RecheckOptions): Promise<void> {
-    if (this.#waiting.push(selection) > SELECTIONS_MAX) this.#waiting = [{}];
+    if (this.#waiting.push(selection) === 1) this.#characters = 0;
+    this.#characters += JSON.stringify(selection).length + 1;
+    if (this.#characters > CHARACTERS_MAX) this.#waiting = [{}];
     const { changes } = this.#channel;
     const number = this.#channel.send();
     if (!(await changes.until(() => this.#channel.confirmed.number >= number, TIMEOUT_MS)))
