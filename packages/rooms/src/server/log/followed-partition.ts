@@ -10,7 +10,7 @@ import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, backoffMs } from '../waiting.ts';
 import { NOTHING_READ, batchMarkOf, isInLog, type Checkpoint } from './checkpoint.ts';
-import { LogRecord, SERVER_WRITER } from './log-record.ts';
+import { LogRecord, isOfPage } from './log-record.ts';
 import type { FetchedData, PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
 
@@ -34,6 +34,10 @@ export interface FollowOptions {
   readonly hasRows: boolean;
   /** The number of partitions by which rooms are distributed. */
   readonly partitionCount: number;
+  /** The id of the topic that `partitionCount` was agreed for. */
+  readonly topicId: string;
+  /** Rejects if the servers use another number of partitions for the topic that has replaced that one. */
+  readonly checkPartitions: (topicId: string, partitionCount: number) => Promise<void>;
   /** How long the topic keeps the records that delete rows. */
   readonly tombstonesMs: number;
   readonly logger: Logger;
@@ -57,6 +61,7 @@ export class FollowedPartition {
   readonly #reader: RecordReader;
   readonly #listeners = new Map<string, Set<RoomListener>>();
   #checkpoint: Checkpoint;
+  #checkedTopicId: string;
   #hasCaughtUp = false;
   #isDamaged = false;
   #fetchedMs = -Infinity;
@@ -66,6 +71,7 @@ export class FollowedPartition {
     this.#options = options;
     this.client = options.client;
     this.hasRows = options.hasRows;
+    this.#checkedTopicId = options.topicId;
     this.changes = new Changes(options.client.cluster.host.clock);
     this.#reader = new RecordReader(options.client, options.hasRows);
     this.#checkpoint = (options.index.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
@@ -175,6 +181,11 @@ export class FollowedPartition {
       await this.#options.index.clear();
       [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
     }
+    if (topicId !== this.#checkedTopicId) {
+      this.#hasCaughtUp = false;
+      await this.#options.checkPartitions(topicId, partitions.length);
+      this.#checkedTopicId = topicId;
+    }
     this.#checkpoint = { ...this.#checkpoint, topicId };
     this.#verifiedMs = this.#nowMs();
   }
@@ -268,7 +279,7 @@ export class FollowedPartition {
       warnings.warn(message, { topic, partition, offset });
       return false;
     }
-    if (writer !== undefined && !writer.startsWith(SERVER_WRITER))
+    if (writer !== undefined && isOfPage(writer))
       index.addWrite(room, writer, record.sequence, offset, mark === 'refused');
     if (mark === 'deleted') {
       index.deleteRoom(room, offset);

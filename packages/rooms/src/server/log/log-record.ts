@@ -18,6 +18,9 @@ export const SERVER_WRITER = '.';
 export const writerKeyOf = (author: string | null, writerId: string): string =>
   writerId.startsWith(SERVER_WRITER) ? writerId : `${author}|${writerId}`;
 
+/** Takes a result of `writerKeyOf`. Its beginning says nothing, because a user's id can begin like a server's writer. */
+export const isOfPage = (writerKey: string): boolean => writerKey.includes('|');
+
 export interface KafkaRecord extends Position {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;

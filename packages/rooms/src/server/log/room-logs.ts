@@ -43,10 +43,18 @@ export class RoomLogs {
     writer: ServerWriter,
   ): Promise<void> {
     this.#stateTopic = state.name;
-    await this.#follow(state, 1);
+    await this.#follow(state, 1, () => Promise.resolve());
     await this.state.partition.whenCurrent();
-    for (const topic of topics)
-      await this.#follow(topic, await this.#partitionCount(topic, writer));
+    for (const topic of topics) {
+      const count = await this.#partitionCount(topic, writer);
+      await this.#follow(topic, count, async (id, partitionCount) => {
+        const now = await this.#partitionCount({ ...topic, id, partitionCount }, writer);
+        if (now !== count)
+          throw new RoomsConfigError(
+            `${topic.name} was created again with ${now} partitions instead of ${count}: restart this server`,
+          );
+      });
+    }
     await this.#options.indexes.removeOthers();
     await Promise.all(
       [...this.#topics.values()].flat().map(({ partition }) => partition.whenCurrent()),
@@ -87,8 +95,9 @@ export class RoomLogs {
   }
 
   async #follow(
-    { name, hasRows, tombstonesMs }: TopicFacts,
+    { name, id, hasRows, tombstonesMs }: TopicFacts,
     partitionCount: number,
+    checkPartitions: FollowOptions['checkPartitions'],
   ): Promise<void> {
     const logs: RoomLog[] = [];
     this.#topics.set(name, logs);
@@ -96,7 +105,7 @@ export class RoomLogs {
       const index = await this.#options.indexes.open(`${name}-${number}`);
       const client = new PartitionClient(this.#options.cluster, name, number);
       const options = { ...this.#options, client, index, hasRows, partitionCount, tombstonesMs };
-      const partition = new FollowedPartition(options);
+      const partition = new FollowedPartition({ ...options, topicId: id, checkPartitions });
       logs.push({ partition, appender: new Appender(partition, this.#options) });
       if (this.#isClosed) partition.changes.close();
       this.#running.push(partition.run());
