@@ -46,6 +46,11 @@ export class Allowance {
     return Math.max(ownMs < 1e-3 ? 0 : ownMs, this.#ofUser?.waitMs(rate) ?? 0);
   }
 
+  /** How long until everything that was taken is paid for. */
+  get owedMs(): number {
+    return Math.max(0, Math.max(...Object.values(this.#paidMs)) - this.#clock.monotonicMs());
+  }
+
   take(rate: RateName, count = 1): void {
     const fromMs = Math.max(this.#paidMs[rate], this.#clock.monotonicMs());
     this.#paidMs[rate] = fromMs + (1000 * count) / this.#rates[rate];

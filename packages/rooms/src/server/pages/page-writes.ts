@@ -147,11 +147,8 @@ export class PageWrites {
       },
       decide: (previous) => judgeWrite(page, write, previous),
       onDelay: (errorName) => this.#delayed(entry, errorName),
-      onOutcome: (outcome) => {
-        if ('reason' in outcome && write.isRepeated)
-          page.allowance.take('recordsPerSecond', MARK_COST);
-        this.#answer(entry, outcome);
-      },
+      onMark: () => page.allowance.take('recordsPerSecond', MARK_COST),
+      onOutcome: (outcome) => this.#answer(entry, outcome),
     });
   }
 

@@ -6,9 +6,6 @@ import { Allowance } from './allowance.ts';
 import { PageConnection, type PageList } from './page-connection.ts';
 import type { Services } from './page.ts';
 
-/** A user's allowance outlives the last connection by this time, so that connecting again does not renew it. */
-const ACCOUNT_LINGER_MS = 10_000;
-
 interface Account {
   readonly connections: Set<PageConnection>;
   readonly allowance: Allowance;
@@ -80,10 +77,11 @@ export class Pages implements PageList {
     this.#byWriter.delete(writer!.key);
     const account = this.#accounts.get(userId)!;
     account.connections.delete(page);
+    // The allowance stays until it is paid for, so that connecting again does not renew it.
     if (account.connections.size === 0)
       account.timer = this.services.clock.setTimeout(
         () => this.#accounts.delete(userId),
-        ACCOUNT_LINGER_MS,
+        account.allowance.owedMs,
       );
   }
 

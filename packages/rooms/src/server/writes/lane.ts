@@ -139,6 +139,7 @@ export class Lane {
         else {
           [pending.record, pending.refusal] = [recordOf(write, decision), decision.refusal];
           this.#decidedCount++;
+          if (decision.refusal !== undefined) write.onMark?.();
           onDecided(this);
         }
       } catch (error) {

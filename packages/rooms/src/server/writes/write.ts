@@ -44,6 +44,8 @@ export interface Write {
    * the write waits.
    */
   decide(previous: LogRecord | undefined): Promise<Accepted | Outcome>;
+  /** Its refusal is going to be appended as a mark, perhaps even if the write is cancelled. */
+  onMark?(): void;
   onDelay(errorName: DelayName, error: unknown): void;
   /** Called once, unless the write is cancelled. */
   onOutcome(outcome: Outcome): void;

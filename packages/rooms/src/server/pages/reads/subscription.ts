@@ -43,7 +43,7 @@ export class Subscription extends RoomRead implements RoomListener {
       this.#isLive = false;
       this.begin((attempt) => this.#catchUp(attempt, undefined));
     } else if (this.#held !== undefined) {
-      this.#held.bytes += record.value?.length ?? 0;
+      this.#held.bytes += record.encoded.length;
       const isTooMuch =
         this.#held.records.push(record) > HELD_MAX || this.#held.bytes > HELD_BYTES_MAX;
       if (isTooMuch || !membership.maySend) this.#held = undefined;
