@@ -52,7 +52,10 @@ export class TrustedRoom implements ServerRoom {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
     const { key = null, author = null } = message;
-    const { value = null, headers = [] } = await toRecord(topic, message);
+    const { value = null, headers = [] } = await serverWriter.inOrder(
+      `${topic.name}|${this.name}`,
+      toRecord(topic, message),
+    );
     const problem = problemOfContent(topic, { key, value, headers });
     if (problem !== undefined) throw new SchemaMismatch(problem);
     if (author !== null && typeof author !== 'string')
@@ -112,7 +115,34 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async #deleteIn(log: RoomLog): Promise<boolean> {
-    const { serverWriter, clock } = this.#services;
+    const { serverWriter } = this.#services;
+    const { partition } = log;
+    const room = this.name;
+    // The mark hides the rows that are written meanwhile, too, so they also need tombstones.
+    const written = new Set<string>();
+    const unlisten = partition.listen(room, {
+      onRecord({ key, value }) {
+        if (partition.hasRows && key && value !== null) written.add(key);
+      },
+      onDeleted() {},
+    });
+    await this.#markDeleted(log).finally(unlisten);
+    const keys = [...written];
+    while (keys.length > 0)
+      await Promise.all(
+        keys
+          .splice(0, ROWS_PER_STEP)
+          .map((key) =>
+            serverWriter.change(log, room, key, (value) =>
+              value === undefined ? null : undefined,
+            ),
+          ),
+      );
+    return this.#erase(partition.client.topic);
+  }
+
+  async #markDeleted(log: RoomLog): Promise<void> {
+    const { serverWriter } = this.#services;
     const { partition } = log;
     const room = this.name;
     await partition.sync();
@@ -136,12 +166,12 @@ export class TrustedRoom implements ServerRoom {
       { room, key: '', author: null },
       { value: null, headers: [], mark: 'deleted' },
     );
+  }
+
+  async #erase(topic: string): Promise<boolean> {
     try {
-      const request = String(Math.round(clock.wallTimeMs()));
-      await new Admin(this.#cluster).alterConfig(
-        { topic: partition.client.topic },
-        { [ERASE_KEY]: request },
-      );
+      const request = String(Math.round(this.#services.clock.wallTimeMs()));
+      await new Admin(this.#cluster).alterConfig({ topic }, { [ERASE_KEY]: request });
       return true;
     } catch (error) {
       if (error instanceof BrokerError && error.code === ErrorCode.INVALID_CONFIG) return false;

@@ -16,6 +16,8 @@ export class ServerWriter {
   readonly #writer: Writer;
   /** Each function gives a write up. */
   readonly #waiting = new Set<(error: Error) => void>();
+  /** The last call of `inOrder` for each name. */
+  readonly #preparing = new Map<string, Promise<unknown>>();
   #waitingBytes = 0;
   #sequence = 0;
   #isClosed = false;
@@ -26,18 +28,28 @@ export class ServerWriter {
     this.#clock = clock;
   }
 
+  /** Settles as `prepared` does, but after the earlier calls with the same name. */
+  inOrder<T>(name: string, prepared: T | Promise<T>): Promise<T> {
+    const turn = Promise.allSettled([this.#preparing.get(name), prepared]).then(() => prepared);
+    const forget = (): boolean =>
+      this.#preparing.get(name) === turn && this.#preparing.delete(name);
+    this.#preparing.set(name, turn);
+    turn.then(forget, forget);
+    return turn;
+  }
+
   /** Resolves with the offset. */
   append(log: RoomLog, write: ServerWrite, content: Accepted): Promise<number> {
     const decided = { ...write, needsPrevious: false, decide: () => Promise.resolve(content) };
     return this.#submit(log, decided, content.value?.length ?? 0);
   }
 
-  /** Replaces a row by what `next` makes of its latest value. If `next` returns undefined, the row stays. */
+  /** Replaces a row by what `next` makes of its latest value. Null deletes the row, and undefined leaves it. */
   async change(
     log: RoomLog,
     room: string,
     key: string,
-    next: (value: Uint8Array | undefined) => Uint8Array | undefined,
+    next: (value: Uint8Array | undefined) => Uint8Array | null | undefined,
   ): Promise<void> {
     const decide: Write['decide'] = (previous) => {
       const value = next(previous?.value ?? undefined);
