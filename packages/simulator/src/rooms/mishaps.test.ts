@@ -1,0 +1,149 @@
+/** Tests the room server when topics are deleted under it, and when things meet that rarely do. */
+import { topic } from '@odradek/client';
+import { utf8Decode } from '@odradek/protocol';
+import { defineApp } from '@odradek/rooms/app';
+import { describe, expect, it } from 'vitest';
+import { messages, numbers, startTestWorld, tasks } from '../testing/test-app.ts';
+import { WirePage } from '../testing/wire-page.ts';
+
+const ROOM = 'team/1';
+const CONTROL = 'odradek.rooms.app.control';
+
+describe('the control topic', () => {
+  it('is created again after it was deleted', async () => {
+    const { world, bus } = await startTestWorld();
+    const page = await WirePage.open(world, 'ann');
+    await world.result(bus.admin.deleteTopic(CONTROL));
+    await world.wait(1000);
+    expect(await page.answer(page.write(ROOM, 'messages', 1))).toMatchObject({ type: 'written' });
+  });
+
+  it('hides no recheck from a server that was cut off while the topic began again', async () => {
+    const { world, rules, bus } = await startTestWorld({ servers: 2 });
+    const server = world.servers[0]!.server!;
+    const [ann, bob] = [
+      await WirePage.open(world, 'ann', { server: 1 }),
+      await WirePage.open(world, 'bob', { server: 1 }),
+    ];
+    const [annId, bobId] = [await ann.follow(ROOM, 'messages'), await bob.follow(ROOM, 'messages')];
+    const mend = world.network.cut([
+      ['b1', 's2'],
+      ['s2', 'b1'],
+    ]);
+    await world.result(bus.admin.deleteTopic(CONTROL));
+    await world.result(bus.admin.createTopic({ name: CONTROL, partitions: 1 }));
+    rules.banned.add(`ann ${ROOM}`);
+    await world.result(server.recheck({ user: 'ann' }));
+    for (const n of numbers(40)) await world.result(server.recheck({ user: `other${n}` }));
+    await world.result(server.room(ROOM).publish(messages, { value: 'after' }));
+    mend();
+    await world.until(() => bob.records(bobId).length === 1);
+    await world.wait(1000);
+    expect(ann.values(annId)).toEqual([]);
+  });
+
+  it('takes any number of rechecks with long names', async () => {
+    const { world } = await startTestWorld();
+    const name = '語'.repeat(250);
+    const all = numbers(1000).map((n) =>
+      world.servers[0]!.server!.recheck({ user: name + n, room: name }),
+    );
+    await expect(world.result(Promise.all(all))).resolves.toHaveLength(1000);
+  });
+});
+
+describe('a topic that is created again', () => {
+  it('with more partitions gets no write in a partition that other servers do not use for the room', async () => {
+    const { world, bus } = await startTestWorld({ servers: 2 });
+    const [old, fresh] = world.servers;
+    fresh!.kill();
+    await world.result(bus.admin.deleteTopic('messages'));
+    await world.result(bus.admin.createTopic({ name: 'messages', partitions: 5 }));
+    fresh!.start();
+    await world.wait(15_000);
+    const page = await WirePage.open(world, 'ann');
+    const rooms = numbers(8).map((n) => `team/${n}`);
+    const sequences = rooms.map((room) => page.write(room, 'messages', 1));
+    await world.wait(10_000);
+    expect(sequences.flatMap((sequence) => page.answerTo(sequence) ?? [])).toEqual([]);
+    expect(page.all('delayed')).toHaveLength(8);
+    expect(JSON.stringify(world.trace.lastLines(old!.machine, 50))).toContain('restart');
+  });
+});
+
+describe('a repeated write', () => {
+  it('is recognised if the id of its user begins like that of a server', async () => {
+    const { world } = await startTestWorld();
+    const first = await WirePage.open(world, '.ann', { writer: 'outbox' });
+    const answer = await first.answer(first.write(ROOM, 'messages', 1, { sequence: 1 }));
+    const second = await WirePage.open(world, '.ann', { writer: 'outbox' });
+    second.write(ROOM, 'messages', 1, { sequence: 1, isRepeated: true });
+    expect(await second.answer(1)).toEqual(answer);
+  });
+
+  it('costs a stranger as much if the page does not wait for the answer, and connects again later', async () => {
+    const { world, bus } = await startTestWorld({ limits: { user: { recordsPerSecond: 2 } } });
+    for (const round of numbers(8)) {
+      const page = await WirePage.open(world, 'eve');
+      for (const n of numbers(20))
+        page.write(`no/${round}/${n}`, 'tasks', 1, { key: 't', isRepeated: true });
+      await world.wait(100);
+      page.connection.close();
+      await world.wait(11_000);
+    }
+    const { offset } = await world.result(
+      bus.producer.send('tasks', { key: new Uint8Array(1), value: null }),
+    );
+    expect(offset).toBeGreaterThan(0);
+    expect(offset).toBeLessThanOrEqual(20);
+  });
+});
+
+describe("the server's code", () => {
+  it('writes in the order of the calls, although a schema takes its time', async () => {
+    let wait = (_: number): Promise<void> => Promise.resolve();
+    const validate = (value: unknown) => wait(value === 0 ? 100 : 1).then(() => ({ value }));
+    const slow = topic('slow', {
+      value: { '~standard': { version: 1, vendor: 'test', validate } },
+    });
+    const app = defineApp({
+      topics: [slow],
+      authenticate: () => undefined,
+      rooms: { news: { read: () => true } },
+    });
+    const { world } = await startTestWorld({ app });
+    wait = (delayMs) => world.scheduler.sleep(delayMs);
+    const written = numbers(3).map((value) =>
+      world.servers[0]!.server!.room(ROOM).publish(slow, { value }),
+    );
+    expect(await world.result(Promise.all(written))).toEqual(
+      numbers(3).map((offset) => ({ offset })),
+    );
+  });
+
+  it('leaves a tombstone for each row that is written while its room is deleted', async () => {
+    const { world, bus } = await startTestWorld();
+    const room = world.servers[0]!.server!.room(ROOM);
+    await world.result(room.publish(tasks, { key: 'first', value: 0 }));
+    let isDeleting = true;
+    const writing = (async () => {
+      for (let n = 0; isDeleting; n++) await room.publish(tasks, { key: `t${n}`, value: n });
+    })();
+    await world.result(room.delete());
+    isDeleting = false;
+    await world.result(writing);
+    const { offset: end } = await world.result(room.publish(tasks, { key: 'last', value: 0 }));
+    const consumer = bus.newConsumer();
+    await world.result(consumer.assign([{ topic: 'tasks', partition: 0 }]));
+    consumer.seek({ topic: 'tasks', partition: 0 }, 0);
+    const compacted = new Set<string>();
+    for (let seen = -1; seen < end;)
+      for (const { key, value, offset } of (await world.result(consumer.poll()))!.records) {
+        if (value === null) compacted.delete(utf8Decode(key!));
+        else compacted.add(utf8Decode(key!));
+        seen = offset;
+      }
+    const rows = await world.result(room.read(tasks));
+    expect([...compacted]).toEqual(rows.map(({ key }) => `${ROOM}|${key}`));
+  });
+});
