@@ -37,9 +37,9 @@ export const batchMarkOf = (batch: BatchView): BatchMark => ({
 /** False after a restore from a backup or an unclean election has removed the last batch that was read. */
 export async function isInLog(
   client: PartitionClient,
-  { lastBatch }: Checkpoint,
+  { lastBatch, nextOffset }: Checkpoint,
 ): Promise<boolean> {
-  if (lastBatch === undefined) return true;
+  if (lastBatch === undefined) return (await client.offsetAt('end')) >= nextOffset;
   const data = await client.follow(lastBatch.baseOffset, 1, 0);
   const [batch] = batchesIn(data?.records ?? new Uint8Array(0));
   if (batch === undefined) {
