@@ -2,7 +2,7 @@
 export interface Rates {
   /** Rooms that are joined at the same time. */
   readonly rooms: number;
-  /** Ten times as many may come at once. Further writes wait, and the page is told so. */
+  /** Each 16 KiB count as a record. Ten times as many may come at once. Further writes wait, and the page is told so. */
   readonly recordsPerSecond: number;
   /** Twice as many may come at once. Further signals are dropped, and the page is told so. */
   readonly signalsPerSecond: number;

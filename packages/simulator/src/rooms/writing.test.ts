@@ -191,6 +191,14 @@ describe('writes to a room', () => {
     expect(await attempt(ROOM)).toMatchObject({ errorName: 'NotAllowed' });
   });
 
+  it('count as several if they are large', async () => {
+    const { world } = await startTestWorld({ limits: { user: { recordsPerSecond: 2 } } });
+    const page = await WirePage.open(world, 'ann');
+    for (const n of numbers(5)) page.write(ROOM, 'messages', [n, 'x'.repeat(160_000)]);
+    await world.wait(5250);
+    expect(page.all('written')).toHaveLength(3);
+  });
+
   it('are slowed down to the rate of their user, over all connections', async () => {
     const { world } = await startTestWorld({ limits: { user: { recordsPerSecond: 2 } } });
     const pages = [await WirePage.open(world, 'ann'), await WirePage.open(world, 'ann')];

@@ -10,6 +10,8 @@ import { judgeWrite, problemOfWrite, type PageWrite } from './judge-write.ts';
 import type { Page } from './page.ts';
 
 const HEADERS_MAX = 64;
+/** A larger record counts as several, so that the rate of records also limits the bytes. */
+const BYTES_PER_RECORD = 16 * 1024;
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
 
@@ -125,7 +127,7 @@ export class PageWrites {
         this.#timer = services.clock.setTimeout(() => this.#admit(), waitMs);
         return;
       }
-      allowance.take('recordsPerSecond');
+      allowance.take('recordsPerSecond', Math.ceil(this.#overRate[0]!.bytes / BYTES_PER_RECORD));
     }
   }
 
