@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { connect, topic as describeTopic, type Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { silentLogger } from '@odradek/ports';
+import { defineApp } from '@odradek/rooms/app';
 import { openIndexStore } from '@odradek/rooms/index-store';
 import { openNodeVolume } from '@odradek/storage/node';
 import { expect, it } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { startSite } from '../page/page.ts';
 import { COMMAND } from '../support/broker-process.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
@@ -72,6 +74,33 @@ it('a log with an erasure checkpoint of format 1 goes on erasing', async () => {
   const notes = describeTopic('notes', { key: 'string', value: 'string', tombstones: true });
   await bus.send(notes, { key: 'b|', value: null, headers: { 'odradek.mark': 'deleted' } });
   await until(async () => (await firstValues(bus, 'notes', 1))[0] === 'of c');
+});
+
+it('topics with rooms of format 1 have their authors, rows, read markers and deletions', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('room-topics-cf0b7a31'), folder.path);
+  const app = defineApp({
+    topics: [
+      describeTopic('messages', { keep: 'forever' }),
+      describeTopic('tasks', { keep: 'latest' }),
+    ],
+    authenticate: () => undefined,
+    rooms: { team: { read: () => true } },
+  });
+  await using broker = await startBroker({ app, dataDir: folder.path });
+  await broker.room('team').publish('messages', { value: 'new', author: 'bob' });
+  expect(await broker.room('team').read('messages')).toMatchObject([
+    { author: 'bob', value: 'read' },
+    { author: 'bob', value: 'unread' },
+    { author: 'ada', value: 'own' },
+    { author: 'bob', value: 'new' },
+  ]);
+  expect(await broker.room('team').read('tasks')).toMatchObject([{ key: 'a', value: { x: 1 } }]);
+  expect((await broker.listRooms('tasks')).rooms).toMatchObject([{ room: 'team' }]);
+  await using ada = await broker.connectAs({ id: 'ada' });
+  const unread = ada.room('team').unread('messages');
+  unread.subscribe(() => {});
+  await expect.poll(unread.getSnapshot).toBe(2);
 });
 
 it('an index of rooms of format 1 gives the answers that it gave then', async () => {

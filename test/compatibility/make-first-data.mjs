@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|rooms|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|room-topics|rooms|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -124,6 +124,50 @@ const MAKERS = {
       await volume.close();
     `);
     return takeFiles(directory);
+  },
+
+  /** Events of the server and of a page, a read marker behind the first, a row, and a deleted room. */
+  async 'room-topics'() {
+    const broker = await startBroker(checkout);
+    await runProgram(`
+      import { Cluster, parseBrokers, topic } from '@odradek/client';
+      import { silentLogger as logger } from '@odradek/ports';
+      import { defineApp } from '@odradek/rooms/app';
+      import { openIndexStore, startRoomServer } from '@odradek/rooms/server';
+      import { encodeContent, frameHead } from '@odradek/rooms/wire';
+      import { createMemoryVolume } from '@odradek/storage/memory';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      import { localConnection } from './packages/node/src/local-connection.ts';
+      const host = createClientHost();
+      const app = defineApp({
+        topics: [topic('messages', { keep: 'forever', partitions: 3 }), topic('tasks', { keep: 'latest' })],
+        authenticate() {},
+        rooms: { team: { read: () => true, write: { messages: () => true } } },
+      });
+      const cluster = new Cluster(host, { bootstrap: parseBrokers('${broker.kafka}') });
+      const indexes = openIndexStore({ ...host, logger, volume: createMemoryVolume(host) });
+      const server = startRoomServer({ app, cluster, indexes, logger });
+      const { offset } = await server.room('team').publish('messages', { value: 'read', author: 'bob' });
+      await server.room('team').publish('messages', { value: 'unread', author: 'bob' });
+      await server.room('team').publish('tasks', { key: 'a', value: { x: 1 } });
+      await server.room('gone').publish('tasks', { key: 'a', value: { x: 2 } });
+      await server.room('gone').delete();
+      const [page, connection] = localConnection('127.0.0.1');
+      page.start({ onBytes() {}, onDrain() {}, onClose() {} });
+      server.accept(connection, async () => ({ user: { id: 'ada' } }));
+      const send = (message, body = new Uint8Array(0)) => {
+        page.send([frameHead(message, body.length), body]);
+        return new Promise((resolve) => setTimeout(resolve, 500));
+      };
+      const where = { room: 'team', topic: 'messages' };
+      await send({ type: 'hello', version: 1, writer: 'tab' });
+      await send({ type: 'join', room: 'team' });
+      await send({ type: 'count', id: 1, ...where });
+      await send({ type: 'read', id: 1, offset });
+      await send({ type: 'write', sequence: 1, ...where }, encodeContent({ key: null, value: Buffer.from('"own"'), headers: [] }));
+      await server.close();
+    `);
+    return broker.kill();
   },
 
   /** A browser has copies of a room's events, rows and unread count, and a refused write, a pending one and a patch. */
