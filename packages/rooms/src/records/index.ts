@@ -2,3 +2,4 @@ export * from './digest.ts';
 export * from './keys.ts';
 export * from './patch.ts';
 export * from './room-record.ts';
+export { partitionOfRoom } from './partition.ts';

@@ -18,7 +18,7 @@ export const MARK_HEADER = 'odradek.mark';
 /**
  * - deleted: all earlier records of the room are deleted.
  * - refused: the write in `WRITE_HEADER` was refused, so no other server may accept it later.
- * - sequence: only tells the servers their next sequence number.
+ * - sequence: only tells the servers their next sequence number, or where the log ends.
  */
 export type Mark = 'deleted' | 'refused' | 'sequence';
 

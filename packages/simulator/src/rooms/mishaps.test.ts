@@ -1,7 +1,9 @@
 /** Tests the room server when topics are deleted under it, and when things meet that rarely do. */
 import { topic } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';
+
 import { defineApp } from '@odradek/rooms/app';
+import { partitionOfRoom } from '@odradek/rooms/records';
 import { describe, expect, it } from 'vitest';
 import { messages, numbers, startTestWorld, tasks } from '../testing/test-app.ts';
 import { WirePage } from '../testing/wire-page.ts';
@@ -49,6 +51,37 @@ describe('the control topic', () => {
       world.servers[0]!.server!.recheck({ user: name + n, room: name }),
     );
     await expect(world.result(Promise.all(all))).resolves.toHaveLength(1000);
+  });
+});
+
+describe('a server that is cut off together with a former leader', () => {
+  it('does not tell a page from another server that its records are lost', async () => {
+    const { world, bus } = await startTestWorld({ brokers: 3, servers: 2 });
+    const room = world.servers[0]!.server!.room(ROOM);
+    await world.result(room.publish(messages, { value: 'before' }));
+    const { partitions } = await world.result(bus.admin.describeTopic('messages'));
+    const { leaderId } = partitions[partitionOfRoom(ROOM, partitions.length)]!;
+    const leader = `b${leaderId}`;
+    const frozen = world.brokers.find(({ machine }) => machine === leader)!;
+    frozen.pause();
+    const others = ['b1', 'b2', 'b3', 's1'].filter((machine) => machine !== leader);
+    const mend = world.network.cut(
+      [leader, 's2'].flatMap((inside) =>
+        others.flatMap((outside) => [[inside, outside] as const, [outside, inside] as const]),
+      ),
+    );
+    await world.result(room.publish(messages, { value: 'during' }));
+    const first = await WirePage.open(world, 'ann');
+    const after = first.records(await first.follow(ROOM, 'messages')).at(-1)!;
+    const second = await WirePage.open(world, 'ann', { server: 1 });
+    frozen.resume();
+    second.send({ type: 'join', room: ROOM });
+    const id = second.request({ type: 'follow', room: ROOM, topic: 'messages', after });
+    await world.wait(2000);
+    mend();
+    await world.result(room.publish(messages, { value: 'after' }));
+    await world.until(() => second.records(id).length > 0);
+    expect([second.all('reset'), second.values(id)]).toEqual([[], ['after']]);
   });
 });
 

@@ -10,6 +10,7 @@ import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, backoffMs } from '../waiting.ts';
 import { NOTHING_READ, batchMarkOf, isInLog, type Checkpoint } from './checkpoint.ts';
+import { LogEnd } from './log-end.ts';
 import { LogRecord, isOfPage } from './log-record.ts';
 import type { FetchedData, PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
@@ -59,6 +60,7 @@ export class FollowedPartition {
   restarts = 0;
   readonly #options: FollowOptions;
   readonly #reader: RecordReader;
+  readonly #end: LogEnd;
   readonly #listeners = new Map<string, Set<RoomListener>>();
   #checkpoint: Checkpoint;
   #checkedTopicId: string;
@@ -74,6 +76,7 @@ export class FollowedPartition {
     this.#checkedTopicId = options.topicId;
     this.changes = new Changes(options.client.cluster.host.clock);
     this.#reader = new RecordReader(options.client, options.hasRows);
+    this.#end = new LogEnd(options.client, this.changes);
     this.#checkpoint = (options.index.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
   }
 
@@ -97,7 +100,22 @@ export class FollowedPartition {
 
   /** Resolves when the index has everything that was acknowledged before the call, to whichever server. */
   async sync(): Promise<void> {
-    const end = await this.client.offsetAt('end');
+    await this.#readUpTo(await this.client.offsetAt('end'));
+  }
+
+  /**
+   * Waits for an offset that a page has from some server, which may be ahead of this one. Resolves with false only if
+   * the log certainly did not have it.
+   */
+  async reach(offset: number): Promise<boolean> {
+    if (offset >= this.nextOffset) await this.sync();
+    if (offset < this.nextOffset) return true;
+    const end = await this.#end.prove();
+    await this.#readUpTo(end);
+    return offset < end;
+  }
+
+  async #readUpTo(end: number): Promise<void> {
     const isReached = (): boolean => this.#hasCaughtUp && this.nextOffset >= end;
     if (!(await this.changes.until(isReached, SILENCE_MS_MAX)))
       throw this.client.error(

@@ -1,11 +1,12 @@
 /** A Kafka record, with its room, author and origin taken from its key and headers. */
-import type { HeaderInput } from '@odradek/protocol';
+import type { HeaderInput, RecordInput } from '@odradek/protocol';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import {
   AUTHOR_HEADER,
   MARK_HEADER,
   WRITE_HEADER,
   parseRecordKey,
+  recordKeyOf,
   type Mark,
 } from '../../records/keys.ts';
 import type { Position, RoomRecord } from '../../records/room-record.ts';
@@ -77,3 +78,11 @@ export const textHeader = (key: string, text: string): HeaderInput => ({
 });
 
 export const markHeader = (mark: Mark): HeaderInput => textHeader(MARK_HEADER, mark);
+
+/** A record that belongs to no room, and only takes a place in the log. */
+export const emptyMark = (timestampMs: number): RecordInput => ({
+  key: recordKeyOf('', ''),
+  value: null,
+  headers: [markHeader('sequence')],
+  timestampMs,
+});

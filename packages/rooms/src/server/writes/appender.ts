@@ -13,9 +13,8 @@ import {
   incrementSequence,
   type RecordInput,
 } from '@odradek/protocol';
-import { recordKeyOf } from '../../records/keys.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { markHeader, type LogRecord } from '../log/log-record.ts';
+import { emptyMark, type LogRecord } from '../log/log-record.ts';
 import type { RightOfWay } from '../peers/right-of-way.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { backoffMs } from '../waiting.ts';
@@ -236,13 +235,7 @@ export class Appender {
     if (shared === undefined) return;
     if (partition.nextSequence !== undefined && ++this.#waitsInVain < WAITS_BEFORE_DOUBT) return;
     // The broker's number may include a batch that this server has not read. So it is used only for a mark.
-    const timestampMs = cluster.host.clock.wallTimeMs();
-    const mark = {
-      key: recordKeyOf('', ''),
-      value: null,
-      headers: [markHeader('sequence')],
-      timestampMs,
-    };
+    const mark = emptyMark(cluster.host.clock.wallTimeMs());
     await partition.client.append([mark], incrementSequence(shared.lastSequence, 1));
     await partition.changes.until(hasMoved, WINNER_WAIT_MS);
   }

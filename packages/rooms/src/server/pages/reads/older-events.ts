@@ -7,8 +7,7 @@ export class OlderEvents extends RoomRead {
     const { id, membership, partition } = parts;
     this.begin(async (attempt) => {
       const offsets = await attempt.step(async () => {
-        // The page may come from a server that is ahead of this one.
-        if (before > partition.nextOffset) await partition.sync();
+        await partition.reach(before - 1);
         return partition.ask((index) =>
           index.events(membership.room, { after: -1, before }, count + 1, 'newest'),
         );

@@ -87,9 +87,7 @@ export class Subscription extends RoomRead implements RoomListener {
 
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
-    // The page may come from a server that is ahead of this one.
-    if (offset >= partition.nextOffset) await partition.sync();
-    if (offset >= partition.nextOffset) return 'changed';
+    if (!(await partition.reach(offset))) return 'changed';
     const [deletedAt, isThere] = await partition.ask((index) =>
       Promise.all([
         index.deletedAt(membership.room),

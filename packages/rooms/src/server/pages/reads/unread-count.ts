@@ -63,7 +63,7 @@ export class UnreadCount extends RoomRead {
       // The page may have left just after it has marked the room, but not without ever having had the right.
       if (!membership.wasGranted) return;
       stored = this.#wantedMarker;
-      if (stored >= partition.nextOffset) await partition.sync();
+      await partition.reach(stored);
       // A marker beyond the log would hide future events for ever.
       const offset = Math.min(stored, partition.nextOffset - 1);
       await services.serverWriter.change(

@@ -1,0 +1,35 @@
+/**
+ * Finds out for certain where a log ends. A former leader that is cut off still answers reads, with an end that is too
+ * early. But it cannot commit a record. So this appends a mark, and takes its offset.
+ */
+import type { Changes } from '../waiting.ts';
+import { emptyMark } from './log-record.ts';
+import type { PartitionClient } from './partition-client.ts';
+
+/** Pages can ask for offsets that never were. This limits the marks that they cause. */
+const INTERVAL_MS = 1000;
+
+export class LogEnd {
+  readonly #client: PartitionClient;
+  readonly #changes: Changes;
+  #sentMs = -Infinity;
+  /** The mark that has not been sent yet, which all callers share. */
+  #next: Promise<number> | undefined;
+
+  constructor(client: PartitionClient, changes: Changes) {
+    this.#client = client;
+    this.#changes = changes;
+  }
+
+  /** All records that were committed before the call lie below the result. */
+  prove(): Promise<number> {
+    return (this.#next ??= this.#append());
+  }
+
+  async #append(): Promise<number> {
+    const { clock } = this.#client.cluster.host;
+    await this.#changes.pause(Math.max(0, this.#sentMs + INTERVAL_MS - clock.monotonicMs()));
+    [this.#next, this.#sentMs] = [undefined, clock.monotonicMs()];
+    return this.#client.append([emptyMark(clock.wallTimeMs())]);
+  }
+}
