@@ -36,6 +36,7 @@ const { outputFiles } = await build({
     'amqp-load',
     'zookeeper-load',
     'followers',
+    'room-load',
     'room-members',
     'room-peer-server',
     'profiler',

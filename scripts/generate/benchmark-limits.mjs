@@ -14,9 +14,9 @@ const NOTES = [
     text: 'In a window of one second, a single pause of the machine decides this percentile, and it hits the raw row as often as the others. Compare the lowest and the highest results: where the ranges overlap, the order of the rows means nothing.',
   },
   {
-    table: /^2,000 clients in 500 rooms/,
+    table: /^(10,000 clients in 2,500 rooms|10,000 clients reconnect|client: 2,000 in 500 rooms)/,
     side: /./,
-    text: '`raw ws` is no strict limit. It runs on Node, and writes each message to each socket by itself. A server in another language, or one that combines writes, can need less. Where the ranges overlap, the order of the rows means nothing.',
+    text: '`raw ws` is no strict limit. It runs on Node, and writes each message to each socket by itself. A server in another language, or one that combines writes, can need less, and its memory depends on when its garbage is collected. Where the ranges overlap, the order of the rows means nothing.',
   },
   {
     table: /^(acks=all|TLS, odradek)/,

@@ -117,7 +117,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
 - **Flush.** With \`flush on\`, the broker flushes records to the disk before it acknowledges them. With \`flush off\`,
   it acknowledges them without a flush.
 - **Clients.** A table that compares servers uses the same client for all of them. Only the tables whose titles
-  begin with \`client:\` compare clients. In those tables, all clients use the same broker, which stores its data in
+  begin with \`client:\` compare clients. In those for Kafka, all clients use the same broker, which stores its data in
   memory. Each client is used in the fastest way that its documentation shows.
 - **Apache Kafka** runs with its default settings and a heap of 1 GiB. By default it leaves flushing to the operating
   system.
@@ -153,14 +153,29 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   seconds or more. In the row \`kafka over TCP\`, the clients connect directly to Apache Kafka. In all other rows they
   connect over WebSocket. In the row \`gateway to kafka\`, they reach Apache Kafka through Odradek's
   [gateway](gateway.md).
-- **2,000 clients in 500 rooms** (\`--only rooms --peer socket.io,centrifugo\`). One publisher sends 1,000 messages of
-  200 bytes a second, and each reaches the four members of its room. Every client has its own connection, and uses its
-  product's own library. All clients share one process and one core, so their CPU time adds to the latency, which lasts
-  from the call that publishes until a member has the message. Other CPU times and the memory are the server's. Odradek
-  has its default settings, so it asks the app's rule and flushes each message to the disk before it delivers it. Only
-  the app's \`recordsPerSecond\` is raised, because one user sends everything. The other servers check nothing and write
-  nothing to the disk. Centrifugo keeps the last 100 messages of a room in memory. \`raw ws\` only passes the bytes on,
-  with the package \`ws\`.
+- **10,000 clients in 2,500 rooms** (\`--only rooms,rooms-rate,rooms-idle,rooms-reconnect --peer socket.io,centrifugo\`).
+  Every client has its own connection. The clients publish in turn, evenly spaced, and each message of 200 bytes reaches
+  the four members of its room. A load generator sends what each product's library would send, on bare sockets. It fails
+  if a message is lost, repeated or out of its sender's order. CPU times and memory are the server's. Odradek has its
+  default settings and limits, so it asks the app's rules, and flushes each message to the disk before it delivers it.
+  The other servers check nothing and write nothing to the disk. Centrifugo keeps the last 100 messages of a room in
+  memory. \`raw ws\` only passes the bytes on, with the package \`ws\`.
+  - The *latency* is measured at 1,000 messages a second. Each message is due within a certain millisecond. If the
+    generator sends it later, the latency counts from the end of that millisecond.
+  - The *memory for a client* is the growth of the resident size, divided by the clients.
+  - The *highest rate* is the highest at which the p99 stays under 100 ms for a quarter of the window. It is searched in
+    steps, to within 8 %. The generator has one core, too. Where it uses nearly all of it, the generator may be the
+    limit, and the server may be faster than its row says.
+  - The *CPU time without messages* is measured for 25 s, in which each server but \`raw ws\` exchanges one heartbeat with
+    each client. Here all servers run at the same time, each with its own clients.
+  - In *10,000 clients reconnect*, all connections are reset, and other clients publish two messages to each room. The
+    time lasts from the first new connection until every client has joined and has both messages. A client that is
+    refused tries again within a second. Only here, Socket.IO runs with its connection state recovery, and \`raw ws\` keeps
+    all messages in memory.
+- **The clients of rooms** (\`--only rooms-clients\`). 2,000 clients use their product's own library and server, and
+  publish 1,000 messages a second in turn, for half of the window. They share one process and one core, so their CPU
+  time adds to the latency.
+  The CPU time for a delivery includes a quarter of that for publishing the message.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are

@@ -8,31 +8,53 @@ import type { Endpoint } from '@odradek/ports';
 export interface LightLink {
   send(bytes: Buffer): void;
   close(): void;
+  /** Ends the connection with a reset, so that its port is free at once. */
+  reset(): void;
+  /** Calls `listener` when the connection has ended, by whichever end. */
+  onClose(listener: () => void): void;
 }
 
 export interface LinkTarget extends Endpoint {
   /** The path of the WebSocket endpoint. Without it, the connection uses TCP. */
   readonly path?: string;
+  readonly subprotocol?: string;
+  /** Whether the WebSocket sends text messages. */
+  readonly isText?: boolean;
 }
 
-/** The bytes are valid only during the call. */
-type OnBytes = (bytes: Buffer) => void;
+/** The bytes are valid only during the call. `isEnd` is set if they end a WebSocket message. */
+type OnBytes = (bytes: Buffer, isEnd?: boolean) => void;
+
+/** The server has answered the request for a WebSocket with an error. */
+export class Refused extends Error {}
 
 /** All connections read into this buffer. Each chunk is processed before the next one is read. */
 const shared = Buffer.allocUnsafeSlow(1024 * 1024);
 const END_OF_HEADERS = '\r\n\r\n';
+const FINAL = 0x80;
+const TEXT = 0x81;
 const BINARY = 0x82;
+const CLOSE = 0x8;
 const PING = 0x9;
 const PONG = 0x8a;
 const MASKED = 0x80;
+/** All four bytes of the mask. With zeros, some servers would skip the work of removing it. */
+const MASK = 0x5a;
 
 export const openLightLink = (target: LinkTarget, onBytes: OnBytes): Promise<LightLink> =>
   target.path === undefined ? openTcp(target, onBytes) : openWebSocket(target, onBytes);
 
 const openTcp = async (target: Endpoint, onBytes: OnBytes): Promise<LightLink> => {
   const socket = await openSocket(target, onBytes);
-  return { send: (bytes) => void socket.write(bytes), close: () => socket.destroy() };
+  return linkOf(socket, (bytes) => void socket.write(bytes));
 };
+
+const linkOf = (socket: Socket, send: LightLink['send']): LightLink => ({
+  send,
+  close: () => socket.destroy(),
+  reset: () => socket.resetAndDestroy(),
+  onClose: (listener) => socket.once('close', listener),
+});
 
 const openSocket = ({ host, port }: Endpoint, onBytes: OnBytes): Promise<Socket> =>
   new Promise((resolve, reject) => {
@@ -59,6 +81,7 @@ const openWebSocket = async (target: LinkTarget, onBytes: OnBytes): Promise<Ligh
     headers = undefined;
     if (rest.length > 0) read(rest);
   });
+  socket.once('close', () => accepted('the connection was closed'));
   const read = messageReader(onBytes, (payload) => socket.write(frameOf(PONG, payload)));
   socket.write(
     [
@@ -68,27 +91,31 @@ const openWebSocket = async (target: LinkTarget, onBytes: OnBytes): Promise<Ligh
       'Upgrade: websocket',
       'Sec-WebSocket-Version: 13',
       'Sec-WebSocket-Key: YSBiZW5jaG1hcmsgb25seQ==',
+      ...(target.subprotocol ? [`Sec-WebSocket-Protocol: ${target.subprotocol}`] : []),
       '',
       '',
     ].join('\r\n'),
   );
   const status = (await answer).split('\r\n', 1)[0]!;
-  if (!status.includes(' 101 ')) throw new Error(`the WebSocket was refused: ${status}`);
-  return {
-    send: (bytes) => void socket.write(frameOf(BINARY, bytes)),
-    close: () => socket.destroy(),
-  };
+  if (!status.includes(' 101 ')) {
+    socket.destroy();
+    throw new Refused(`the WebSocket was refused: ${status}`);
+  }
+  return linkOf(
+    socket,
+    (bytes) => void socket.write(frameOf(target.isText ? TEXT : BINARY, bytes)),
+  );
 };
 
-/** A client must mask its frames. With a mask of zeros, the payload stays as it is. */
 const frameOf = (first: number, payload: Buffer): Buffer => {
   const isShort = payload.length < 126;
   const head = isShort ? 6 : 8;
-  const frame = Buffer.alloc(head + payload.length);
+  const frame = Buffer.allocUnsafe(head + payload.length);
   frame[0] = first;
   frame[1] = MASKED | (isShort ? payload.length : 126);
   if (!isShort) frame.writeUInt16BE(payload.length, 2);
-  frame.set(payload, head);
+  for (let at = head - 4; at < head; at++) frame[at] = MASK;
+  for (let at = 0; at < payload.length; at++) frame[head + at] = payload[at]! ^ MASK;
   return frame;
 };
 
@@ -97,6 +124,7 @@ const messageReader = (onBytes: OnBytes, onPing: (payload: Buffer) => void): OnB
   /** The start of a frame header that is split over several chunks. */
   let head = Buffer.alloc(0);
   let opcode = 0;
+  let isFinal = false;
   /** Payload bytes of the current frame that have not arrived yet. */
   let missing = 0;
   return (chunk) => {
@@ -115,6 +143,7 @@ const messageReader = (onBytes: OnBytes, onPing: (payload: Buffer) => void): OnB
           return;
         }
         opcode = bytes[at]! & 0x0f;
+        isFinal = bytes[at]! >= FINAL;
         missing =
           headBytes === 2
             ? short
@@ -127,7 +156,7 @@ const messageReader = (onBytes: OnBytes, onPing: (payload: Buffer) => void): OnB
       at += payload.length;
       missing -= payload.length;
       if (opcode === PING) onPing(payload);
-      else if (payload.length > 0) onBytes(payload);
+      else if (opcode !== CLOSE) onBytes(payload, isFinal && missing === 0);
     }
   };
 };

@@ -24,7 +24,7 @@ import { produce } from './produce-scenario.ts';
 import { profiles } from './profile-scenario.ts';
 import { queue } from './queue-scenario.ts';
 import { restarts } from './restart-scenario.ts';
-import { rooms } from './rooms-scenario.ts';
+import { rooms, roomsClients, roomsIdle, roomsRate, roomsReconnect } from './rooms-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
 import { tools } from './tools-scenario.ts';
@@ -72,6 +72,10 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   zookeeper,
   follow,
   rooms,
+  'rooms-rate': roomsRate,
+  'rooms-idle': roomsIdle,
+  'rooms-reconnect': roomsReconnect,
+  'rooms-clients': roomsClients,
   'million-rooms': millionRooms,
   restarts,
   replication,

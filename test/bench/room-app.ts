@@ -14,16 +14,14 @@ export interface RoomsAddresses {
   readonly rooms: string;
 }
 
-/** Every token is a user, who may read and write every room. One publisher stands for all writers, hence the limits. */
+/** Every token is a user, who may read and write every room. */
 const APP = `
 import { createRequire } from 'node:module';
 const require = createRequire(${JSON.stringify(COMMAND)});
-const rates = { recordsPerSecond: 10_000 };
 export default require('odradek/rooms').defineApp({
   topics: [require('odradek').topic('${TOPIC}')],
   authenticate: (_request, { token }) => (token === undefined ? undefined : { id: token }),
   rooms: { 'room/:id': { read: () => true, write: { ${TOPIC}: () => true } } },
-  limits: { user: rates, connection: rates },
 });
 `;
 

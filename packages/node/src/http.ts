@@ -157,6 +157,12 @@ const serverOptions: ServerOptions = {
 const connectionsMaxDefault = 10_000;
 
 /**
+ * How many connections the kernel queues until they are accepted, if its own limit is not lower. Further clients try
+ * again only after one or more seconds, and after a restart all pages come at once.
+ */
+const backlog = 65_535;
+
+/**
  * By default, a browser must not cache a response, show it in a frame or guess its media type. Its links send no
  * referrer. A page that needs more overrides the headers in its reply.
  */
@@ -220,7 +226,7 @@ function listen(server: Server, { host, port, logger }: HttpServerOptions): Prom
     const refuse = (cause: unknown): void => reject(listenError(cause, host, port, '--http-port'));
     server.once('error', refuse);
     try {
-      server.listen({ host, port }, () => {
+      server.listen({ host, port, backlog }, () => {
         server.off('error', refuse);
         server.on('error', (error) =>
           logger.error('an HTTP connection could not be accepted', { error }),

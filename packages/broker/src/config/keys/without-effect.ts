@@ -30,7 +30,7 @@ export const keysWithoutEffect = {
   }),
   'socket.listen.backlog.size': int(50, {
     valid: atLeast(1),
-    noEffect: "Node.js's default backlog is used",
+    noEffect: 'a fixed backlog is used',
     doc: 'Maximum number of connections that wait to be accepted in Apache Kafka.',
   }),
   'log.cleaner.io.buffer.size': int(524_288, {
