@@ -10,6 +10,8 @@ import { acceptorOf } from './web-sockets.ts';
 
 /** For other brokers and for health checks, when pages have used up `max.connections`. */
 const SPARE_CONNECTIONS = 1_000;
+/** A low `max.connections` can be raised while the broker runs. */
+const CONNECTIONS_MIN = 10_000;
 
 export const listenHttp = async (
   entrances: readonly Entrance[],
@@ -34,9 +36,7 @@ export const listenHttp = async (
       : [...ENTRANCES.health.paths, ...ENTRANCES.peerTicket.paths],
     logger,
     tls,
-    ...(listener.rooms && {
-      maxConnections: listener.broker.settings.broker['max.connections'] + SPARE_CONNECTIONS,
-    }),
+    maxConnections: connectionsMaxOf(listener),
     routes: routesOf(entrances, listener),
     onUpgrade: (request, socket, head) => {
       const [path = ''] = request.url?.split('?', 1) ?? [];
@@ -54,6 +54,11 @@ export const listenHttp = async (
     },
   };
 };
+
+function connectionsMaxOf({ broker, rooms }: WebListener): number {
+  const configured = broker.settings.broker['max.connections'];
+  return Math.max(configured, rooms ? 0 : CONNECTIONS_MIN) + SPARE_CONNECTIONS;
+}
 
 function routesOf(
   entrances: readonly Entrance[],
