@@ -68,6 +68,8 @@ export class WebSocketServerConnection implements Connection {
   readonly #messageBytes: number;
   readonly #sendsPings: boolean;
   #bytesSincePing = 0;
+  /** The ping of this heartbeat interval. If it leaves with other data, it needs no write of its own. */
+  #ping: 'due' | 'sent' | undefined;
   /** The bytes that have arrived since the last message was sent, and when they reached `receiptBytesMin`. */
   #unansweredBytes = 0;
   #unansweredSinceMs: number | undefined;
@@ -132,7 +134,8 @@ export class WebSocketServerConnection implements Connection {
     for (const message of cutIntoMessages(chunks, this.#messageBytes)) {
       const frames = framed(message);
       this.#bytesSincePing += sizeOf(message);
-      if (this.#sendsPings && this.#bytesSincePing >= bytesBetweenPings) {
+      if (this.#sendsPings && (this.#ping === 'due' || this.#bytesSincePing >= bytesBetweenPings)) {
+        this.#ping = 'sent';
         this.#bytesSincePing = 0;
         frames.push(pingFrame());
       }
@@ -186,7 +189,7 @@ export class WebSocketServerConnection implements Connection {
   }
 
   /**
-   * Called once in each heartbeat interval. Sends a ping, or closes the connection after `missedHeartbeatsMax`
+   * Called once in each heartbeat interval. Sends a ping unless one has left with data, or closes the connection after `missedHeartbeatsMax`
    * intervals without a sign of life from the other end. Every received byte is such a sign. If the socket is full,
    * every sent byte is one, too. Does nothing while delivery is paused or has not started, because then no bytes are
    * read.
@@ -202,7 +205,8 @@ export class WebSocketServerConnection implements Connection {
     this.#lastBytesWritten = bytesWritten;
     this.#missedHeartbeats = isAlive ? 0 : this.#missedHeartbeats + 1;
     if (this.#missedHeartbeats < missedHeartbeatsMax) {
-      this.#webSocket.ping();
+      if (this.#ping !== 'sent' || !isAlive) this.#webSocket.ping();
+      this.#ping = 'due';
       return;
     }
     this.#cause ??= new TransportError(`${this.remoteAddress} does not respond any more.`);

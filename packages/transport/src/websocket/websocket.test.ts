@@ -389,6 +389,30 @@ describe('a WebSocket acceptor', () => {
     expect(responsive.readyState).toBe(WebSocket.OPEN);
   });
 
+  it('sends the ping of an interval with its first data, and then no other', async () => {
+    let checkHeartbeat = (): void => {};
+    const clock: Clock = {
+      ...realClock,
+      setTimeout: (callback, delayMs) =>
+        delayMs === 777 ? ((checkHeartbeat = callback), 0) : setTimeout(callback, delayMs),
+    };
+    const served = await start({ clock, heartbeatIntervalMs: 777 });
+    const webSocket = client(served);
+    const events: string[] = [];
+    webSocket.on('message', (data: Buffer) => events.push(String(data)));
+    webSocket.on('ping', () => events.push('ping'));
+    const there = await opened(served, webSocket);
+    const send = (text: string): boolean => served.accepted[0]!.send([Buffer.from(text)]);
+    checkHeartbeat();
+    send('a');
+    send('b');
+    webSocket.send(Buffer.of(65));
+    await expect.poll(() => there.received().length).toBe(1);
+    checkHeartbeat();
+    send('c');
+    await expect.poll(() => events).toEqual(['ping', 'a', 'ping', 'b', 'c', 'ping']);
+  });
+
   it('sends one message for each `send`, and several if the data is larger than a message', async () => {
     const served = await start();
     const webSocket = client(served);
