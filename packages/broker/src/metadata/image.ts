@@ -73,6 +73,8 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
 
 export class MetadataImage {
   clusterId = '';
+  /** A random text that a reader of the image may set. Every change removes it. */
+  stamp: string | undefined;
   /** Undefined until a controller has stored feature levels. A standalone broker needs none. */
   features: FeaturesNode | undefined;
   nextProducerId = 0;
@@ -143,6 +145,7 @@ export class MetadataImage {
     // The array of partitions is copied only once for each batch, because a topic with many partitions arrives as many
     // changes.
     const fresh = new Map<string, PartitionAssignment[]>();
+    this.stamp = undefined;
     for (const change of changes) this.#applyOne(change, delta, fresh);
     this.rights.announce();
     return delta;

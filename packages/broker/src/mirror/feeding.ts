@@ -389,6 +389,7 @@ export class Feeding implements MirrorFeed {
       admission: this.#admission,
       size: this.#size,
       clock,
+      usualWaitMs: FETCHING.maxWaitMs,
       copies: () => [...copies],
       mayFetch: (request) => {
         const fault = requestFault(request);

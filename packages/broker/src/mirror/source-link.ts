@@ -19,6 +19,8 @@ export interface SourceLinkOptions {
   readonly admission: Admission;
   readonly size: FetchSize;
   readonly clock: Clock;
+  /** The wait in the fetcher's requests while nothing is due. */
+  readonly usualWaitMs: number;
   /** The partitions of the fetcher. */
   readonly copies: () => readonly Copy[];
   /** Called before each request. If it returns false, it has stopped the fetcher. */
@@ -38,6 +40,14 @@ const NO_ANSWERS: FetchResponse = {
   clusterContact: 0,
 };
 
+/**
+ * After this many answers without news, the source may hold a request for longer. Records end the wait at once, but a
+ * new log start offset does not. A request that is abandoned occupies a connection until the wait ends, so the count
+ * then begins again.
+ */
+const QUIET_ANSWERS_MIN = 10;
+const IDLE_WAIT_MS = 5_000;
+
 export class SourceLink implements LeaderLink {
   readonly #leader: number;
   readonly #options: SourceLinkOptions;
@@ -46,6 +56,7 @@ export class SourceLink implements LeaderLink {
   /** Until this time the source probably holds the latest request, because it has no records. */
   #heldUntilMs = -Infinity;
   #hadRecords = false;
+  #quietAnswers = 0;
   /** The partitions in the fetch session, by their log ids at the source. A response speaks only for these. */
   readonly #inSession = new Set<string>();
 
@@ -66,10 +77,14 @@ export class SourceLink implements LeaderLink {
     const requested = momentOf(clock);
     this.#latest = request;
     this.#noteSession(request);
-    this.#heldUntilMs = requested.monotonicMs + (this.#hadRecords ? 0 : (request.maxWaitMs ?? 0));
+    const isIdle = this.#countQuiet(request) > QUIET_ANSWERS_MIN;
+    const maxWaitMs = isIdle ? IDLE_WAIT_MS : (request.maxWaitMs ?? 0);
+    this.#heldUntilMs = requested.monotonicMs + (this.#hadRecords ? 0 : maxWaitMs);
     try {
-      const response = await this.#options.source.fetch(this.#leader, this.#atSource(request), () =>
-        this.#unverify(),
+      const response = await this.#options.source.fetch(
+        this.#leader,
+        { ...this.#atSource(request), maxWaitMs },
+        () => this.#unverify(),
       );
       if (this.#latest !== request) return NO_ANSWERS;
       this.#heldUntilMs = -Infinity;
@@ -81,7 +96,9 @@ export class SourceLink implements LeaderLink {
       if (response.throttleTimeMs > 0 && response.responses.length === 0) return response;
       const sizeBytes = recordBytesOf(response);
       this.#hadRecords = sizeBytes > 0;
-      if (sizeBytes > 0) size.answered(sizeBytes, clock.monotonicMs() - requested.monotonicMs);
+      // The time of a long wait says nothing about the link.
+      if (sizeBytes > 0 && !isIdle)
+        size.answered(sizeBytes, clock.monotonicMs() - requested.monotonicMs);
       const admitted = await admission.admit(
         response,
         copies().filter((it) => this.#inSession.has(logIdOf(it.keyAtSource))),
@@ -107,6 +124,18 @@ export class SourceLink implements LeaderLink {
   #unverify(): void {
     for (const copy of this.#options.copies()) copy.verifiedIn = undefined;
     this.#options.onProgress();
+  }
+
+  #countQuiet({ maxWaitMs = 0 }: FetchRequest): number {
+    const { admission, copies, usualWaitMs } = this.#options;
+    const isQuiet =
+      !this.#hadRecords &&
+      // The first request of a session waits less, and so does one before the end of a back-off.
+      maxWaitMs === usualWaitMs &&
+      copies().every(
+        (it) => it.verifiedIn !== undefined && !admission.completeness.isInDoubt(it.key),
+      );
+    return (this.#quietAnswers = isQuiet ? this.#quietAnswers + 1 : 0);
   }
 
   #noteSession({ sessionEpoch, topics, forgottenTopicsData = [] }: FetchRequest): void {

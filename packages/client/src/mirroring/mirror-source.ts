@@ -25,6 +25,7 @@ import type { ClusterOptions } from '../cluster/cluster.ts';
 import { ProtocolViolation, RequestTimedOut, UnsupportedApi, check } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import { listOffsets } from '../cluster/list-offsets.ts';
+import { AllTopics } from './all-topics.ts';
 
 /** From version 13 on, Fetch names topics by id. So a topic that was deleted and created again is recognised. */
 const fetchByIdApi = /*@__PURE__*/ api(fetchRequest, fetchResponse);
@@ -42,6 +43,7 @@ const EARLIEST = -2;
 const LATEST = -1;
 /** A socket to a host that went offline stays open and silent, so silence must not last long. */
 const REQUEST_TIMEOUT_MS = 10_000;
+const ADDED_WAIT_MS_MAX = 500;
 /**
  * Some servers and proxies send a large response as one WebSocket message, whose progress cannot be seen. So each fetch
  * that times out doubles the timeout of the next ones, up to this factor. After some fast fetches it is normal again.
@@ -59,6 +61,7 @@ interface DescribedTopic {
 /** The source cluster of a mirror. It does not retry, because the mirror has its own pauses. */
 export class ClusterSource {
   readonly #cluster: Cluster;
+  readonly #allTopics: AllTopics;
   /** Connections with a fetch that is not answered yet, as "name of leader". */
   readonly #busy = new Set<string>();
   #patience = 1;
@@ -79,6 +82,7 @@ export class ClusterSource {
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       retry: { timeoutMs: 0 },
     });
+    this.#allTopics = new AllTopics(this.#cluster);
   }
 
   /**
@@ -92,7 +96,9 @@ export class ClusterSource {
     readonly topics: readonly DescribedTopic[];
     readonly refused: readonly { readonly name: string; readonly reason: string }[];
   }> {
-    const { clusterId, topics } = await this.#cluster.metadata({ topics: names });
+    const { clusterId, topics } = await (names === null
+      ? this.#allTopics.metadata()
+      : this.#cluster.metadata({ topics: names }));
     if (clusterId === null)
       throw new ProtocolViolation('the server does not report its cluster id');
     return {
@@ -134,7 +140,11 @@ export class ClusterSource {
   ): Promise<FetchResponse & { readonly continuity: string }> {
     const cluster = this.#cluster;
     const { clock } = cluster.host;
-    const timeoutMs = cluster.requestTimeoutMs * this.#patience + (request.maxWaitMs ?? 0);
+    const { maxWaitMs = 0 } = request;
+    const patienceMs = cluster.requestTimeoutMs * this.#patience;
+    // The long wait of an idle mirror must not delay the discovery of a dead connection.
+    const timeoutMs =
+      Math.max(patienceMs, maxWaitMs + patienceMs / 2) + Math.min(maxWaitMs, ADDED_WAIT_MS_MAX);
     const connectionName =
       FETCH_CONNECTIONS.find((each) => !this.#busy.has(`${each} of ${leader}`)) ??
       FETCH_CONNECTIONS[0];

@@ -23,6 +23,8 @@ export const describeClusterRequest = /*@__PURE__*/ message(
     includeFencedBrokers: boolean({ since: 2 }),
     /** An extension of Odradek: asks for `memberVersions`. Other brokers ignore the field. */
     wantsVersions: boolean({ since: 0, default: false, tag: EXTENSION_TAG }),
+    /** An extension of Odradek: asks for `metadataStamp`. */
+    wantsStamp: boolean({ since: 0, default: false, tag: EXTENSION_TAG + 1 }),
   }),
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -56,6 +58,11 @@ export const describeClusterResponse = /*@__PURE__*/ message(
       },
       { since: 0, tag: EXTENSION_TAG },
     ),
+    /**
+     * An extension of Odradek: while this text stays the same, Metadata reports the same brokers, topics and leaders on
+     * this connection.
+     */
+    metadataStamp: string({ since: 0, default: '', tag: EXTENSION_TAG + 1 }),
   }),
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;

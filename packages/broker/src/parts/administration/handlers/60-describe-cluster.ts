@@ -60,9 +60,14 @@ export const describeCluster = handler({
         ? CLUSTER_OPERATIONS
         : OPERATIONS_NOT_ASKED,
       memberVersions: request.wantsVersions ? memberVersions(broker) : [],
+      metadataStamp: request.wantsStamp ? stampOf(broker, context) : '',
     };
   },
 });
+
+/** On another connection, the client may have other rights. */
+const stampOf = ({ image, random }: BrokerServices, { connection }: RequestContext): string =>
+  `${(image.stamp ??= `${random.uint32()}-${random.uint32()}`)}-${connection}`;
 
 function memberVersions({
   features,
