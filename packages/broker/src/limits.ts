@@ -73,4 +73,4 @@ export const COUNTED_WORK_MS_MIN = 1;
 export const REQUEST_TIMEOUT_MS_MAX = 30 * 60 * 1000;
 
 /** For how long a fetch may be answered in parts, if the client asks for a longer time. */
-export const ANSWER_PARTS_MS_MAX = 10_000;
+export const ANSWER_PARTS_MS_MAX = 300_000;

@@ -30,7 +30,7 @@ import type { Quotas } from './quotas/client-quota.ts';
 import type { TransactionalProducers } from './produce/transactional-producers.ts';
 import type { ClusterMember } from './membership/cluster-member.ts';
 import type { SendToPeer } from './membership/peer-requests.ts';
-import type { LeaderThrottle } from './membership/replication.ts';
+import type { FollowerFetches } from './membership/replication.ts';
 
 export interface BrokerServices {
   /** Decides what the client of a connection may do. */
@@ -55,8 +55,8 @@ export interface BrokerServices {
   readonly forwarding?: Forwarding;
   /** Relays requests to leaders that clients cannot reach. A standalone broker has none. */
   readonly relay?: RequestRelay;
-  /** Limits the rate of replication. A standalone broker has none. */
-  readonly throttle?: LeaderThrottle;
+  /** A standalone broker has no followers. */
+  readonly followerFetches?: FollowerFetches;
   /** The state machines that DescribeActors returns. */
   readonly actors: () => LiveActors;
   readonly producerIds: ProducerIds;
@@ -106,10 +106,10 @@ export type FetchServices = Pick<
   | 'clock'
   | 'fetchSessions'
   | 'followed'
+  | 'followerFetches'
   | 'image'
   | 'nodeId'
   | 'ownListeners'
   | 'relay'
   | 'settings'
-  | 'throttle'
 > & { readonly replicas: Pick<ReplicaManager, 'get'> };

@@ -159,11 +159,14 @@ function fetchTests(context: SuiteContext): void {
     });
 }
 
+/** With a timeout below 30 seconds, a fetch stays open for five seconds and not for five minutes. */
+const SHORT_FETCHES = { requestTimeoutMs: 29_000 };
+
 function protocolTests(context: SuiteContext): void {
   it('names only changed partitions in an incremental fetch session', async () => {
     const topic = await context.newTopic(20);
     const { host, requests } = recordRequests(context.environment.host());
-    await using consumer = new Consumer(context.open({}, host), {
+    await using consumer = new Consumer(context.open(SHORT_FETCHES, host), {
       from: 'earliest',
       maxWaitMs: 50,
     });
@@ -190,7 +193,7 @@ function protocolTests(context: SuiteContext): void {
     const topic = await context.newTopic();
     await context.fill(topic, ['a']);
     const { host, requests } = recordRequests(context.environment.host());
-    const cluster = context.open({}, host);
+    const cluster = context.open(SHORT_FETCHES, host);
     await using consumer = new Consumer(cluster, { from: 'earliest', maxWaitMs: 50 });
     await consumer.assign([{ topic, partition: 0 }]);
     expect(await read(consumer, 1)).toEqual(['a']);

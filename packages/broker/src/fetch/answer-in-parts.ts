@@ -7,11 +7,16 @@ import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import type { FetchTarget } from './fetch-target.ts';
 import type { GatheredRead, GatherRequest } from './gather.ts';
+import { msUntilIdlePart } from './idle-parts.ts';
 
 export interface AnswerInParts<Response> {
   readonly request: GatherRequest;
   /** For how long parts may be sent. */
   readonly forMs: number;
+  /** Whether the first part is sent even without records, so that the client learns the high watermarks. */
+  readonly beginsAtOnce: boolean;
+  /** Whether a response with records is the last one. */
+  readonly endsWithRecords: boolean;
   readonly clock: Clock;
   /** Whether the client has sent another request, so that this one must end. */
   isInterrupted(): boolean;
@@ -40,24 +45,31 @@ export const answerInParts = async <Response>(
   const { clock, read, follow, respond, sendPart } = options;
   const endMs = clock.monotonicMs() + options.forMs;
   let isOver = false;
+  let mayWait = !options.beginsAtOnce;
   for (let { request } = options; ;) {
     let reads = await read({ ...request, maxWaitMs: 0 });
-    const leftMs = isOver || options.isInterrupted() ? 0 : endMs - clock.monotonicMs();
-    if (leftMs > 0 && reads.every((it) => isPlain(it) && it.sizeBytes === 0)) {
-      const followed = await follow(request, leftMs);
-      if (followed !== undefined) {
-        ({ request, isOver } = followed);
+    const leftMs: number = isOver || options.isInterrupted() ? 0 : endMs - clock.monotonicMs();
+    if (mayWait && leftMs > 0 && reads.every((it) => isPlain(it) && it.sizeBytes === 0)) {
+      const following = follow(request, leftMs);
+      if (following !== undefined) {
+        ({ request, isOver } = await following);
+        // The client may have heard nothing for almost the whole interval of the idle parts.
+        mayWait = false;
         continue;
       }
-      reads = await read({ ...request, maxWaitMs: leftMs });
+      const maxWaitMs = Math.min(leftMs, msUntilIdlePart(clock));
+      reads = await read({ ...request, minBytes: 1, maxWaitMs });
+      isOver = options.isInterrupted() || (maxWaitMs === leftMs && sizeOf(reads) === 0);
     }
     const response = respond(reads, request.targets);
-    const rest = leftMs > 0 ? restOf(request, reads) : undefined;
+    const isLast = isOver || leftMs <= 0 || (options.endsWithRecords && sizeOf(reads) > 0);
+    const rest = isLast ? undefined : restOf(request, reads);
     if (rest === undefined) return response;
     if (!sendPart(response)) return response;
     request = rest;
+    mayWait = true;
     // If records arrive quickly, the next part has several of them.
-    await new Promise<void>((resolve) => clock.setTimeout(resolve, 0));
+    if (sizeOf(reads) > 0) await new Promise<void>((resolve) => clock.setTimeout(resolve, 0));
   }
 };
 
@@ -66,9 +78,8 @@ const restOf = (
   request: GatherRequest,
   reads: readonly GatheredRead[],
 ): GatherRequest | undefined => {
-  const sizeBytes = reads.reduce((sum, read) => sum + read.sizeBytes, 0);
-  const maxBytes = request.maxBytes - sizeBytes;
-  if (sizeBytes === 0 || maxBytes <= 0) return undefined;
+  const maxBytes = request.maxBytes - sizeOf(reads);
+  if (maxBytes <= 0) return undefined;
   const targets: FetchTarget[] = [];
   for (const [at, read] of reads.entries()) {
     const target = request.targets[at]!;
@@ -81,6 +92,9 @@ const restOf = (
   }
   return { ...request, targets, maxBytes };
 };
+
+const sizeOf = (reads: readonly GatheredRead[]): number =>
+  reads.reduce((sum, read) => sum + read.sizeBytes, 0);
 
 /** Whether the client needs nothing but the records. */
 const isPlain = (read: GatheredRead): boolean =>

@@ -5,12 +5,7 @@
  */
 import { ErrorCode, type Uuid } from '@odradek/protocol';
 import type { FetchTarget, SessionPartition } from './fetch-target.ts';
-import {
-  IdlePartitions,
-  type ActivePartitions,
-  type ReplicaFinder,
-  type SessionFollower,
-} from './idle-partitions.ts';
+import type { IdlePartitions } from './idle-partitions.ts';
 import type { GatheredRead } from './read-partitions.ts';
 
 export type { FetchTarget, SessionPartition };
@@ -38,7 +33,7 @@ export class FetchSession {
   lastUsedMs: number;
   readonly #partitions = new Map<string, SessionPartition>();
   /** Present in the session of a follower. */
-  #idle: IdlePartitions | undefined;
+  idle: IdlePartitions | undefined;
 
   constructor(id: number, usesTopicIds: boolean, nowMs: number) {
     this.id = id;
@@ -62,28 +57,19 @@ export class FetchSession {
       }
       partition.target = target;
       partition.isQuiet = false;
-      this.#idle?.activate(partition);
+      this.idle?.activate(partition);
     }
     for (const key of forgotten) {
       const partition = this.#partitions.get(key);
-      if (partition !== undefined) this.#idle?.remove(partition);
+      if (partition !== undefined) this.idle?.remove(partition);
       this.#partitions.delete(key);
     }
   }
 
-  /** The partitions that a request of this follower must read. Call this once for each request. */
-  activePartitions(follower: SessionFollower, replicaOf: ReplicaFinder): ActivePartitions {
-    const known = this.#idle?.follower;
-    if (known?.nodeId !== follower.nodeId || known.brokerEpoch !== follower.brokerEpoch)
-      this.close();
-    this.#idle ??= new IdlePartitions(follower, this.#partitions.values());
-    return this.#idle.beginFetch(this.lastUsedMs, replicaOf);
-  }
-
   /** Stops watching the replicas of idle partitions. */
   close(): void {
-    this.#idle?.close();
-    this.#idle = undefined;
+    this.idle?.close();
+    this.idle = undefined;
   }
 
   /** The partitions in the order in which they must be read. */
@@ -111,7 +97,7 @@ export class FetchSession {
       // The next request reads this partition last. So every partition gets its turn, even if all responses are full.
       this.#partitions.delete(partition.key);
       this.#partitions.set(partition.key, partition);
-      this.#idle?.readLast(partition);
+      this.idle?.readLast(partition);
       return true;
     }
     const hasPreferredReplica = read.preferredReadReplica !== undefined;

@@ -46,6 +46,21 @@ const cache = (slots = 10) => {
   return { clock, sessions, ask };
 };
 
+describe('a full cache', () => {
+  it('is not searched for each client that finds no room, but again when a session has aged', () => {
+    const { clock, sessions, ask } = cache(10);
+    const all = Array.from({ length: 10 }, () => sessions.begin(targets(1), false)!);
+    let looks = 0;
+    for (const session of all) Object.defineProperty(session, 'size', { get: () => (looks++, 1) });
+    for (let client = 0; client < 100; client++)
+      expect(sessions.begin(targets(2), false)).toBeUndefined();
+    expect(looks).toBe(10);
+    clock.advance(120_001);
+    for (const { id } of all) ask(id, 1);
+    expect(sessions.begin(targets(2), false)).toBeDefined();
+  });
+});
+
 describe('a fetch session', () => {
   it('starts with a full request and counts the epochs of the following requests', () => {
     const { sessions, ask } = cache();

@@ -48,6 +48,8 @@ export class FetchSessions {
   readonly #clock: Clock;
   readonly #random: Random;
   #partitionCount = 0;
+  /** No session can be replaced by one of this size until this time. Clients without a session ask with every fetch. */
+  #noVictim = { size: 0, untilMs: 0 };
   evictions = 0;
 
   constructor(slots: number, clock: Clock, random: Random) {
@@ -78,12 +80,13 @@ export class FetchSessions {
       return refused(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
     this.#partitionCount -= session.size;
     session.update(targets, forgotten);
+    if (forgotten.length > 0) this.#noVictim.size = 0;
     this.#partitionCount += session.size;
     if (session.size === 0) {
       this.#remove(session);
       return { kind: 'sessionless' };
     }
-    if (!this.#hasRoomFor(0) || session.size > FETCH_SESSION_PARTITIONS_MAX) {
+    if (!this.#takes(0) || session.size > FETCH_SESSION_PARTITIONS_MAX) {
       // The client continues with full requests.
       this.#remove(session);
       return refused(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
@@ -98,10 +101,11 @@ export class FetchSessions {
   /** Starts a session with the partitions of a full response; undefined when the cache has no room for it. */
   begin(targets: readonly FetchTarget[], usesTopicIds: boolean): FetchSession | undefined {
     const now = this.#clock.monotonicMs();
-    if (targets.length > FETCH_SESSION_PARTITIONS_MAX || !this.#hasRoomFor(targets.length))
-      return undefined;
-    if (this.#sessions.size >= this.#slots && !this.#evictFor(targets.length, now))
-      return undefined;
+    if (!this.hasRoomFor(targets.length)) return undefined;
+    if (this.#sessions.size >= this.#slots) {
+      this.#remove(this.#victimFor(targets.length)!);
+      this.evictions += 1;
+    }
     let id = 0;
     while (id === 0 || this.#sessions.has(id)) id = this.#random.uint32() & 0x7fffffff;
     const session = new FetchSession(id, usesTopicIds, now);
@@ -111,30 +115,38 @@ export class FetchSessions {
     return session;
   }
 
-  #hasRoomFor(partitions: number): boolean {
+  /** Whether a session with this number of partitions could begin now. */
+  hasRoomFor(size: number): boolean {
+    return (
+      size <= FETCH_SESSION_PARTITIONS_MAX &&
+      this.#takes(size) &&
+      (this.#sessions.size < this.#slots || this.#victimFor(size) !== undefined)
+    );
+  }
+
+  #takes(partitions: number): boolean {
     return this.#partitionCount + partitions <= FETCH_SESSIONS_PARTITIONS_MAX;
   }
 
   /**
-   * Removes a session that was unused for two minutes. If there is none, removes a session that has fewer than `size`
+   * Finds a session that was unused for two minutes. If there is none, finds a session that has fewer than `size`
    * partitions and is older than two minutes, because sessions with many partitions save more traffic. If no session
    * can be removed, the client has to fetch without a session.
    */
-  #evictFor(size: number, now: number): boolean {
+  #victimFor(size: number): FetchSession | undefined {
+    const now = this.#clock.monotonicMs();
     const oldest = this.#sessions.values().next().value;
-    if (oldest === undefined) return false;
+    if (oldest === undefined || now - oldest.lastUsedMs > SESSION_EVICTION_MS) return oldest;
+    if (size <= this.#noVictim.size && now <= this.#noVictim.untilMs) return undefined;
     let victim: FetchSession | undefined;
-    if (now - oldest.lastUsedMs > SESSION_EVICTION_MS) victim = oldest;
-    else {
-      for (const session of this.#sessions.values()) {
-        if (now - session.createdMs <= SESSION_EVICTION_MS || session.size >= size) continue;
-        if (victim === undefined || session.size < victim.size) victim = session;
-      }
+    let untilMs = now + SESSION_EVICTION_MS;
+    for (const session of this.#sessions.values()) {
+      if (session.size >= (victim?.size ?? size)) continue;
+      if (now - session.createdMs > SESSION_EVICTION_MS) victim = session;
+      else untilMs = Math.min(untilMs, session.createdMs + SESSION_EVICTION_MS);
     }
-    if (victim === undefined) return false;
-    this.#remove(victim);
-    this.evictions += 1;
-    return true;
+    if (victim === undefined) this.#noVictim = { size, untilMs };
+    return victim;
   }
 
   #remove(session: FetchSession): void {

@@ -6,9 +6,10 @@
  * event loop do other work in between. If records arrive faster than they can be sent, each consumer gets fewer
  * responses with more records in each.
  */
-import type { Clock } from '@odradek/ports';
+import type { Clock, TimerHandle } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import type { PartitionRead } from '@odradek/replication';
+import { msUntilIdlePart } from './idle-parts.ts';
 import type { ReadablePartition } from './read-partitions.ts';
 
 export interface Follower<Answer> {
@@ -43,6 +44,8 @@ export class FollowedPartition<Answer> {
   readonly #followers = new Set<Follower<Answer>>();
   #hasChanged = false;
   #isSending = false;
+  #isIdlePartDue = false;
+  #idleTimer: TimerHandle | undefined;
 
   constructor(options: FollowedPartitionOptions<Answer>) {
     this.#options = options;
@@ -53,7 +56,10 @@ export class FollowedPartition<Answer> {
     const read = this.#options.read(follower.fetchOffset);
     if (read instanceof Promise || read.errorCode !== ErrorCode.NONE || read.sizeBytes > 0)
       return false;
-    if (this.#followers.size === 0) this.#options.partition.watch(this.#changed);
+    if (this.#followers.size === 0) {
+      this.#options.partition.watch(this.#changed);
+      this.#planIdlePart();
+    }
     this.#followers.add(follower);
     return true;
   }
@@ -61,8 +67,20 @@ export class FollowedPartition<Answer> {
   /** Removes a follower and calls its `onLeft`. */
   leave(follower: Follower<Answer>): void {
     if (!this.#followers.delete(follower)) return;
-    if (this.#followers.size === 0) this.#options.partition.unwatch(this.#changed);
+    if (this.#followers.size === 0) {
+      this.#options.partition.unwatch(this.#changed);
+      this.#options.clock.clearTimeout(this.#idleTimer!);
+    }
     follower.onLeft();
+  }
+
+  #planIdlePart(): void {
+    const { clock } = this.#options;
+    this.#idleTimer = clock.setTimeout(() => {
+      this.#planIdlePart();
+      this.#isIdlePartDue = true;
+      this.#changed();
+    }, msUntilIdlePart(clock));
   }
 
   readonly #changed = (): void => {
@@ -75,24 +93,26 @@ export class FollowedPartition<Answer> {
 
   async #sendAll(): Promise<void> {
     while (this.#hasChanged) {
-      this.#hasChanged = false;
+      const sendsEmpty = this.#isIdlePartDue;
+      this.#hasChanged = this.#isIdlePartDue = false;
       const followers = [...this.#followers];
       for (let from = 0; from < followers.length; from += GROUP_SIZE) {
-        this.#sendTo(followers.slice(from, from + GROUP_SIZE));
+        this.#sendTo(followers.slice(from, from + GROUP_SIZE), sendsEmpty);
         await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, 0));
       }
     }
     this.#isSending = false;
   }
 
-  #sendTo(followers: readonly Follower<Answer>[]): void {
+  #sendTo(followers: readonly Follower<Answer>[], sendsEmpty: boolean): void {
     /** Almost always all consumers of the group are at the same offset. */
     const newsAt = new Map<number, News<Answer> | 'none' | 'unknown'>();
     for (const follower of followers) {
       if (!this.#followers.has(follower)) continue;
       const { fetchOffset } = follower;
       let news = newsAt.get(fetchOffset);
-      if (news === undefined) newsAt.set(fetchOffset, (news = this.#newsAt(fetchOffset)));
+      if (news === undefined)
+        newsAt.set(fetchOffset, (news = this.#newsAt(fetchOffset, sendsEmpty)));
       if (news === 'none') continue;
       if (
         news === 'unknown' ||
@@ -108,11 +128,12 @@ export class FollowedPartition<Answer> {
   }
 
   /** Returns 'unknown' if each consumer has to find out by itself, for example after an error. */
-  #newsAt(fetchOffset: number): News<Answer> | 'none' | 'unknown' {
+  #newsAt(fetchOffset: number, sendsEmpty: boolean): News<Answer> | 'none' | 'unknown' {
     const read = this.#options.read(fetchOffset);
     if (read instanceof Promise || read.errorCode !== ErrorCode.NONE) return 'unknown';
-    const { sizeBytes, nextOffset, isCut } = read;
-    if (sizeBytes === 0) return 'none';
+    const { sizeBytes, isCut } = read;
+    if (sizeBytes === 0 && !sendsEmpty) return 'none';
+    const nextOffset = sizeBytes === 0 ? fetchOffset : read.nextOffset;
     if (nextOffset === undefined || isCut) return 'unknown';
     return { answer: this.#options.encode(read), sizeBytes, nextOffset };
   }

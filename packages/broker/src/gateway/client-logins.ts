@@ -72,12 +72,14 @@ export class ClientLogins {
     return user.parts;
   }
 
-  /** Closes the connections of users without requests. */
+  /** Closes the connections of users without requests. A fetch that still waits counts as one. */
   clean(): void {
-    const sinceMs = this.#options.clock.monotonicMs() - UNUSED_MS;
-    for (const [key, { parts, usedMs }] of this.#users) {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [key, user] of this.#users) {
+      const { parts } = user;
       parts.reads.clean();
-      if (usedMs > sinceMs) continue;
+      if (parts.reads.isWatched) user.usedMs = nowMs;
+      if (user.usedMs > nowMs - UNUSED_MS) continue;
       this.#users.delete(key);
       parts.close();
     }

@@ -6,17 +6,13 @@ import { ErrorCode, fetchRequest, fetchResponse, nodeId, type Body } from '@odra
 import { targetKey, type FetchTarget } from '../fetch/fetch-session.ts';
 import type { SessionContext } from '../fetch/fetch-sessions.ts';
 import { gather, type GatheredRead, type GatherHost, type GatherRequest } from '../fetch/gather.ts';
+import type { ReplicaFinder } from '../fetch/idle-partitions.ts';
 import { REQUEST_TIMEOUT_MS_MAX } from '../limits.ts';
 import type { FetchServices } from '../services.ts';
 import { leaderEndpoints } from './current-leader.ts';
-import {
-  activePartitions,
-  chargeFollower,
-  clientOptions,
-  followerOptions,
-} from './fetch-policies.ts';
+import { clientOptions, selectorOf } from './fetch-policies.ts';
 import { readRightOf, withoutForbidden } from './fetch-rights.ts';
-import { fetchInParts } from './fetch-in-parts.ts';
+import { allowsParts, fetchInParts } from './fetch-in-parts.ts';
 import {
   NO_SESSION,
   SESSION_VERSION_MIN,
@@ -61,7 +57,7 @@ export const answerFetch = (
   if (isReplica && replicaId !== context.member) return refuseReplica(request, apiVersion);
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
   const requested = targetsOf(request, usesTopicIds);
-  const session = sessionOf(broker, request, requested, apiVersion);
+  const session = sessionOf(broker, request, requested, context);
   if (session.kind === 'refused') {
     return { errorCode: session.errorCode, sessionId: NO_SESSION, responses: [] };
   }
@@ -69,7 +65,10 @@ export const answerFetch = (
     ? { nodeId: nodeId(replicaId), brokerEpoch: request.replicaState.replicaEpoch }
     : undefined;
   const known = session.kind === 'incremental' ? session.session : undefined;
-  const active = known && follower && activePartitions(broker, known, follower);
+  const active =
+    known &&
+    follower &&
+    broker.followerFetches!.activePartitions(finderOf(broker), known, follower);
   const partitions = active?.partitions ?? known?.partitions();
   const targets = active?.targets ?? partitions?.map((it) => it.target) ?? requested;
   const mayRead = readRightOf(broker, context);
@@ -103,7 +102,11 @@ export const answerFetch = (
       return found.ok ? found.replica : found.errorCode;
     },
     ...(isReplica
-      ? followerOptions(broker, nodeId(replicaId), partitions)
+      ? broker.followerFetches!.options(
+          selectorOf(broker) === 'rack',
+          nodeId(replicaId),
+          partitions,
+        )
       : clientOptions(broker, request.rackId)),
   };
   const respond = (
@@ -113,7 +116,7 @@ export const answerFetch = (
     // This is no error: many clients authenticate again only before their next request.
     if (context.session?.hasEnded === true) return throttledResponse(session, 0);
     const it = withoutForbidden(all, targets, mayRead);
-    if (isReplica) chargeFollower(broker, nodeId(replicaId), targets, it);
+    if (isReplica) broker.followerFetches!.charge(finderOf(broker), nodeId(replicaId), targets, it);
     const throttleTimeMs = quota?.fetched(it.reduce((sum, read) => sum + read.sizeBytes, 0)) ?? 0;
     if (throttleTimeMs > 0) return throttledResponse(session, throttleTimeMs);
     const response = buildFetchResponse(
@@ -125,10 +128,7 @@ export const answerFetch = (
       apiVersion,
       isReplica,
     );
-    const leaders = leadersIn(response);
-    return leaders.length === 0
-      ? response
-      : { ...response, nodeEndpoints: leaderEndpoints(broker, context.listenerName, leaders) };
+    return withEndpoints(broker, context, response);
   };
   const inParts = fetchInParts({
     broker,
@@ -146,6 +146,25 @@ export const answerFetch = (
     ? reads.then((it) => respond(it, targets))
     : respond(reads, targets);
 };
+
+/** Adds the addresses of the new leaders that the response names (KIP-951). */
+const withEndpoints = (
+  broker: FetchServices,
+  context: RequestContext,
+  response: FetchResponse,
+): FetchResponse => {
+  const leaders = leadersIn(response);
+  return leaders.length === 0
+    ? response
+    : { ...response, nodeEndpoints: leaderEndpoints(broker, context.listenerName, leaders) };
+};
+
+const finderOf =
+  (broker: FetchServices): ReplicaFinder =>
+  ({ topicId, topic, partition }) => {
+    const found = findPartition(broker, topicId, topic, partition);
+    return found.ok ? found.replica : undefined;
+  };
 
 /** The partitions in the request. If a partition occurs more than once, the last entry counts. */
 const targetsOf = (request: Request, usesTopicIds: boolean): readonly FetchTarget[] => {
@@ -175,19 +194,27 @@ const sessionOf = (
   broker: FetchServices,
   request: Request,
   targets: readonly FetchTarget[],
-  apiVersion: number,
+  context: RequestContext,
 ): SessionContext => {
+  const { apiVersion } = context;
   if (apiVersion < SESSION_VERSION_MIN) return { kind: 'sessionless' };
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
   const { sessionId, sessionEpoch } = request;
   const forgotten = request.forgottenTopicsData.flatMap((topic) =>
     topic.partitions.map((it) => targetKey(usesTopicIds ? topic.topicId : null, topic.topic, it)),
   );
-  return broker.fetchSessions.resolve({
+  const session = broker.fetchSessions.resolve({
     sessionId,
     sessionEpoch,
     usesTopicIds,
     targets,
     forgotten,
   });
+  // A request that begins a session gets no parts. So a client that finds the cache full would have to poll for ever.
+  // And for a single partition, a session saves nothing.
+  const isBetterWithout =
+    session.kind === 'full' &&
+    allowsParts(broker, request, context) &&
+    (targets.length === 1 || !broker.fetchSessions.hasRoomFor(targets.length));
+  return isBetterWithout ? { kind: 'sessionless' } : session;
 };

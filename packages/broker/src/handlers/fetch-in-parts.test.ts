@@ -33,7 +33,7 @@ interface Options {
  * the last response to the request.
  */
 const follow = (client: TestClient, options: Options = {}) => {
-  const { from = [0], answerPartsMs = 600_000, maxBytes = 1_000_000, session = [0, -1] } = options;
+  const { from = [0], answerPartsMs = 10_000, maxBytes = 1_000_000, session = [0, -1] } = options;
   const before = client.answers.length;
   void client
     .request(api.fetch, VERSION, {

@@ -55,7 +55,7 @@ export const createServices = (broker: BrokerState, given: Components): BrokerSe
     ...(cluster && {
       forwarding: cluster.forwarding,
       relay: cluster.relay,
-      throttle: cluster.replication.throttle,
+      followerFetches: cluster.replication.followerFetches,
     }),
     producerIds: new ProducerIds(given.controllerApi),
     replicas,

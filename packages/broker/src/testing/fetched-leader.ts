@@ -9,6 +9,8 @@ import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { answerFetch } from '../handlers/01-fetch.ts';
 import type { FetchResponse } from '../handlers/fetch-response.ts';
 import type { RequestContext } from '../handlers/handler.ts';
+import type { LeaderThrottle } from '../membership/replication.ts';
+import { followerFetches } from '../parts/cluster/follower-fetches.ts';
 import type { FetchServices } from '../services.ts';
 import { openReplica } from './open-replica.ts';
 import { batchOf } from './records.ts';
@@ -26,6 +28,7 @@ export const ASSIGNMENT: PartitionAssignment = {
 };
 const VERSION = 18;
 const TOPIC_ID = 'a'.repeat(32);
+const UNTHROTTLED = { leader: { isThrottled: () => false } } as unknown as LeaderThrottle;
 const CONTEXT = {
   apiVersion: VERSION,
   member: nodeId(2),
@@ -59,6 +62,7 @@ export const fetchedLeader = async (count: number) => {
   const topic = { name: 'words', partitions: replicas.map(() => ASSIGNMENT) };
   const broker = {
     clock,
+    followerFetches: followerFetches(UNTHROTTLED),
     fetchSessions: new FetchSessions(10, clock, seededRandom(1)),
     image: { topicsById: new Map([[TOPIC_ID, topic]]), brokers: new Map(), hidden: new Set() },
     replicas: { get: (_: string, partition: number) => replicas[partition] },

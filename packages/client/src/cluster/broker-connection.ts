@@ -43,6 +43,8 @@ const CORRELATION_ID_MAX = 2 ** 31 - 1;
 const SLOW_MS = 1000;
 /** A slow transfer on another connection excuses silence for this many timeouts. This connection may be dead, too. */
 const EXCUSED_TIMEOUTS_MAX = 10;
+const UNUSED_MS = 10_000;
+const PRODUCE_KEY = 0;
 
 /** What the connections of a client know about the link that they share. */
 interface Traffic {
@@ -83,6 +85,7 @@ export class BrokerConnection {
   /** Encoded requests, in order, while the transport asks to wait. */
   #queued: (readonly Uint8Array[])[] = [];
   #isCongested = false;
+  #hasProduced = false;
   /** Undefined without the option `sasl`. */
   #login: Login | undefined;
   #lostListeners: ((reason: Error) => void)[] = [];
@@ -154,6 +157,7 @@ export class BrokerConnection {
   versionOf<In, Out>(api: Api<In, Out>): number {
     const { info } = api.request;
     const range = this.#ranges.get(info.key ?? -1);
+    this.#hasProduced ||= info.key === PRODUCE_KEY;
     const name = info.name.replace(/Request$/, '');
     if (range === undefined) throw new UnsupportedApi(`${this.#address} does not support ${name}`);
     const version = Math.min(api.maxVersion, range[1]);
@@ -212,6 +216,17 @@ export class BrokerConnection {
   /** Closes the connection. Requests that wait for a response reject with `ClientClosed`. */
   close(): void {
     this.#fail(new ClientClosed(`the connection to ${this.#address} was closed`));
+    this.#connection.close();
+  }
+
+  /**
+   * Closes the connection if it has been unused for ten seconds, as a broker does after ten minutes. A connection that
+   * has carried records to the broker stays open, so that the next record need not wait for a new one.
+   */
+  closeIfUnused(): void {
+    const unusedMs = this.#host.clock.monotonicMs() - this.#progressMs;
+    if (this.#hasProduced || this.#pending.size > 0 || unusedMs < UNUSED_MS) return;
+    this.#fail(new ConnectionLost(`${this.#address} was not used`));
     this.#connection.close();
   }
 

@@ -61,7 +61,11 @@ interface FetchPlan {
 }
 
 /** Each request costs a broker with thousands of consumers more than the records that it sends. */
-const ANSWER_PARTS_MS = 5_000;
+const ANSWER_PARTS_MS = 300_000;
+/** What parts add to the timeout, which counts from the last byte that has arrived. */
+const PARTS_WAIT_MS = 5_000;
+/** A broker sends an empty part every 20 s. A client with a shorter timeout than this asks for `PARTS_WAIT_MS` only. */
+const LONG_PARTS_TIMEOUT_MS_MIN = 30_000;
 
 export class Fetcher {
   readonly #consumerState: ConsumerState;
@@ -117,6 +121,7 @@ export class Fetcher {
         this.#consumerState.onTopicReplaced?.();
         settings.onTopicReplaced?.(state.topic);
       } else if (state.mustCheck(leader.epoch)) {
+        state.ignoreFetch();
         state.needsCheck = true;
         needsLookUp = true;
       } else if (state.bufferedBytes < settings.partitionMaxBytes) {
@@ -183,13 +188,18 @@ export class Fetcher {
     states: readonly PartitionState[],
     isSomeLeftOut: boolean,
   ): Promise<void> {
-    const { maxWaitMs } = this.#consumerState.settings;
+    const {
+      cluster,
+      settings: { maxWaitMs },
+    } = this.#consumerState;
+    const partsMs =
+      cluster.requestTimeoutMs < LONG_PARTS_TIMEOUT_MS_MIN ? PARTS_WAIT_MS : ANSWER_PARTS_MS;
     broker.pending = 1;
     await this.#fetch(nodeId, broker, states, {
       session: broker.session,
       connectionName: this.#connectionName,
       waitMs: isSomeLeftOut ? Math.min(maxWaitMs, LEFT_OUT_WAIT_MS_MAX) : maxWaitMs,
-      answerPartsMs: isSomeLeftOut || maxWaitMs === 0 ? 0 : ANSWER_PARTS_MS,
+      answerPartsMs: isSomeLeftOut || maxWaitMs === 0 ? 0 : partsMs,
     });
     broker.pending = 0;
     this.#continue();
@@ -234,7 +244,8 @@ export class Fetcher {
       if (pauseMs > 0 && states.length > 0) {
         await pause(host, pauseMs);
         states = states.filter((state) => this.#isFetchable(state, nodeId));
-        if (states.length === 0) return;
+        // A request that was meant to end this one has been sent before it.
+        if (states.length === 0 || (session && broker.pending === 2)) return;
       }
       requested = states.map((state) => ({ state, version: state.version }));
       for (const { state, version } of requested) state.pendingFetch = { nodeId, version };
@@ -244,6 +255,9 @@ export class Fetcher {
         handled = handled.then(async () => {
           await prepareCodecs(cluster, part);
           this.#responseHandler.received(part, requested, nodeId);
+          broker.failures = 0;
+          // The client may have learned of another leader since the request.
+          if (part.isPart) this.pump();
           this.#consumerState.notifyPollers();
         });
         handled.catch(() => {});
@@ -254,9 +268,12 @@ export class Fetcher {
         states.every(({ topicId }) => topicId) ? FETCH_BY_ID : fetchApi,
         nextFetch(session, states, settings, waitMs, answerPartsMs),
         {
-          extraMs: waitMs + answerPartsMs,
+          extraMs: waitMs + (answerPartsMs && PARTS_WAIT_MS),
           lane: connectionName,
-          onPart: (part) => part.isPart && handle(part),
+          onPart: (part) => {
+            if (part.isPart) cluster.connectionTo(nodeId)?.closeIfUnused();
+            return part.isPart && handle(part);
+          },
         },
       );
       if (SESSION_ERRORS.has(response.errorCode)) {
@@ -267,7 +284,6 @@ export class Fetcher {
       handle(response);
       await handled;
       session?.answered(response.sessionId);
-      broker.failures = 0;
     } catch (error) {
       if (this.#consumerState.isClosed) return;
       session?.reset();

@@ -88,13 +88,13 @@ export class ClusterReader {
       connectionName,
       holdMs: maxWaitMs,
     })) as Body<typeof fetchResponse>;
-    const fetched = wanted.map(({ topic, topicId, partition }) => {
-      const answered = response.responses.find((it) =>
-        it.topicId === ZERO_UUID ? it.topic === topic : it.topicId === topicId,
-      );
-      return answered?.partitions.find((it) => it.partitionIndex === partition);
-    });
-    return fetched.map((it) => {
+    // Older versions name topics by name. No name has the character that begins an id here.
+    const answers = new Map<string, FetchedPartition>();
+    for (const { topic, topicId, partitions } of response.responses)
+      for (const it of partitions)
+        answers.set(`${topicId === ZERO_UUID ? topic : `#${topicId}`}/${it.partitionIndex}`, it);
+    return wanted.map(({ topic, topicId, partition }) => {
+      const it = answers.get(`#${topicId}/${partition}`) ?? answers.get(`${topic}/${partition}`);
       const answer = it ?? { ...NOTHING, errorCode: response.errorCode || NOTHING.errorCode };
       if (LEADER_ERRORS.has(answer.errorCode)) this.cluster.outdated();
       return answer;

@@ -207,8 +207,8 @@ export class SharedPartition implements ReadablePartition {
 
   #epochBefore(offset: number): number | undefined {
     if (this.#checked.offset === offset) return this.#checked.epoch;
-    const chunk = this.#chunks.find((it) => it.baseOffset < offset && offset <= it.nextOffset);
-    return chunk && epochBefore(chunk, offset);
+    const chunk = this.#chunks.findLast((it) => it.baseOffset < offset);
+    return chunk && offset <= chunk.nextOffset ? epochBefore(chunk, offset) : undefined;
   }
 
   /** Returns batches of consecutive chunks, up to the size that the client wants. */
@@ -319,15 +319,12 @@ export class SharedPartition implements ReadablePartition {
     this.#confirmedMs = clock.monotonicMs();
     const chunk = chunkOf(answer, fetchOffset);
     if (chunk === undefined) return undefined;
-    // A chunk that overlaps the new one has the same records.
-    for (const it of this.#chunks)
-      if (it.baseOffset < chunk.nextOffset && chunk.baseOffset < it.nextOffset) cache.remove(it);
-    this.#chunks = [
-      ...this.#chunks.filter((it) => it.nextOffset <= chunk.baseOffset),
-      chunk,
-      ...this.#chunks.filter((it) => it.baseOffset >= chunk.nextOffset),
-    ];
-    cache.add(chunk, () => (this.#chunks = this.#chunks.filter((it) => it !== chunk)));
+    // A chunk that overlaps the new one has the same records. The searches begin at the end, where most chunks are added.
+    const chunks = this.#chunks;
+    const from = chunks.findLastIndex((it) => it.nextOffset <= chunk.baseOffset) + 1;
+    const to = chunks.findLastIndex((it) => it.baseOffset < chunk.nextOffset) + 1;
+    for (const overlapping of chunks.splice(from, to - from, chunk)) cache.remove(overlapping);
+    cache.add(chunk, () => this.#chunks.splice(this.#chunks.indexOf(chunk), 1));
     return chunk;
   }
 }

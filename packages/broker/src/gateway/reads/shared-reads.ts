@@ -64,6 +64,11 @@ export class SharedReads {
     return partition;
   }
 
+  /** Whether a client waits for records. */
+  get isWatched(): boolean {
+    return [...this.#partitions.values()].some((it) => it.isWatched);
+  }
+
   /** Removes the partitions that no client reads any more. */
   clean(): void {
     for (const [key, partition] of this.#partitions) {

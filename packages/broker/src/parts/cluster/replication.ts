@@ -16,6 +16,8 @@ import {
   type ReplicaKey,
 } from '@odradek/replication';
 import { offsetForLeaderEpochRequest, offsetForLeaderEpochResponse } from '@odradek/protocol';
+import type { FollowerFetches } from '../../membership/replication.ts';
+import { followerFetches } from './follower-fetches.ts';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { Peers } from './peers/peers.ts';
 import { periodically, type PeriodicTask } from '../../scheduling/periodically.ts';
@@ -57,6 +59,7 @@ export interface ReplicationOptions {
 export class Replication {
   readonly cluster: ReplicaCluster;
   readonly throttle: ReplicationThrottle;
+  readonly followerFetches: FollowerFetches;
   readonly #options: ReplicationOptions;
   readonly #fetchers = new Map<NodeId, LeaderFetcher>();
   /** The leader from which a partition is fetched. */
@@ -70,6 +73,7 @@ export class Replication {
     this.#options = options;
     const { image, settings, clock, logger, proxy, brokerEpoch } = options;
     this.throttle = new ReplicationThrottle(options.nodeId, settings, clock);
+    this.followerFetches = followerFetches(this.throttle);
     this.#proposals = new IsrProposals({
       nodeId: options.nodeId,
       brokerEpoch,
