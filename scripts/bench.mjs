@@ -37,6 +37,7 @@ const { outputFiles } = await build({
     'zookeeper-load',
     'followers',
     'room-load',
+    'idle-clients',
     'room-members',
     'room-peer-server',
     'profiler',

@@ -67,26 +67,10 @@ const methodOf = (it) =>
   `Commit ${it.commit}, on ${machineOf(it)}. Rounds: ${it.rounds}.${hasWindow(it) ? ` Window: ${it.windowMs / 1000} s.` : ''}`;
 
 const hasWindow = ({ name, unit }) =>
-  unit.endsWith('/s') || (/latency|p99$|follow/.test(name) && !name.startsWith('kill'));
+  unit.endsWith('/s') ||
+  (/latency|p99$|follow|^idle (clients|mirrors|KafkaJS)/.test(name) && !name.startsWith('kill'));
 
-export const benchmarks = (measurements) => {
-  const byName = groupBy(measurements.filter((it) => !it.name.startsWith(PROFILE)));
-  const sections = [...byName].map(
-    ([name, sides]) =>
-      `## ${name}\n\n${methodOf(sides[0])}\n\n${table(
-        ['', `median, ${sides[0].unit}`, 'lowest', 'highest', 'ratio'],
-        sides.map((it) => [
-          it.side,
-          figure(it.median),
-          figure(it.low),
-          figure(it.high),
-          it.ratio === undefined ? '' : `${figure(it.ratio)} of ${it.ratioTo}`,
-        ]),
-      )}${notesOn(sides)
-        .map((note) => `\n\n${note}`)
-        .join('')}`,
-  );
-  return `# Benchmarks
+const METHOD = `# Benchmarks
 
 \`npm run generate\` creates this page from the results of the benchmark. This command measures all of them again. It
 needs about 60 GB of free disk space. With \`--only tools,start,memory --keep\`, it measures what the README shows:
@@ -152,7 +136,17 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   bytes. The times are measured from the write of a record until its arrival at each client. 10,000 ms stands for ten
   seconds or more. In the row \`kafka over TCP\`, the clients connect directly to Apache Kafka. In all other rows they
   connect over WebSocket. In the row \`gateway to kafka\`, they reach Apache Kafka through Odradek's
-  [gateway](gateway.md).
+  [gateway](gateway.md), which shares its core with Kafka. \`kafka, one client\` is Kafka's own delay. The last table
+  compares the gateway with its goal: twice the p99 of a broker, plus the p99 of that one client.
+- **Idle clients** (\`--only idle\`). Four clients wait at each topic, and nothing is written. The window contains
+  everything that the clients and the broker repeat, so the long windows are measured only once. Afterwards every client
+  must receive a record. The brokers of both sizes run at the same time on one core, with a higher
+  \`max.connections\`. Four times the clients may cost up to four times as much.
+  - \`consume\` is Odradek's client over WebSocket, without a group.
+  - Each mirror has a broker in memory, and finds its topic as with a pattern. It fetches and checks for new topics every
+    five seconds.
+  - Each KafkaJS consumer has a group of its own and default settings. So it sends a Fetch and a Heartbeat every five
+    seconds, which no broker can avoid. The clients that only send Fetch show the cost of one empty Fetch.
 - **10,000 clients in 2,500 rooms** (\`--only rooms,rooms-rate,rooms-idle,rooms-reconnect --peer socket.io,centrifugo\`).
   Every client has its own connection. The clients publish in turn, evenly spaced, and each message of 200 bytes reaches
   the four members of its room. A load generator sends what each product's library would send, on bare sockets. It fails
@@ -183,7 +177,26 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   producer's batch size decides most of this time. The memory is the resident size, and is read once. The download is
   all that a new client receives, with the HTTP response. A start lasts from the creation of the process until a new
   client has the records of a room. Under load, the broker is killed while the producer writes 500,000 more records as
-  fast as it can. Most of a start is the scan of the log's last segment, which the first start reads from the disk.
+  fast as it can. Most of a start is the scan of the log's last segment, which the first start reads from the disk.`;
+
+export const benchmarks = (measurements) => {
+  const byName = groupBy(measurements.filter((it) => !it.name.startsWith(PROFILE)));
+  const sections = [...byName].map(
+    ([name, sides]) =>
+      `## ${name}\n\n${methodOf(sides[0])}\n\n${table(
+        ['', `median, ${sides[0].unit}`, 'lowest', 'highest', 'ratio'],
+        sides.map((it) => [
+          it.side,
+          figure(it.median),
+          figure(it.low),
+          figure(it.high),
+          it.ratio === undefined ? '' : `${figure(it.ratio)} of ${it.ratioTo}`,
+        ]),
+      )}${notesOn(sides)
+        .map((note) => `\n\n${note}`)
+        .join('')}`,
+  );
+  return `${METHOD}
 
 ${sections.join('\n\n')}
 ${profiles(measurements)}`;

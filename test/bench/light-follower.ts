@@ -13,8 +13,9 @@ const FETCH_LIMITS = {
   maxBytes: 50 * 1024 * 1024,
   partitionBytes: 1024 * 1024,
   maxWaitMs: 5_000,
-  answerPartsMs: 5_000,
 };
+/** As in Odradek's client. */
+const ANSWER_PARTS_MS = 300_000;
 /** The fields of a Fetch v12 response before and after the name of its only topic. */
 const BYTES_BEFORE_NAME = 4 + 1 + 4 + 2 + 4 + 1 + 1;
 const PARTITION_INDEX_BYTES = 1 + 4;
@@ -29,8 +30,9 @@ export const followKafka = async (
   topic: string,
   start: number,
   onRecord: OnRecord,
+  answerPartsMs: number = ANSWER_PARTS_MS,
 ): Promise<LightLink> => {
-  const request = fetchFrame(topic, [start], FETCH_LIMITS);
+  const request = fetchFrame(topic, [start], { ...FETCH_LIMITS, answerPartsMs });
   const offsetAt = positionOfOffset(topic);
   let next = start;
   const link = await openLightLink(

@@ -16,6 +16,7 @@ import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
 import { encryption } from './encryption-scenario.ts';
 import { follow } from './follow-scenario.ts';
+import { idle } from './idle-scenario.ts';
 import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { millionRooms } from './million-rooms-scenario.ts';
@@ -71,6 +72,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   amqp,
   zookeeper,
   follow,
+  idle,
   rooms,
   'rooms-rate': roomsRate,
   'rooms-idle': roomsIdle,
@@ -115,7 +117,8 @@ if (values.out !== undefined) {
   mkdirSync(dirname(values.out), { recursive: true });
   const lines = new Map<string, string[]>(values.keep ? linesByName(values.out) : []);
   for (const { name } of measurements) lines.set(name, []);
-  for (const it of measurements) lines.get(it.name)!.push(JSON.stringify({ ...it, ...method }));
+  for (const it of measurements)
+    lines.get(it.name)!.push(JSON.stringify({ ...it, ...method, ...it }));
   writeFileSync(values.out, `${[...lines.values()].flat().join('\n')}\n`);
 }
 process.stdout.write(`\n${measurements.map(row).join('\n')}\n`);

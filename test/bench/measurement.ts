@@ -39,6 +39,9 @@ export interface Measurement {
   /** `ratio` is the result of this side divided by the result of the side `ratioTo`. */
   readonly ratioTo?: string;
   readonly ratio?: number;
+  /** Set if they differ from those of the run. */
+  readonly rounds?: number;
+  readonly windowMs?: number;
 }
 
 export interface Side {
