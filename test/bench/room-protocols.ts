@@ -69,6 +69,11 @@ function odradek(member: Member): Protocol {
   let [id, sequence] = [0, 0];
   const send = (message: FromPage, body: Uint8Array = Buffer.alloc(0)): void =>
     member.send(Buffer.concat([frameHead(message, body.length), body]));
+  const join = (): void => {
+    const from = after ? { after } : { last: 1 };
+    const follow = frameHead({ type: 'follow', room, topic: TOPIC, ...from, id: ++id });
+    member.send(Buffer.concat([frameHead({ type: 'join', room }), follow]));
+  };
   const handle = (message: FromServer, body: Uint8Array): void => {
     switch (message.type) {
       case 'records':
@@ -83,14 +88,7 @@ function odradek(member: Member): Protocol {
       case 'ping':
         return send({ type: 'pong' });
       case 'welcome':
-        send({ type: 'join', room });
-        return send({
-          type: 'follow',
-          room,
-          topic: TOPIC,
-          ...(after ? { after } : { last: 1 }),
-          id: ++id,
-        });
+        return join();
       case 'joined':
       case 'delayed':
         return;

@@ -48,7 +48,9 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
       const names = room.split('/');
       for (const { parts, rules } of patterns) {
         const params = match(parts, names);
-        if (params !== undefined) return { ...rules, params };
+        if (params === undefined) continue;
+        const { read, write, presence, signals } = rules;
+        return { read, write, presence, signals, params };
       }
       return undefined;
     },

@@ -17,6 +17,7 @@ const record = encodeRecord({
 class ScriptedConnection {
   readonly remoteAddress = 'server';
   readonly got: FromPage[] = [];
+  messages = 0;
   bufferedBytes = 0;
   handler!: ConnectionHandler;
   readonly #frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
@@ -30,7 +31,8 @@ class ScriptedConnection {
 
   send(chunks: readonly Uint8Array[]): boolean {
     this.#frames.add(joined(chunks), false);
-    this.got.push(this.#frames.next()!.message as FromPage);
+    this.messages++;
+    for (let frame; (frame = this.#frames.next());) this.got.push(frame.message as FromPage);
     return true;
   }
 
@@ -127,6 +129,14 @@ it('answers `renew` with a new token', async () => {
   server.say({ type: 'renew' });
   await wait();
   expect(server.got).toMatchObject([{ token: 'token 1' }, { type: 'token', token: 'token 2' }]);
+});
+
+it('sends the requests of one turn in one message', async () => {
+  const { client, server, wait } = await start();
+  for (const name of ['a', 'b']) client.room(name).follow('messages')[Symbol.asyncIterator]();
+  await wait();
+  expect(server.got.map(({ type }) => type)).toEqual(['hello', 'join', 'follow', 'join', 'follow']);
+  expect(server.messages).toBe(2);
 });
 
 it('stops fetching rows whose digest never fits, and says so', async () => {

@@ -139,7 +139,8 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
         reject(socket, { status: '403 Forbidden', reason: certificate }, remoteAddress);
         return;
       }
-      socket.setKeepAlive(true, keepAliveAfterMs);
+      // A protocol with a heartbeat of its own notices a dead connection sooner than the kernel.
+      if (options.heartbeatIntervalMs !== Infinity) socket.setKeepAlive(true, keepAliveAfterMs);
       upgrading++;
       // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
       server ??= loadWebSocketServer(

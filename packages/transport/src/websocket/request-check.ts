@@ -154,9 +154,15 @@ function isSameOrigin(origin: string, host: string | undefined): boolean {
   );
 }
 
+/** Nearly all requests have the same Host, and this parses it three times. */
+let lastHost: { readonly host: string; readonly name: string | undefined } | undefined;
+
 function hostName(host: string): string | undefined {
-  const normalized = normalizeOrigin(`http://${host}`);
-  return normalized === undefined ? undefined : new URL(normalized).hostname;
+  if (host !== lastHost?.host) {
+    const normalized = normalizeOrigin(`http://${host}`);
+    lastHost = { host, name: normalized === undefined ? undefined : new URL(normalized).hostname };
+  }
+  return lastHost.name;
 }
 
 /** The URL parser writes IP addresses as dotted decimals, or as IPv6 in brackets. */

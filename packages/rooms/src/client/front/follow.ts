@@ -9,7 +9,6 @@ import type { CopiedRecord } from '../storage/format.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
 import { decodeMessage, eventIdOf, skipped } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
-import { Waiting } from './waiting.ts';
 import type { Wanted } from './wants.ts';
 
 type Item = { readonly id: string; readonly record: CopiedRecord } | 'reset';
@@ -38,9 +37,12 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   readonly #room: RoomContext;
   readonly #topic: AnyTopic;
   readonly #options: FollowOptions;
-  readonly #waiting = new Waiting();
-  readonly #buffer = new Set<Item>();
+  /** The calls of `next` that wait. */
+  readonly #waiting: (() => void)[] = [];
   readonly #joined: Wanted | undefined;
+  /** New items are added to `#arrived`. `#due` has older ones, the next one last. */
+  readonly #arrived: Item[] = [];
+  readonly #due: Item[] = [];
   #bufferBytes = 0;
   /** Of the last record that has arrived. */
   #after: Position | undefined;
@@ -68,7 +70,11 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
 
   async next(): Promise<IteratorResult<RoomMessage<V>, undefined>> {
     for (;;) {
-      const item = await this.#waiting.until(() => this.#take());
+      const item = this.#take();
+      if (item === undefined) {
+        await new Promise<void>((resolve) => this.#waiting.push(resolve));
+        continue;
+      }
       if (item === null) return DONE;
       if (item === 'reset') {
         try {
@@ -97,22 +103,31 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     this.#isEnded = true;
     this.#stopFeed();
     this.#joined?.release();
-    this.#buffer.clear();
+    this.#clear();
     this.#room.ended(this);
     this.#options.signal?.removeEventListener('abort', this.end);
-    this.#waiting.check();
+    this.#wake();
   };
+
+  #wake(): void {
+    while (this.#waiting.length > 0) this.#waiting.shift()!();
+  }
+
+  #clear(): void {
+    this.#arrived.length = this.#due.length = this.#bufferBytes = 0;
+  }
 
   /** Null at the end, and undefined while there is nothing. */
   #take(): Item | null | undefined {
     if (this.#isEnded) return null;
-    const [item] = this.#buffer;
+    if (this.#due.length === 0)
+      while (this.#arrived.length > 0) this.#due.push(this.#arrived.pop()!);
+    const item = this.#due.pop();
     if (item === undefined) {
       if (this.#error === undefined) return void (this.#feed ?? this.#startFeed());
       void Promise.resolve().then(this.end);
       throw this.#error;
     }
-    this.#buffer.delete(item);
     if (item === 'reset') return item;
     this.#bufferBytes -= bytesOf(item.record);
     return item;
@@ -129,7 +144,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
       }),
       onUpdate: (update) => {
         this.#receive(update);
-        this.#waiting.check();
+        this.#wake();
       },
       onDetach: () => this.#fixBeginning(),
     });
@@ -153,7 +168,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
           this.#after = { offset: record.offset, timestampMs: record.timestampMs };
           if (this.#last === 0) continue;
           this.#last = undefined;
-          this.#buffer.add({ id: eventIdOf(update.writer, record), record });
+          this.#arrived.push({ id: eventIdOf(update.writer, record), record });
           this.#bufferBytes += bytesOf(record);
         }
         return this.#bufferBytes > BUFFER_BYTES ? this.#stopFeed() : undefined;
@@ -161,9 +176,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         return void (this.#last = undefined);
       case 'reset':
         this.#after = this.#last = undefined;
-        this.#buffer.clear();
-        this.#bufferBytes = 0;
-        this.#buffer.add('reset');
+        this.#clear();
+        this.#arrived.push('reset');
         return this.#startFeed();
       case 'interrupted':
         this.#fixBeginning();

@@ -169,9 +169,18 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #changed(): void {
-    const snapshot = { ...this.#status, ...this.#context.mirror.counts() };
-    if (JSON.stringify(snapshot) === JSON.stringify(this.#snapshot)) return;
-    this.#snapshot = snapshot;
+    const [before, status, counts] = [this.#snapshot, this.#status, this.#context.mirror.counts()];
+    if (hasAll(before, counts) && hasAll(before, status)) return;
+    // A spread of two objects costs several times as much, and this runs for each write.
+    this.#snapshot = Object.assign({}, status, counts);
     notify(this.#listeners, this.#context.report);
   }
+}
+
+/** Whether `part` would change nothing in `whole`. */
+function hasAll<T extends object>(whole: T, part: Partial<T>): boolean {
+  for (const key in part)
+    if (whole[key] !== part[key] && JSON.stringify(whole[key]) !== JSON.stringify(part[key]))
+      return false;
+  return true;
 }

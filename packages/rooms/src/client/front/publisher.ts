@@ -173,7 +173,8 @@ function append(
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     if (!fits(next)) return undefined;
     head = next;
-    const stored = { ...write, sequence, outcome: undefined };
+    const { room, topic, key, timestampMs, body, removed } = write;
+    const stored = { room, topic, key, timestampMs, body, removed, sequence, outcome: undefined };
     transaction.put(WRITES, sequence, stored);
     return stored;
   });

@@ -75,18 +75,26 @@ export abstract class Part<K extends Kind = Kind> {
   }
 }
 
-/** Each record gets bytes of its own, because a clone of a view has the whole frame. */
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** Of several records each gets bytes of its own, because a clone of a view has the whole body. */
 export function recordsOf(
   { own }: MessageOf<FromServer, 'records'>,
   body: Uint8Array,
 ): CopiedRecord[] {
-  const sequences = new Map(own);
-  return decodeRecords(body).map((record) => ({
-    ...record,
-    value: record.value && record.value.slice(),
-    headers: record.headers.map(({ key, value }) => ({ key, value: value && value.slice() })),
-    ...(sequences.has(record.offset) && { sequence: sequences.get(record.offset) }),
-  }));
+  const records: Mutable<CopiedRecord>[] = decodeRecords(body);
+  const sequences = own && new Map(own);
+  for (const record of records) {
+    const sequence = sequences?.get(record.offset);
+    if (sequence !== undefined) record.sequence = sequence;
+    if (records.length === 1) break;
+    record.value &&= record.value.slice();
+    record.headers = record.headers.map(({ key, value }) => ({
+      key,
+      value: value && value.slice(),
+    }));
+  }
+  return records;
 }
 
 export const failureOf = ({ errorName, reason }: Failure): Failure => ({ errorName, reason });

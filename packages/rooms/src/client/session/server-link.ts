@@ -4,6 +4,7 @@ import type { Clock, Connection, Random } from '@odradek/ports';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
+import { joined } from '../../wire/records.ts';
 import type { ConnectionStatus } from '../api.ts';
 import { newWriter } from '../storage/format.ts';
 import { Timer, backoffMs } from '../timer.ts';
@@ -41,6 +42,9 @@ interface Attempt {
   readonly startedAtMs: number;
   owner?: string | undefined;
   connection?: Connection;
+  /** What is sent at the end of this turn, in one message. */
+  unsent: Uint8Array[];
+  unsentBytes: number;
   liveness?: Liveness;
   onlineAtMs?: number;
 }
@@ -53,6 +57,7 @@ const WELCOME_MS = 30_000;
 const STABLE_MS = 10_000;
 /** All tabs report the same change of the network. An attempt that is younger than this is not begun again. */
 const FRESH_MS = 1_000;
+const UNSENT_BYTES_MAX = 4096;
 const PATIENCE_MAX = 16;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check']);
 const LAST_ANSWERS = new Set(['done', 'checked', 'failed']);
@@ -125,7 +130,8 @@ export class ServerLink {
   async #connect(): Promise<void> {
     const { dial, credentials, random, writer, owner } = this.#options;
     this.#end('destroy');
-    const attempt: Attempt = (this.#attempt = { startedAtMs: this.#options.clock.monotonicMs() });
+    const startedAtMs = this.#options.clock.monotonicMs();
+    const attempt: Attempt = (this.#attempt = { startedAtMs, unsent: [], unsentBytes: 0 });
     this.#timer.set(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
     try {
       attempt.owner = await owner();
@@ -261,11 +267,16 @@ export class ServerLink {
   }
 
   #send(message: FromPage, body?: Uint8Array): void {
-    const { connection, liveness } = this.#attempt ?? {};
+    const attempt = this.#attempt;
+    if (attempt?.connection === undefined) return;
     const head = frameHead(message, body?.length);
-    liveness?.sent(head.length + (body?.length ?? 0), ANSWERED.has(message.type));
-    // The connection owns what it is given, and a write may have to be sent again.
-    connection?.send(body === undefined ? [head] : [head, body.slice()]);
+    const bytes = head.length + (body?.length ?? 0);
+    if (attempt.unsent.push(head) === 1) void Promise.resolve().then(() => flush(attempt));
+    if (body !== undefined) attempt.unsent.push(body);
+    attempt.unsentBytes += bytes;
+    // Whoever looks at `bufferedBytes` next must see a large upload.
+    if (attempt.unsentBytes >= UNSENT_BYTES_MAX || message.type === 'ping') flush(attempt);
+    attempt.liveness?.sent(bytes, ANSWERED.has(message.type));
   }
 
   #fail(attempt: Attempt, lastError: string, { unauthenticated, stalled }: Problem = {}): void {
@@ -287,6 +298,18 @@ export class ServerLink {
     this.#timer.clear();
     this.#requests.clear();
     attempt?.liveness?.stop();
-    attempt?.connection?.[how]();
+    if (attempt === undefined) return;
+    if (how === 'close') flush(attempt);
+    attempt.unsent = [];
+    attempt.connection?.[how]();
   }
+}
+
+/** The connection owns what it is given, and a write may have to be sent again. A body follows a head, so it is copied. */
+function flush(attempt: Attempt): void {
+  const { unsent, connection } = attempt;
+  if (unsent.length === 0) return;
+  attempt.unsent = [];
+  attempt.unsentBytes = 0;
+  connection!.send([joined(unsent)]);
 }

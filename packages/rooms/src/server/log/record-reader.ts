@@ -1,7 +1,8 @@
-/** Reads single records of a partition by their offsets. The latest records come from memory. */
+/** Reads single records of a partition by their offsets. The latest records, and those in demand, come from memory. */
 import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
-import { LogRecord } from './log-record.ts';
+import { LogRecord, type KafkaRecord } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
+import { STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';
 
 const RECENT_BYTES_MAX = 2 * 1024 * 1024;
 /** What the objects of a record need in memory, roughly. */
@@ -20,21 +21,34 @@ export interface Read {
   readonly count: number;
 }
 
+interface Stretch {
+  readonly start: number;
+  /** It has all records of the log from `start` to below this offset. */
+  readonly end: number;
+  /** By the distance from `start`. A record is decoded when it is first read. */
+  readonly records: (KafkaRecord | LogRecord | undefined)[];
+  readonly bytes: number;
+}
+
 export class RecordReader {
   readonly #client: PartitionClient;
   readonly #hasRows: boolean;
   readonly #recent = new Map<number, LogRecord>();
   /** The fetches whose bytes the recent records refer to, oldest first. */
   #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
+  readonly #stretches: StretchCache<Stretch>;
   #recentBytes = 0;
   #usualRecordBytes = 256;
 
   constructor(client: PartitionClient, hasRows: boolean) {
     this.#client = client;
     this.#hasRows = hasRows;
+    const { clock } = client.cluster.host;
+    this.#stretches = new StretchCache(clock, (start) => this.#loadStretch(start));
   }
 
   remember(records: readonly LogRecord[], fetchedBytes: number): void {
+    this.#stretches.clearIfUnused();
     const bytes = records.reduce(
       (sum, { value }) => sum + RECORD_OVERHEAD_BYTES + (value?.length ?? 0),
       fetchedBytes,
@@ -50,6 +64,7 @@ export class RecordReader {
   }
 
   forget(): void {
+    this.#stretches.clear();
     this.#recent.clear();
     this.#fetches = [];
     this.#recentBytes = 0;
@@ -90,11 +105,56 @@ export class RecordReader {
   }
 
   async #readRun(offsets: readonly number[]): Promise<Read> {
+    // A long run is worth a fetch of its own.
+    const isShort = offsets.at(-1)! - offsets[0]! < STRETCH_OFFSETS / 2;
+    const stretch = isShort ? await this.#stretches.get(offsets[0]!) : undefined;
+    if (stretch === undefined || stretch.end <= offsets[0]!) return this.#fetchRun(offsets);
+    const records: LogRecord[] = [];
+    let count = 0;
+    for (; count < offsets.length && offsets[count]! < stretch.end; count++) {
+      const at = offsets[count]! - stretch.start;
+      const found = stretch.records[at];
+      if (found instanceof LogRecord) records.push(found);
+      else if (found) records.push((stretch.records[at] = new LogRecord(found, this.#hasRows)));
+    }
+    return { records, count };
+  }
+
+  async #loadStretch(start: number): Promise<Stretch> {
+    const client = this.#client;
+    const records: Stretch['records'] = [];
+    const limit = start + STRETCH_OFFSETS;
+    let [end, fetchedBytes] = [start, 0];
+    for (let from = -1; from < end && end < limit && fetchedBytes < 2 * READ_BYTES_MAX;) {
+      from = end;
+      const data = await client.read(from, this.#bytesFor(1.25 * (limit - from)));
+      fetchedBytes += data?.records?.length ?? 0;
+      for (const batch of batchesIn(data?.records ?? new Uint8Array(0))) {
+        // Its records would keep any amount of decompressed bytes in memory.
+        if (end === limit || batch.compression !== undefined) break;
+        if (!isCrcValid(batch, client.cluster.host.crc32c))
+          throw client.error(ErrorCode.CORRUPT_MESSAGE);
+        end = Math.min(limit, batch.nextOffset);
+        for (const view of recordsIn(batch)) {
+          if (view.offset >= limit) break;
+          if (view.offset >= start) records[view.offset - start] = view;
+        }
+      }
+    }
+    // A record that was read has its encoded form, too.
+    const bytes = 2 * fetchedBytes + RECORD_OVERHEAD_BYTES * (1 + records.length);
+    return { start, end, records, bytes };
+  }
+
+  #bytesFor(records: number): number {
+    return Math.min(READ_BYTES_MAX, 1 + Math.ceil(records * this.#usualRecordBytes));
+  }
+
+  async #fetchRun(offsets: readonly number[]): Promise<Read> {
     const client = this.#client;
     const { compression, crc32c } = client.cluster.host;
     const span = offsets.at(-1)! - offsets[0]!;
-    const maxBytes = Math.min(READ_BYTES_MAX, 1 + Math.ceil(2 * span * this.#usualRecordBytes));
-    const data = await client.read(offsets[0]!, maxBytes);
+    const data = await client.read(offsets[0]!, this.#bytesFor(2 * span));
     const wanted = new Set(offsets);
     const records: LogRecord[] = [];
     let end = data === undefined ? await client.offsetAt('start') : 0;

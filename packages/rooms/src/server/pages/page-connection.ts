@@ -1,5 +1,5 @@
 /** One page's connection, from its first byte to its end: frames, the greeting, backpressure and the heartbeat. */
-import type { Connection, TimerHandle } from '@odradek/ports';
+import type { Connection } from '@odradek/ports';
 import { MalformedFrame } from '@odradek/protocol/core';
 import { FrameReader, InvalidFrame, type Frame } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION, type FromPage, type MessageOf } from '../../wire/messages.ts';
@@ -7,6 +7,7 @@ import type { Identify } from '../api.ts';
 import { writerKeyOf } from '../log/log-record.ts';
 import { Changes, fraction } from '../waiting.ts';
 import type { Writer } from '../writes/write.ts';
+import { ALARM_STEP_MS, type Alarms, type Sleeper } from './alarms.ts';
 import { Allowance } from './allowance.ts';
 import { checkMessage } from './check-message.ts';
 import { Output } from './output.ts';
@@ -30,6 +31,9 @@ const SILENCE_MS_MAX = 60_000;
 export interface PageList {
   readonly services: Services;
   readonly ready: Promise<void>;
+  readonly alarms: Alarms;
+  /** The names of the topics with rows. */
+  readonly rowTopics: readonly string[];
   /** Undefined if the user has too many connections. The allowance is the user's. */
   admit(
     page: PageConnection,
@@ -39,7 +43,7 @@ export interface PageList {
   remove(page: PageConnection): void;
 }
 
-export class PageConnection {
+export class PageConnection implements Sleeper {
   writer: Writer | undefined;
   userId: string | undefined;
   readonly #pages: PageList;
@@ -54,7 +58,6 @@ export class PageConnection {
   #isPaused = false;
   #heardMs: number;
   #recheckAtMs = Infinity;
-  #heartbeat: TimerHandle;
 
   constructor(pages: PageList, connection: Connection, identify: Identify) {
     const { clock } = pages.services;
@@ -64,9 +67,7 @@ export class PageConnection {
     this.#output = new Output(connection);
     this.#changes = new Changes(clock);
     this.#heardMs = clock.monotonicMs();
-    const late = (): void =>
-      this.end({ errorName: 'Unavailable', reason: 'the page has not said hello' });
-    this.#heartbeat = clock.setTimeout(late, HELLO_TIMEOUT_MS);
+    pages.alarms.set(this, HELLO_TIMEOUT_MS);
   }
 
   start(): void {
@@ -91,6 +92,11 @@ export class PageConnection {
     this.#rooms?.recheck(room);
   }
 
+  onAlarm(): void {
+    if (this.#login !== undefined) this.#beat();
+    else this.end({ errorName: 'Unavailable', reason: 'the page has not said hello' });
+  }
+
   end(bye: Bye): void {
     if (this.#changes.isClosed) return;
     this.#release();
@@ -104,7 +110,7 @@ export class PageConnection {
   #release(): void {
     if (this.#changes.isClosed) return;
     this.#changes.close();
-    this.#pages.services.clock.clearTimeout(this.#heartbeat);
+    this.#pages.alarms.clear(this);
     this.#login?.close();
     this.#rooms?.close();
     this.#pages.remove(this);
@@ -178,12 +184,15 @@ export class PageConnection {
       );
     const { services, ready } = this.#pages;
     const askForToken = (): void => this.#output.send({ type: 'renew' });
-    const options = { services, identify: this.#identify, changes: this.#changes, askForToken };
-    const login = (this.#login = new PageLogin(
-      { ...options, end: (bye) => this.end(bye) },
-      token,
-      user,
-    ));
+    const end = (bye: Bye): void => this.end(bye);
+    const options = {
+      services,
+      identify: this.#identify,
+      changes: this.#changes,
+      askForToken,
+      end,
+    };
+    const login = (this.#login = new PageLogin(options, token, user));
     this.#beatLater();
     ready
       .then(() => {
@@ -240,15 +249,12 @@ export class PageConnection {
     this.#recheckAtMs =
       clock.monotonicMs() + app.limits.recheckIntervalMs * (1 - fraction(random) / 2);
     this.#beatLater();
-    const rows = [...app.topics.values()].flatMap(({ name, keep }) =>
-      keep === 'latest' ? name : [],
-    );
     const limits = pageLimitsOf(app.limits);
     output.send({
       type: 'welcome',
       user: publicUser,
       member: memberId,
-      rows,
+      rows: this.#pages.rowTopics,
       heartbeatMs: HEARTBEAT_MS,
       limits,
     });
@@ -258,8 +264,7 @@ export class PageConnection {
     const { clock } = this.#pages.services;
     const intervalMs = this.#rooms?.presence.isShown ? PRESENCE_HEARTBEAT_MS : HEARTBEAT_MS;
     const delayMs = Math.max(0, Math.min(intervalMs, this.#recheckAtMs - clock.monotonicMs()));
-    clock.clearTimeout(this.#heartbeat);
-    this.#heartbeat = clock.setTimeout(() => this.#beat(), delayMs);
+    if (!this.#changes.isClosed) this.#pages.alarms.set(this, delayMs);
   }
 
   #beat(): void {
@@ -273,7 +278,7 @@ export class PageConnection {
     const presence = this.#rooms?.presence;
     if (presence?.isShown && silentMs > 2 * PRESENCE_HEARTBEAT_MS) presence.setHidden(true);
     if (this.#rooms !== undefined && !this.#output.isBlocked) this.#output.send({ type: 'ping' });
-    if (nowMs + 1 >= this.#recheckAtMs) {
+    if (nowMs + ALARM_STEP_MS + 1 >= this.#recheckAtMs) {
       this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
       this.recheck(undefined);
     }

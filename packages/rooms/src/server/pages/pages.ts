@@ -2,6 +2,7 @@
 import type { Connection, TimerHandle } from '@odradek/ports';
 import type { Identify, RecheckOptions } from '../api.ts';
 import type { Writer } from '../writes/write.ts';
+import { Alarms } from './alarms.ts';
 import { Allowance } from './allowance.ts';
 import { PageConnection, type PageList } from './page-connection.ts';
 import type { Services } from './page.ts';
@@ -15,6 +16,8 @@ interface Account {
 export class Pages implements PageList {
   readonly services: Services;
   readonly ready: Promise<void>;
+  readonly alarms: Alarms;
+  readonly rowTopics: readonly string[];
   readonly #serverId: string;
   readonly #all = new Set<PageConnection>();
   /** Those whose user is not known yet. */
@@ -28,6 +31,10 @@ export class Pages implements PageList {
     this.services = services;
     this.#serverId = serverId;
     this.ready = ready;
+    this.alarms = new Alarms(services.clock);
+    this.rowTopics = [...services.app.topics.values()].flatMap(({ name, keep }) =>
+      keep === 'latest' ? name : [],
+    );
   }
 
   /** Whether any page has been welcomed. */
