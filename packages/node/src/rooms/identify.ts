@@ -37,7 +37,8 @@ export function verifierOf(config: BrokerConfig, logger: Logger): VerifyToken | 
 export function packRequest({ headers, url, socket }: IncomingMessage): string {
   const isSecure =
     'encrypted' in socket || String(headers['x-forwarded-proto']).startsWith('https');
-  const kept = Object.entries(headers).filter(([name]) => !OF_HANDSHAKE.test(name));
+  const kept: [string, unknown][] = [];
+  for (const name in headers) if (!OF_HANDSHAKE.test(name)) kept.push([name, headers[name]]);
   const { origin } = new URL(`${isSecure ? 'https' : 'http'}://${headers.host}`);
   return JSON.stringify([origin + url, kept]);
 }
@@ -54,7 +55,9 @@ export const identifyBy =
       return undefined;
     }
     const [url, headers] = JSON.parse(packed) as [string, [string, string][]];
-    const request = new Request(url, { headers });
+    // Options would cost more than the rest of the request.
+    const request = new Request(url);
+    for (const [name, value] of headers) request.headers.append(name, value);
     if (token !== undefined && FITS_INTO_HEADER.test(token))
       request.headers.set('authorization', `Bearer ${token}`);
     const user = await app.authenticate(request, { token, claims });

@@ -8,6 +8,7 @@ import type { Clock, Connection, PeerCertificate } from '@odradek/ports';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { formatAddress } from '../address.ts';
 import { createHeartbeat } from './heartbeat.ts';
+import { inBursts } from './in-bursts.ts';
 import {
   createHostCheck,
   createOriginCheck,
@@ -85,6 +86,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     options.heartbeatIntervalMs ?? heartbeatIntervalMsDefault,
   );
   let server: Promise<WebSocketServer> | undefined;
+  const later = inBursts();
   let isClosed = false;
   let upgrading = 0;
 
@@ -124,47 +126,51 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     options.onConnection(connection, request);
   };
 
+  const upgrade = (request: IncomingMessage, socket: Socket, head: Uint8Array): void => {
+    if (socket.destroyed) return;
+    const remoteAddress = addressOf(socket);
+    const rejection = checkRequest(request) ?? checkCapacity();
+    if (rejection !== undefined) {
+      reject(socket, rejection, remoteAddress);
+      return;
+    }
+    const certificate = options.certificateOf?.(socket, request);
+    if (typeof certificate === 'string') {
+      reject(socket, { status: '403 Forbidden', reason: certificate }, remoteAddress);
+      return;
+    }
+    // A protocol with a heartbeat of its own notices a dead connection sooner than the kernel.
+    if (options.heartbeatIntervalMs !== Infinity) socket.setKeepAlive(true, keepAliveAfterMs);
+    upgrading++;
+    // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
+    server ??= loadWebSocketServer(
+      maxPayloadBytes,
+      options.subprotocol ?? 'kafka',
+      (error, badSocket) => reject(badSocket, { status: '400 Bad Request', reason: error.message }),
+    );
+    void server.then(
+      (loaded) => {
+        upgrading--;
+        const headBuffer = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
+        loaded.handleUpgrade(request, socket, headBuffer, (webSocket) =>
+          open(webSocket, request, socket, remoteAddress, certificate),
+        );
+      },
+      (cause: unknown) => {
+        upgrading--;
+        // The next request tries again, because the cause may have been temporary, such as too many open files.
+        server = undefined;
+        const reason = `WebSocket support cannot be loaded: ${String(cause)}`;
+        reject(socket, { status: '500 Internal Server Error', reason }, remoteAddress);
+      },
+    );
+  };
+
   return {
     handleUpgrade(request, socket, head) {
       // From here on nothing else handles errors of the socket.
       socket.on('error', destroyThis);
-      const remoteAddress = addressOf(socket);
-      const rejection = checkRequest(request) ?? checkCapacity();
-      if (rejection !== undefined) {
-        reject(socket, rejection, remoteAddress);
-        return;
-      }
-      const certificate = options.certificateOf?.(socket, request);
-      if (typeof certificate === 'string') {
-        reject(socket, { status: '403 Forbidden', reason: certificate }, remoteAddress);
-        return;
-      }
-      // A protocol with a heartbeat of its own notices a dead connection sooner than the kernel.
-      if (options.heartbeatIntervalMs !== Infinity) socket.setKeepAlive(true, keepAliveAfterMs);
-      upgrading++;
-      // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
-      server ??= loadWebSocketServer(
-        maxPayloadBytes,
-        options.subprotocol ?? 'kafka',
-        (error, badSocket) =>
-          reject(badSocket, { status: '400 Bad Request', reason: error.message }),
-      );
-      void server.then(
-        (loaded) => {
-          upgrading--;
-          const headBuffer = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
-          loaded.handleUpgrade(request, socket, headBuffer, (webSocket) =>
-            open(webSocket, request, socket, remoteAddress, certificate),
-          );
-        },
-        (cause: unknown) => {
-          upgrading--;
-          // The next request tries again, because the cause may have been temporary, such as too many open files.
-          server = undefined;
-          const reason = `WebSocket support cannot be loaded: ${String(cause)}`;
-          reject(socket, { status: '500 Internal Server Error', reason }, remoteAddress);
-        },
-      );
+      later(() => upgrade(request, socket, head));
     },
     get connectionCount() {
       return heartbeat.connections.size;
