@@ -124,7 +124,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
 - **10,000 partitions.** Every partition has its own XState actor (a running state machine), folder and files. The
   broker creates the folder only at the first write to the partition. So the time for creating the folders appears in
   the table \`first write to each\`, not in the table \`create\`. The row \`raw file calls\` creates, reads and flushes
-  the same files without a broker.
+  the same files without a broker. \`odradek without journal\` has \`odradek.log.journal.enable=false\`, so it flushes each
+  log before it answers. With [the journal](log.md#the-journal) the logs are flushed later. The kill and the stop
+  directly follow the writes, so \`start after kill -9\` and \`stop\` include those flushes.
 - **AMQP.** The client is amqplib, with persistent messages, publisher confirms and an acknowledgement for each message.
   RabbitMQ is Debian's package, with its default settings.
 - **ZooKeeper.** Three servers and the client share all cores and one disk. The client has 12 connections, four to each

@@ -1,17 +1,16 @@
 /**
  * Measures a broker with 10,000 partitions: how long it takes to create the partitions, to describe them with
  * `odradek topic describe`, and to start the broker after a clean stop and after kill -9. After each start, every
- * partition must accept a write.
+ * partition must accept a write. The broker runs with and without its journal.
  */
-import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Context, Measurement } from './measurement.ts';
+import { compare, inOwnFolder, type Context, type Measurement } from './measurement.ts';
 import { residentMiB } from './processes.ts';
 import { odradek } from './programs.ts';
 import { rawPartitions } from './raw-partitions.ts';
-import { median, quantile, round } from './statistics.ts';
+import { round } from './statistics.ts';
 import { createTopic, produceToEach, type Target } from './wire.ts';
 import { COMMAND } from '../support/broker-process.ts';
 
@@ -28,56 +27,75 @@ export const writeToEachPartition = async (target: Target): Promise<void> => {
   for (const topic of TOPICS) await produceToEach(target, topic, PARTITIONS_PER_TOPIC);
 };
 
+const NO_JOURNAL = 'odradek without journal';
+const SETTINGS = { [NO_JOURNAL]: ['--set', 'odradek.log.journal.enable=false'], odradek: [] };
+
+type Figures = Record<string, number>;
+
 export const partitions = async (shared: Context): Promise<Measurement[]> => {
   const context: Context = { ...shared, serverCore: 'any' };
-  const directory = join(context.folder, 'many');
-  const samples = {
-    create: [] as number[],
-    describe: [] as number[],
-    'first write to each': [] as number[],
-    start: [] as number[],
-    'start after kill -9': [] as number[],
-    'a write to each': [] as number[],
+  const rounds = new Map<string, Figures[]>();
+  const add = (side: string, figures: Figures): void => {
+    rounds.set(side, [...(rounds.get(side) ?? []), figures]);
+    context.progress(`   ${NAME}, ${side}: ${JSON.stringify(figures)}`);
   };
-  const limits = { 'first write to each': [] as number[], 'start after kill -9': [] as number[] };
-  const memory: number[] = [];
-  const timed = async <T>(into: number[], work: () => Promise<T>): Promise<T> => {
+  for (let n = 0; n < context.rounds; n++) {
+    for (const [side, settings] of Object.entries(SETTINGS))
+      add(side, await inOwnFolder(context, (it) => measureBroker(it, settings)));
+    add('raw file calls', await inOwnFolder(context, measureRaw));
+  }
+  return Object.keys(rounds.get(NO_JOURNAL)![0]!).flatMap((figure) =>
+    compare(
+      `${NAME}: ${figure}`,
+      figure === 'memory' ? 'MiB' : 'ms',
+      [...rounds]
+        .filter(([, all]) => figure in all[0]!)
+        .map(([side, all]) => ({ side, samples: all.map((it) => it[figure]!) })),
+    ),
+  );
+};
+
+const stopwatch = () => {
+  // Otherwise the disk would still write what the side before has left.
+  execFileSync('sync');
+  const figures: Figures = {};
+  const timed = async <T>(figure: string, work: () => Promise<T>): Promise<T> => {
     const startedAt = performance.now();
     const result = await work();
-    into.push(round(performance.now() - startedAt, 1));
+    figures[figure] = round(performance.now() - startedAt, 1);
     return result;
   };
-  const writeToEach = (target: Target): Promise<void> =>
-    timed(samples['a write to each'], () => writeToEachPartition(target));
-  for (let n = 0; n < context.rounds; n++) {
-    const first = await odradek(context, directory);
-    await timed(samples.create, () => createPartitions(first.target));
-    await timed(samples.describe, () => describe(first.target));
-    await timed(samples['first write to each'], () => writeToEachPartition(first.target));
-    first.process.kill('SIGKILL');
-    await new Promise((resolve) => first.process.once('exit', resolve));
-    const second = await timed(samples['start after kill -9'], () => odradek(context, directory));
-    await writeToEach(second.target);
-    await second.stop();
-    const third = await timed(samples.start, () => odradek(context, directory));
-    await writeToEach(third.target);
-    memory.push(round(residentMiB(third.process.pid!) ?? Number.NaN, 1));
-    await third.stop();
-    const rawDirectory = join(context.folder, 'many-raw');
-    const raw = rawPartitions(rawDirectory, TOPICS.length * PARTITIONS_PER_TOPIC);
-    await timed(limits['first write to each'], () => raw.create().then(raw.write));
-    await timed(limits['start after kill -9'], raw.recover);
-    for (const used of [directory, rawDirectory]) rmSync(used, { recursive: true });
-    context.progress(`   ${NAME}, round ${n + 1}: ${JSON.stringify(samples)}`);
-  }
-  return [
-    ...Object.entries(samples).map(([figure, values]) => summary(figure, 'ms', values)),
-    ...Object.entries(limits).map(([figure, values]) => ({
-      ...summary(figure, 'ms', values),
-      side: 'raw file calls',
-    })),
-    summary('memory', 'MiB', memory),
-  ];
+  return { figures, timed };
+};
+
+/** The kill and the stop directly follow the writes. So their figures include what the journal has put off. */
+const measureBroker = async (context: Context, settings: readonly string[]): Promise<Figures> => {
+  const { figures, timed } = stopwatch();
+  const start = () => odradek(context, join(context.folder, 'many'), settings);
+  const first = await start();
+  await timed('create', () => createPartitions(first.target));
+  await timed('describe', () => describe(first.target));
+  await timed('first write to each', () => writeToEachPartition(first.target));
+  await timed('second write to each', () => writeToEachPartition(first.target));
+  await timed('third write to each', () => writeToEachPartition(first.target));
+  first.process.kill('SIGKILL');
+  await new Promise((resolve) => first.process.once('exit', resolve));
+  const second = await timed('start after kill -9', start);
+  await timed('a write to each after kill -9', () => writeToEachPartition(second.target));
+  await second.stop();
+  const third = await timed('start', start);
+  await timed('a write to each after a start', () => writeToEachPartition(third.target));
+  figures['memory'] = round(residentMiB(third.process.pid!) ?? Number.NaN, 1);
+  await timed('stop', () => third.stop());
+  return figures;
+};
+
+const measureRaw = async ({ folder }: Context): Promise<Figures> => {
+  const { figures, timed } = stopwatch();
+  const raw = rawPartitions(join(folder, 'many'), TOPICS.length * PARTITIONS_PER_TOPIC);
+  await timed('first write to each', () => raw.create().then(raw.write));
+  await timed('start after kill -9', raw.recover);
+  return figures;
 };
 
 /** Runs `odradek topic describe`, which prints a table of all partitions. */
@@ -92,12 +110,3 @@ const describe = async ({ host, port }: Target): Promise<void> => {
       throw new Error(`the description of ${topic} is too short`);
   }
 };
-
-const summary = (figure: string, unit: string, values: readonly number[]): Measurement => ({
-  name: `${NAME}: ${figure}`,
-  side: 'odradek',
-  unit,
-  median: round(median(values), 1),
-  low: round(Math.min(...values), 1),
-  high: round(quantile(values, 1), 1),
-});

@@ -23,6 +23,8 @@ import { writeToEach } from '../support/write-to-each.ts';
 
 const TOPIC = 'numbers';
 const LOG = join(`${TOPIC}-0`, '00000000000000000000.log');
+/** Its replay would repair the damage. */
+const NO_JOURNAL = { 'odradek.log.journal.enable': 'false' };
 
 const flipBit = (file: string, position: number): void => {
   const handle = openSync(file, 'r+');
@@ -38,7 +40,7 @@ describe('a broker in a cluster of three', () => {
     await using folder = await temporaryFolder();
     await using brokers = await ClusterProcesses.start({
       folder: folder.path,
-      config: { 'min.insync.replicas': '2' },
+      config: { 'min.insync.replicas': '2', ...NO_JOURNAL },
     });
     const cluster = brokers.connect({ retry: { timeoutMs: 60_000 } });
     const admin = new Admin(cluster);
@@ -71,7 +73,7 @@ describe('a broker in a cluster of three', () => {
 
   it('repairs a damaged metadata log with the help of the other voters, and keeps the records of its topics', async () => {
     await using folder = await temporaryFolder();
-    await using brokers = await ClusterProcesses.start({ folder: folder.path });
+    await using brokers = await ClusterProcesses.start({ folder: folder.path, config: NO_JOURNAL });
     const cluster = brokers.connect({ retry: { timeoutMs: 60_000 } });
     const admin = new Admin(cluster);
     const topics = [1, 2, 3].map((nodeId) => ({ nodeId, name: `only-on-${nodeId}` }));

@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|room-index|room-topics|rooms|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs backup|dead-letters|erasure|journal|room-index|room-topics|rooms|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -45,6 +45,23 @@ const MAKERS = {
     odradek('', 'backup', backup, '--data-dir', broker.folder);
     await broker.kill();
     return takeFiles(backup);
+  },
+
+  /** As after a power loss, the files of the topic `words` are only in the journal. */
+  async journal() {
+    const broker = await startBroker(checkout);
+    await runProgram(`
+      import { connect, topic } from '@odradek/client';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const bus = await connect({ host: createClientHost(), brokers: '${broker.kafka}' });
+      const send = (name, value) => bus.send(topic(name, { value: 'string' }), { value });
+      for (const name of ['busy', 'words']) await bus.admin.createTopic({ name, partitions: 1 });
+      for (let i = 0; i < 300; i++) await send('busy', 'x');
+      for (const word of ['one', 'two']) await send('words', word);
+      await bus.close();
+    `);
+    const files = Object.entries(await broker.kill());
+    return Object.fromEntries(files.filter(([name]) => !name.startsWith('words-0/')));
   },
 
   /** Of three jobs, one is done, one waits for a dead-letter topic that does not exist, and one was never delivered. */

@@ -30,6 +30,8 @@ const CONFIG = {
   // Neither retention nor compaction runs during the test.
   'log.retention.check.interval.ms': '100000000',
   'log.cleaner.enable': 'false',
+  // Its replay would repair the damage.
+  'odradek.log.journal.enable': 'false',
 } as const;
 const SMALL_SEGMENTS = { 'segment.index.bytes': '64', 'index.interval.bytes': '256' };
 

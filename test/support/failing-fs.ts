@@ -3,7 +3,7 @@
  * `fail('writev', /\.log$/, 'ENOSPC', 2)` the next two writes to log files return the error of a full disk.
  */
 import * as nodeFs from 'node:fs';
-import { openNodeVolume } from '@odradek/storage/node';
+import { openNodeVolume, type JournalOptions } from '@odradek/storage/node';
 import type { Volume } from '@odradek/ports';
 
 type NodeFs = NonNullable<Parameters<typeof openNodeVolume>[0]['fs']>;
@@ -47,8 +47,8 @@ export class FailingFs {
     this.#failures = [];
   }
 
-  readonly openVolume = (directory: string): Promise<Volume> =>
-    openNodeVolume({ directory, fs: this.#fs() });
+  readonly openVolume = (directory: string, journal?: JournalOptions): Promise<Volume> =>
+    openNodeVolume({ directory, journal, fs: this.#fs() });
 
   #fs(): NodeFs {
     const wrap = (call: Call, pathOf: (args: readonly unknown[]) => string) => [

@@ -6,8 +6,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startBroker, type RunningBroker } from '@odradek/node';
-import type { Logger, Volume } from '@odradek/ports';
+import type { Logger } from '@odradek/ports';
 import { quietLogger } from './broker-logs.ts';
+import type { FailingFs } from './failing-fs.ts';
 
 export interface InProcessBroker extends RunningBroker {
   /** "127.0.0.1:49152" */
@@ -27,7 +28,7 @@ export interface InProcessOptions {
    * Opens the storage that the broker uses in place of the folder. For example, this can be a storage that fails when
    * the test requests it.
    */
-  readonly openVolume?: (directory: string) => Promise<Volume>;
+  readonly openVolume?: FailingFs['openVolume'];
 }
 
 export const startInProcess = async (options: InProcessOptions = {}): Promise<InProcessBroker> => {

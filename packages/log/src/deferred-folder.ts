@@ -33,8 +33,8 @@ export class DeferredFolder implements Volume {
     return this.#inFolder(() => this.#volume.open(name));
   }
 
-  replace(name: string, bytes: Uint8Array): Promise<void> {
-    return this.#inFolder(() => this.#volume.replace(name, bytes));
+  replace(name: string, bytes: Uint8Array, mayJournal?: boolean): Promise<void> {
+    return this.#inFolder(() => this.#volume.replace(name, bytes, mayJournal));
   }
 
   list(prefix: string): Promise<readonly FileEntry[]> {
@@ -70,7 +70,7 @@ export class DeferredFolder implements Volume {
 
   #create(): Promise<void> {
     const name = `${this.#folder}/${PARTITION_METADATA}`;
-    const creating = this.#volume.replace(name, encodePartitionMetadata(this.#topicId));
+    const creating = this.#volume.replace(name, encodePartitionMetadata(this.#topicId), true);
     // These callbacks run directly before those of the waiting calls, so no new call can come between them.
     const end = (exists: boolean) => (): void => {
       this.#creating = undefined;

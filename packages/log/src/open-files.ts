@@ -108,8 +108,8 @@ export class LogFile {
     }
   }
 
-  append(chunks: readonly Uint8Array[]): Promise<void> {
-    return this.use((file) => file.append(chunks));
+  append(chunks: readonly Uint8Array[], mayJournal?: boolean): Promise<void> {
+    return this.use((file) => file.append(chunks, mayJournal));
   }
 
   sync(): Promise<void> {

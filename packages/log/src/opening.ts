@@ -76,6 +76,7 @@ export function startParts(
     resources,
     config: () => log.config,
     endOffset: logEndOffset,
+    isDurable: options.cleanShutdown === true || options.files?.length === 0,
     onFlushed: (flushedOffset) => {
       observer?.flushed(flushedOffset);
       listener().onFlushed(flushedOffset);

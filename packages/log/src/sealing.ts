@@ -81,7 +81,11 @@ export function saveLeaderEpochsInBackground(log: LogState): void {
 export async function saveLeaderEpochs(log: LogState): Promise<void> {
   const { revision, entries } = log.epochs;
   if (revision === log.savedEpochsRevision) return;
-  await log.ports.volume.replace(`${log.folder}/${LEADER_EPOCHS}`, encodeLeaderEpochs(entries));
+  await log.ports.volume.replace(
+    `${log.folder}/${LEADER_EPOCHS}`,
+    encodeLeaderEpochs(entries),
+    true,
+  );
   log.savedEpochsRevision = revision;
 }
 

@@ -23,6 +23,8 @@ export interface WriterOptions {
   readonly config: () => LogConfig;
   /** The log end offset. Everything below is on disk. */
   readonly endOffset: Offset;
+  /** False if a killed process may have truncated or removed the log's files without a sync. */
+  readonly isDurable: boolean;
   readonly onFlushed: (flushedOffset: Offset) => void;
   readonly onFailed: (error: Error) => void;
   /** Set for a log that waits for disk space instead of failing. */
@@ -57,6 +59,7 @@ export class Writer {
   #unsynced = new Set<LogFile>();
   #syncing: Promise<void> | undefined;
   #isSyncingInBackground = false;
+  #isDurable: boolean;
   /** Bytes since the writer was created. */
   #writtenBytes = 0;
   #syncedBytes = 0;
@@ -74,6 +77,7 @@ export class Writer {
 
   constructor(options: WriterOptions) {
     this.#options = options;
+    this.#isDurable = options.isDurable;
     this.flushedOffset = options.endOffset;
     this.writtenOffset = options.endOffset;
     this.syncedOffset = options.endOffset;
@@ -217,10 +221,11 @@ export class Writer {
     const bytes = spans.map(({ chunk, start, end }) => chunk.bytes.subarray(start, end));
     const position = first.chunk.position + first.start;
     const { retry } = this.#options;
-    if (retry === undefined) await file.append(bytes);
+    const mayJournal = this.#isDurable && this.#options.config().flushMessages <= 1;
+    if (retry === undefined) await file.append(bytes, mayJournal);
     else
       await retry.run(
-        () => file.append(bytes),
+        () => file.append(bytes, mayJournal),
         () => file.truncate(position),
       );
     for (const { chunk, end } of spans) chunk.written = end;
@@ -280,6 +285,7 @@ export class Writer {
       }
     }
     if (this.#failure !== undefined) return;
+    this.#isDurable = true;
     this.syncedOffset = upTo;
     this.#syncedBytes = writtenBytes;
     this.#acknowledge(upTo, writtenBytes);

@@ -4,6 +4,7 @@
  */
 import type { ConfigEntry } from '@odradek/broker';
 import type { Dial, Endpoint, Logger, Volume } from '@odradek/ports';
+import type { JournalOptions } from '@odradek/storage/node';
 import type { App } from '@odradek/rooms/app';
 import type { HostedRooms } from './rooms/api.ts';
 
@@ -23,7 +24,7 @@ export interface StartBrokerOptions {
   /** For the rooms, in place of `logger`. */
   readonly roomsLogger?: Logger | undefined;
   /** Opens the data folder. Tests use it for disks that fail on command. */
-  readonly openVolume?: (directory: string) => Promise<Volume>;
+  readonly openVolume?: (directory: string, journal?: JournalOptions) => Promise<Volume>;
 }
 
 export interface RunningBroker {

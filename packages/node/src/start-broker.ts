@@ -3,11 +3,9 @@
  * WebSocket connections over HTTP.
  */
 import { getHeapStatistics } from 'node:v8';
-import { ANONYMOUS, Broker, parseVoters, type BrokerConfig } from '@odradek/broker';
+import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
-import type { BufferPool, Dial, Volume } from '@odradek/ports';
-import { createMemoryVolume } from '@odradek/storage/memory';
-import { openNodeVolume } from '@odradek/storage/node';
+import type { Dial, Volume } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';
 import {
   addressesOf,
@@ -20,6 +18,7 @@ import {
   type OpenListener,
 } from './broker-listeners.ts';
 import { createServers, type Servers } from './broker-servers.ts';
+import { dataFolder, openStorage } from './data-folder.ts';
 import {
   createNodeClock,
   createNodeCrc32c,
@@ -32,11 +31,7 @@ import { linkRunners } from './links/link-runners.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
-import {
-  BrokerConfigError,
-  type RunningBroker,
-  type StartBrokerOptions,
-} from './running-broker.ts';
+import type { RunningBroker, StartBrokerOptions } from './running-broker.ts';
 import type { ListenerCertificates } from './tls/listener-certificates.ts';
 
 /**
@@ -55,9 +50,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   const peerListener = checkedPeerListener(parsed);
   const certificates = await readCertificates(parsed, peerListener, clock, options.logger);
   const peerTls = isEncrypted(peerListener) ? certificates?.of(peerListener.name) : undefined;
-  const volume = options.memory
-    ? createMemoryVolume({ random, buffers })
-    : await (options.openVolume ?? openFolder)(dataFolder(parsed.config), buffers, parsed.config);
+  const { volume, failed } = await openStorage(options, parsed.config, { clock, random, buffers });
   const listeners: OpenListener[] = [];
   const dialPeer = (path?: string): Dial =>
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
@@ -129,8 +122,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     throw error;
   }
   warnAboutLocalhost(listeners, options.logger);
+  const started = running(broker, listeners, volume, certificates, servers, entrances);
+  failed.then(started.stop).catch(() => {});
   return {
-    ...running(broker, listeners, volume, certificates, servers, entrances),
+    ...started,
     withoutLogin: withoutLoginIn(parsed, 'broker'),
     async dialInProcess() {
       const [near, own] = localConnection('127.0.0.1');
@@ -142,35 +137,6 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       return near;
     },
   };
-};
-
-const MEMBER_WARNING =
-  'this broker belongs to a running cluster. Backups of its brokers from different moments do not fit together: stop all brokers for a backup of the cluster (docs/backup.md)';
-
-const openFolder = (
-  directory: string,
-  buffers: BufferPool,
-  config: BrokerConfig,
-): Promise<Volume> => {
-  const voters = parseVoters(config['controller.quorum.voters']);
-  const hasPeers = typeof voters !== 'string' && voters.some(({ id }) => id !== config['node.id']);
-  return openNodeVolume({
-    directory,
-    buffers,
-    snapshotWarning: hasPeers ? MEMBER_WARNING : undefined,
-  });
-};
-
-/** Kafka's `log.dirs` may list several folders. This version supports one. */
-const dataFolder = (config: BrokerConfig): string => {
-  const named = config['log.dirs'];
-  const directories = named.length > 0 ? named : config['log.dir'];
-  if (directories.length !== 1) {
-    throw new BrokerConfigError(
-      `log.dirs has ${directories.length} folders: configure one, because this version does not support several`,
-    );
-  }
-  return directories[0]!;
 };
 
 const running = (

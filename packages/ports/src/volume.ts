@@ -30,8 +30,11 @@ export interface Volume {
    * if the file is open, and with 'invalid' above SMALL_FILE_BYTES_MAX.
    *
    * A volume cannot rename files, because OPFS and IndexedDB cannot rename them reliably.
+   *
+   * `mayJournal` says that many files may be written at the same time, and that this one rarely changes. A volume may
+   * then make it durable in a journal that its files share.
    */
-  replace(name: string, bytes: Uint8Array): Promise<void>;
+  replace(name: string, bytes: Uint8Array, mayJournal?: boolean): Promise<void>;
   /**
    * Returns the whole content of a small file, or undefined if the file is absent. The result is a plain Uint8Array
    * that belongs to the caller. Rejects with 'invalid' above SMALL_FILE_BYTES_MAX.
@@ -118,8 +121,11 @@ export interface AppendFile {
    * truncate to that size or less has succeeded, all later appends and syncs fail with the same kind of error,
    * including those that are queued already. So a caller may make calls without waiting and never gets a gap in the
    * file.
+   *
+   * `mayJournal` says that a sync follows at once, and that the file was durable when it was opened, or has been synced
+   * since. A volume may then make the bytes durable in a journal that its files share.
    */
-  append(chunks: readonly Uint8Array[]): Promise<void>;
+  append(chunks: readonly Uint8Array[], mayJournal?: boolean): Promise<void>;
   /**
    * Returns the bytes [position, position + length). If the file ends earlier, the result is shorter or empty. Runs
    * concurrently with appends: the result contains every append that had succeeded before the call, and may contain any

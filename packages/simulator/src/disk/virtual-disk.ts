@@ -2,6 +2,8 @@
  * The disk of a simulated machine. It adds latency, in virtual time, to the operations of a `MemoryDisk`. The
  * `MemoryDisk` keeps the files in memory and decides which unflushed bytes survive a power cut.
  */
+import { crc32cJs } from '@odradek/protocol';
+import { MemoryJournal } from '@odradek/storage/journal';
 import { MemoryDisk, type MemoryOperation, type MemoryVolume } from '@odradek/storage/memory';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Process } from '../time/process.ts';
@@ -15,6 +17,7 @@ const SLOW_MS = [0.02, 0.2] as const;
 
 export class VirtualDisk {
   memory: MemoryDisk;
+  journal = new MemoryJournal(crc32cJs);
   /** An empty disk has replaced the first one. */
   isReplaced = false;
   /** At least one bit was flipped. */
@@ -50,6 +53,7 @@ export class VirtualDisk {
   /** Replaces the disk by an empty one. No process may have it mounted. */
   replace(): void {
     this.memory = this.#createDisk();
+    this.journal = new MemoryJournal(crc32cJs);
     this.isReplaced = true;
   }
 

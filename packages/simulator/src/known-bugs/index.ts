@@ -5,6 +5,7 @@
 import { BROKER_BUGS } from './broker.ts';
 import { CONSUMER_GROUP_BUGS } from './consumer-groups.ts';
 import { COORDINATOR_BUGS } from './coordinator.ts';
+import { JOURNAL_BUGS } from './journal.ts';
 import type { KnownBug } from './known-bug.ts';
 import { LOG_BUGS } from './log.ts';
 import { QUORUM_BUGS } from './quorum.ts';
@@ -16,6 +17,7 @@ export type { KnownBug, SourceEdit } from './known-bug.ts';
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   ...LOG_BUGS,
+  ...JOURNAL_BUGS,
   ...REPLICATION_BUGS,
   ...BROKER_BUGS,
   ...QUORUM_BUGS,

@@ -15,6 +15,7 @@ import {
 import { messageOf } from '@odradek/ports/errors';
 import { crc32cJs } from '@odradek/protocol';
 import { SeededRandom } from '../seeded-random.ts';
+import { journalLimits } from '../disk/journal-limits.ts';
 import { VirtualDisk } from '../disk/virtual-disk.ts';
 import type { Network } from '../network/network.ts';
 import type { Process } from '../time/process.ts';
@@ -95,7 +96,7 @@ export class BrokerNode {
   /** Starts the broker if it is down. `state` shows the progress. */
   start(): void {
     if (this.state !== 'down') return;
-    const { scheduler, network, trace, entries, seed, probe } = this.#options;
+    const { scheduler, network, trace } = this.#options;
     this.starts += 1;
     this.#options.onStart();
     this.failure = undefined;
@@ -105,12 +106,27 @@ export class BrokerNode {
     const process = scheduler.startProcess(run, this.machine);
     this.#process = process;
     trace.milestone(this.machine, `starts (run ${this.starts})`);
+    this.#run(process, run).catch((error: unknown) => this.#ended(process, error));
+  }
+
+  async #run(process: Process, run: string): Promise<void> {
+    const { scheduler, network, entries, seed, probe } = this.#options;
+    const clock = new VirtualClock(scheduler, process, this.time);
+    const logger = traceLogger(this.#options, process);
+    const random = new SeededRandom(seed, `journal of ${run}`);
+    const limits = this.isTab ? undefined : journalLimits(random);
+    const onFailed = (error: Error): void => void this.#ended(process, error);
+    const volume = await this.disk.journal.open(
+      this.disk.mount(process),
+      limits && { clock, random, logger, limits, onFailed },
+    );
+    if (!process.isAlive) return;
     const broker = new Broker({
       entries,
-      volume: this.disk.mount(process),
-      clock: new VirtualClock(scheduler, process, this.time),
+      volume,
+      clock,
       random: new SeededRandom(seed, run),
-      logger: traceLogger(this.#options, process),
+      logger,
       crc32c: crc32cJs,
       compression: noCompression,
       loadPatternEngine: async () => createPatternEngine(),
@@ -121,7 +137,9 @@ export class BrokerNode {
       probe,
     });
     this.#broker = broker;
-    this.#serve(process, broker).catch((error: unknown) => this.#ended(process, error));
+    await this.#serve(process, broker);
+    await volume.close();
+    await this.#ended(process, undefined);
   }
 
   async #serve(process: Process, broker: Broker): Promise<void> {
@@ -146,7 +164,6 @@ export class BrokerNode {
     if (this.state === 'starting') this.state = 'running';
     trace.milestone(this.machine, 'runs');
     await broker.stopped;
-    await this.#ended(process, undefined);
   }
 
   /** The broker has exited by itself, with or without an error. */
@@ -207,6 +224,10 @@ export class BrokerNode {
   }
 
   #endProcess(process: Process): void {
+    // Replication would repair most of what such an entry damages, so no other rule is likely to notice it.
+    const stale = this.#broker && this.disk.journal.contradictedFile(this.disk.memory);
+    if (stale !== undefined)
+      this.#options.onBrokenInvariant(`${this.machine}: the journal has a stale entry of ${stale}`);
     process.end();
     this.#process = undefined;
     this.#broker = undefined;

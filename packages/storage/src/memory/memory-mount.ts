@@ -38,7 +38,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
   /** Open files by name. Undefined while a file is being opened. */
   readonly #files = new Map<string, MemoryFile | undefined>();
   /** Files that accept no more writes after a failed sync. */
-  readonly #syncFailed = new Set<string>();
+  readonly failedSyncs = new Set<string>();
   readonly #tasks = new TaskQueues();
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #closing: Promise<void> | undefined;
@@ -56,7 +56,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
 
   async open(name: string): Promise<AppendFile> {
     this.#assertNotInUse(name);
-    if (this.#syncFailed.has(name)) throw syncFailedError(name);
+    if (this.failedSyncs.has(name)) throw syncFailedError(name);
     const { openFilesMax } = this.traits;
     if (this.#files.size >= openFilesMax) throw tooManyFilesError(name, openFilesMax);
     this.#files.set(name, undefined);
@@ -94,7 +94,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
       await this.begin('remove', name);
       this.assertMounted();
       this.storage.removeFile(name);
-      this.#syncFailed.delete(name);
+      this.failedSyncs.delete(name);
     });
   }
 
@@ -110,7 +110,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
         this.assertMounted();
         storage.assertRoomFor(content.length - (storage.files.get(name)?.sizeBytes ?? 0), name);
         storage.commitReplace(replacement);
-        this.#syncFailed.delete(name);
+        this.failedSyncs.delete(name);
       } finally {
         storage.endReplace(replacement);
       }
@@ -163,7 +163,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
   }
 
   fileSyncFailed(name: string): void {
-    this.#syncFailed.add(name);
+    this.failedSyncs.add(name);
   }
 
   /** Operations that began before `close` may still finish, so this is allowed while the volume closes. */

@@ -13,6 +13,8 @@ interface SyncRequest {
   reject(error: VolumeError): void;
 }
 
+const NO_EPOCH = -1;
+
 export interface GroupSyncHost {
   /** Makes all written bytes durable. `isDirty` is false if no bytes were written since the last sync. */
   sync(isDirty: boolean): Promise<void>;
@@ -50,6 +52,11 @@ export class GroupSync {
       this.#waiting.push({ epoch, call, resolve, reject });
       this.#runWhenDue();
     });
+  }
+
+  /** Resolves when the writes that have ended are durable, even if some of them have failed. */
+  requestWritten(): Promise<void> {
+    return this.request(NO_EPOCH, this.#lastWritten);
   }
 
   /** Must be called when all writes up to `call` have succeeded or failed. */

@@ -4,10 +4,12 @@
  */
 import * as nodeFs from 'node:fs';
 import type { BufferPool, Volume } from '@odradek/ports';
+import type { JournalOptions } from '../journal/journal.ts';
 import { createIo, type NodeFs } from './io.ts';
 import { withQuickCalls } from './quick-calls.ts';
 import { openFolder } from './node-volume.ts';
 
+export type { JournalOptions } from '../journal/journal.ts';
 export type { NodeFs } from './io.ts';
 
 export interface NodeVolumeOptions {
@@ -24,6 +26,8 @@ export interface NodeVolumeOptions {
   readonly buffers?: BufferPool;
   /** Whoever copies the folder while this process uses it gets this text (snapshot/). */
   readonly snapshotWarning?: string | undefined;
+  /** Makes frequent flushes cheaper (docs/log.md). A journal that an earlier owner has left is replayed in any case. */
+  readonly journal?: JournalOptions | undefined;
   /** For tests with failing file systems. */
   readonly fs?: NodeFs;
 }
@@ -48,6 +52,7 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     fs = nodeFs,
     buffers,
     snapshotWarning,
+    journal,
   } = options;
   return openFolder({
     io: createIo(withQuickCalls(fs)),
@@ -56,6 +61,7 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     openFilesMax,
     buffers,
     snapshotWarning,
+    journal: journal && { io: createIo(fs), options: journal },
   });
 }
 

@@ -39,9 +39,10 @@ export interface Io {
   readonly attempt: QuickFs['attempt'];
   /** Resolves in a later turn of the event loop. Await it after a shortcut, because thousands may follow each other. */
   nextTurn(): Promise<void>;
-  open(path: string, flags: string, mode?: number): Promise<number>;
+  open(path: string, flags: string | number, mode?: number): Promise<number>;
   close(fd: number): Promise<void>;
   fstat(fd: number): Promise<BigIntStats>;
+  ftruncate(fd: number, sizeBytes: number): Promise<void>;
   fdatasync(fd: number): Promise<void>;
   fsync(fd: number): Promise<void>;
   stat(path: string): Promise<BigIntStats>;
@@ -94,6 +95,7 @@ export function createIo(
     open: (path, flags, mode) => promisified((done) => fs.open(path, flags, mode, done)),
     close: (fd) => promisified((done) => fs.close(fd, done)),
     fstat: (fd) => promisified((done) => fs.fstat(fd, { bigint: true }, done)),
+    ftruncate: (fd, sizeBytes) => promisified((done) => fs.ftruncate(fd, sizeBytes, done)),
     fdatasync: (fd) => promisified((done) => fs.fdatasync(fd, done)),
     fsync: (fd) => promisified((done) => fs.fsync(fd, done)),
     stat: (path) => promisified((done) => fs.stat(path, { bigint: true }, done)),

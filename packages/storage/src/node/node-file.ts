@@ -124,6 +124,13 @@ export class NodeFile implements AppendFile {
     return this.#syncs.request(this.#writer.epoch, this.#writer.lastCall);
   }
 
+  /** Makes the written bytes durable, even after a failed append. Returns undefined if the file has no handle any more. */
+  syncWritten(): Promise<void> | undefined {
+    const error = this.#writer.permanentFailure;
+    if (error !== undefined) return Promise.reject(error);
+    return this.#isFdClosed ? undefined : this.#syncs.requestWritten();
+  }
+
   close(): Promise<void> {
     if (this.#closing === undefined) {
       let resolve!: () => void;

@@ -17,6 +17,8 @@ import {
   type VolumeSpace,
   type VolumeTraits,
 } from '@odradek/ports';
+import type { JournalOptions } from '../journal/journal.ts';
+import { JournaledVolume } from '../journal/journaled-volume.ts';
 import { TaskQueues } from '../task-queues.ts';
 import {
   alreadyOpenError,
@@ -29,13 +31,15 @@ import { createFolderDurably } from './create-folder.ts';
 import { volumeError } from './errors.ts';
 import { Folders } from './folders.ts';
 import { isErrorOf, type Io } from './io.ts';
+import { NodeJournalFiles } from './journal-files.ts';
 import { listFiles } from './list-files.ts';
 import { acquireLock, type FolderLock } from './lock-file.ts';
 import { NodeFile, type FileHost } from './node-file.ts';
 import { openOrCreate } from './open-file.ts';
+import { replayFolder } from './replay-folder.ts';
 import { Semaphore } from './semaphore.ts';
 import { endOfTinyFile } from './shortcuts.ts';
-import { SmallFiles, removeDrafts } from './small-files.ts';
+import { JOURNAL_FOLDER, SmallFiles, removeDrafts } from './small-files.ts';
 import { Spellings } from './spellings.ts';
 import { UNFINISHED_RESTORE, isOfSnapshot } from './snapshot/names.ts';
 import { SnapshotKeeper, removeSnapshots } from './snapshot/snapshot-keeper.ts';
@@ -53,9 +57,11 @@ export interface OpenFolderOptions {
   readonly openFilesMax: number;
   readonly buffers: BufferPool | undefined;
   readonly snapshotWarning?: string | undefined;
+  /** `io` is for the journal's files, and must make no synchronous calls. */
+  readonly journal?: { readonly io: Io; readonly options: JournalOptions } | undefined;
 }
 
-/** Takes the lock of the folder, and removes temporary files that a previous owner has left. */
+/** Takes the lock of the folder, removes the temporary files of a previous owner, and replays its journal. */
 export async function openFolder({
   io,
   directory,
@@ -63,6 +69,7 @@ export async function openFolder({
   openFilesMax,
   buffers,
   snapshotWarning,
+  journal,
 }: OpenFolderOptions): Promise<Volume> {
   assertFileName(lockFile);
   const location = resolvePath(directory);
@@ -79,12 +86,14 @@ export async function openFolder({
       );
     await removeDrafts(io, location, names);
     await removeSnapshots(location, names.filter(isOfSnapshot));
+    if (names.includes(JOURNAL_FOLDER)) await replayFolder(io, location, lock);
     spellings = await Spellings.of(io, location, lockFile);
   } catch (error) {
     await lock?.release();
     throw volumeError(error, `open of ${location}`);
   }
-  return new NodeVolume(
+  const files = journal && new NodeJournalFiles(journal.io, location, () => lock.confirm());
+  const volume = new NodeVolume(
     io,
     {
       durability: 'disk',
@@ -97,7 +106,17 @@ export async function openFolder({
     spellings,
     buffers,
     new SnapshotKeeper(location, lockFile, snapshotWarning),
+    files,
   );
+  if (journal === undefined || files === undefined) return volume;
+  const disk = {
+    files,
+    flush: (name: string) => volume.flush(name),
+    readPart: (name: string, position: number, length: number) =>
+      volume.readPart(name, position, length),
+    replaceWithoutFlush: (name: string, bytes: Uint8Array) => volume.write(name, bytes, false),
+  };
+  return new JournaledVolume(volume, disk, journal.options);
 }
 
 class NodeVolume implements Volume {
@@ -107,6 +126,7 @@ class NodeVolume implements Volume {
   readonly #lock: FolderLock;
   readonly #spellings: Spellings;
   readonly #snapshots: SnapshotKeeper;
+  readonly #journalFiles: NodeJournalFiles | undefined;
   readonly #folders: Folders;
   readonly #smallFiles: SmallFiles;
   readonly #tasks = new TaskQueues();
@@ -125,6 +145,7 @@ class NodeVolume implements Volume {
     spellings: Spellings,
     buffers: BufferPool | undefined,
     snapshots: SnapshotKeeper,
+    journalFiles: NodeJournalFiles | undefined,
   ) {
     const { location, openFilesMax } = traits;
     this.#io = io;
@@ -133,6 +154,7 @@ class NodeVolume implements Volume {
     this.#lock = lock;
     this.#spellings = spellings;
     this.#snapshots = snapshots;
+    this.#journalFiles = journalFiles;
     lock.onRenewed(() => void snapshots.look());
     const briefFiles = new Semaphore(Math.min(BRIEF_FILES_MAX, Math.floor(openFilesMax / 4)));
     this.#folders = new Folders(io, location, briefFiles);
@@ -212,7 +234,11 @@ class NodeVolume implements Volume {
     });
   }
 
-  async replace(name: string, bytes: Uint8Array): Promise<void> {
+  replace(name: string, bytes: Uint8Array): Promise<void> {
+    return this.write(name, bytes, true);
+  }
+
+  async write(name: string, bytes: Uint8Array, isFlushed: boolean): Promise<void> {
     this.#assertNotInUse(name);
     if (bytes.length > SMALL_FILE_BYTES_MAX) throw tooLargeError(name, bytes.length);
     const content = bytes.slice();
@@ -220,11 +246,25 @@ class NodeVolume implements Volume {
       await this.#lock.confirm();
       try {
         await this.#spellings.claim(name);
-        await this.#smallFiles.replace(name, content);
+        await this.#smallFiles.replace(name, content, isFlushed);
       } catch (error) {
         throw volumeError(error, `replace of ${this.#path(name)}`, name);
       }
       this.#syncFailures.delete(name);
+    });
+  }
+
+  /** See `JournalDisk`. */
+  async flush(name: string): Promise<void> {
+    const failure = this.#syncFailures.get(name);
+    if (failure !== undefined) throw failure;
+    await (this.#files.get(name)?.syncWritten() ?? this.#smallFiles.flush(name));
+  }
+
+  readPart(name: string, position: number, length: number): Promise<Uint8Array> {
+    return this.#smallFiles.readPart(name, position, length).catch((error: unknown) => {
+      if (isErrorOf(error, 'ENOENT', 'ENOTDIR')) return new Uint8Array(0);
+      throw volumeError(error, `read of ${this.#path(name)}`, name);
     });
   }
 
@@ -273,6 +313,8 @@ class NodeVolume implements Volume {
     const closed = await Promise.allSettled(
       Array.from(this.#files.values(), (file) => file?.close()),
     );
+    // A journal that could not be drained stays for the next owner.
+    await this.#journalFiles?.close().catch(() => {});
     await this.#snapshots.close();
     await this.#lock.release();
     for (const outcome of closed) if (outcome.status === 'rejected') throw outcome.reason;

@@ -9,7 +9,14 @@ import type * as nodeFs from 'node:fs';
 
 export type SyncFs = Pick<
   typeof nodeFs,
-  'openSync' | 'closeSync' | 'readSync' | 'fstatSync' | 'statSync' | 'readdirSync'
+  | 'openSync'
+  | 'closeSync'
+  | 'readSync'
+  | 'fstatSync'
+  | 'statSync'
+  | 'readdirSync'
+  | 'writeSync'
+  | 'unlinkSync'
 >;
 
 /** With more entries, the calls would block the event loop for too long. */
@@ -46,6 +53,19 @@ export function endOfTinyFile(fs: SyncFs, path: string, length: number): Uint8Ar
 }
 
 let scratch: Uint8Array | undefined;
+
+/** Creates a file with this content. Throws if it exists. Leaves no file if the content cannot be written. */
+export function createWith(fs: SyncFs, path: string, content: Uint8Array, mode: number): boolean {
+  const fd = fs.openSync(path, 'wx', mode);
+  let isWritten = false;
+  try {
+    isWritten = fs.writeSync(fd, content) === content.length;
+    return isWritten;
+  } finally {
+    fs.closeSync(fd);
+    if (!isWritten) fs.unlinkSync(path);
+  }
+}
 
 export interface OpenedFile {
   readonly fd: number;

@@ -97,6 +97,9 @@ export const logKeys = {
     valid: atLeast(0),
     doc: 'Interval at which the broker writes the recovery points and the log start offsets of its logs to disk, in milliseconds. After a crash, recovery reads each log from its recovery point.',
   }),
+  'odradek.log.journal.enable': boolean(true, {
+    doc: 'Whether a broker in Node makes frequent writes durable in one journal for all logs, and flushes the logs later. Otherwise it flushes each log before it acknowledges records. Acknowledged records survive a power loss in both cases.',
+  }),
 
   'log.retention.ms': long(7 * DAY_MS, {
     importance: 'high',

@@ -13,6 +13,7 @@ import { FOLDER_MODE, createFolderDurably } from '../create-folder.ts';
 import { DERIVED_FOLDER, LOCK_FILE_DEFAULT } from '../index.ts';
 import { acquireLock } from '../lock-file.ts';
 import type { FolderLock } from '../lock-file.ts';
+import { JOURNAL_FOLDER } from '../small-files.ts';
 import { UNFINISHED_RESTORE } from '../snapshot/names.ts';
 import { BackupError, explained } from './errors.ts';
 import {
@@ -73,7 +74,9 @@ async function restore(
   { mayReplace, signal }: RestoreOptions,
 ): Promise<string | undefined> {
   const entries = await readdir(location);
-  const earlier = entries.filter((name) => isFileName(name) && name !== LOCK_FILE_DEFAULT);
+  const earlier = entries.filter(
+    (name) => (isFileName(name) && name !== LOCK_FILE_DEFAULT) || name === JOURNAL_FOLDER,
+  );
   if (earlier.length > 0 && !mayReplace)
     throw new BackupError(
       `${location} is not empty: choose another folder, or pass --replace, which moves its files aside`,

@@ -11,6 +11,8 @@ import { LOCK_FILE_DEFAULT } from '../index.ts';
 import { isErrorOf } from '../io.ts';
 import { acquireLock } from '../lock-file.ts';
 import type { FolderLock } from '../lock-file.ts';
+import { replayFolder } from '../replay-folder.ts';
+import { JOURNAL_FOLDER } from '../small-files.ts';
 import { ANSWER, REQUEST, UNFINISHED_RESTORE, snapshotFolder } from '../snapshot/names.ts';
 import type { Answer, SnapshotFile } from '../snapshot/names.ts';
 import { fileNamesIn } from '../snapshot/walk.ts';
@@ -55,6 +57,9 @@ async function unusedFolder(
 ): Promise<Source> {
   if (await stat(join(location, UNFINISHED_RESTORE)).catch(undefinedIfMissing))
     throw new BackupError(`a restore into ${location} has not finished: run odradek restore again`);
+  // After a power loss, the files may lack records that are only in the journal.
+  if (await stat(join(location, JOURNAL_FOLDER)).catch(undefinedIfMissing))
+    await replayFolder(plainIo(), location, lock);
   const files: SnapshotFile[] = [];
   for (const name of fileNamesIn(location, LOCK_FILE_DEFAULT))
     files.push({ name, sizeBytes: (await stat(join(location, name))).size });

@@ -1,0 +1,52 @@
+/** Opens the data folder of a broker in Node. */
+import { parseVoters, type BrokerConfig } from '@odradek/broker';
+import type { BufferPool, Clock, Random, Volume } from '@odradek/ports';
+import { createMemoryVolume } from '@odradek/storage/memory';
+import { openNodeVolume, type JournalOptions } from '@odradek/storage/node';
+import { BrokerConfigError, type StartBrokerOptions } from './running-broker.ts';
+
+const MEMBER_WARNING =
+  'this broker belongs to a running cluster. Backups of its brokers from different moments do not fit together: stop all brokers for a backup of the cluster (docs/backup.md)';
+
+export interface BrokerStorage {
+  readonly volume: Volume;
+  /** Resolves if the broker must stop, so that its next start replays the journal. `volume.close` then rejects. */
+  readonly failed: Promise<void>;
+}
+
+export async function openStorage(
+  { memory, openVolume, logger }: StartBrokerOptions,
+  config: BrokerConfig,
+  host: { readonly clock: Clock; readonly random: Random; readonly buffers: BufferPool },
+): Promise<BrokerStorage> {
+  const { clock, random, buffers } = host;
+  let fail!: () => void;
+  const failed = new Promise<void>((resolve) => (fail = resolve));
+  if (memory) return { volume: createMemoryVolume({ random, buffers }), failed };
+  const onFailed: JournalOptions['onFailed'] = (error) => {
+    logger.error(`the broker stops: ${error.message}`);
+    fail();
+  };
+  const journal = config['odradek.log.journal.enable']
+    ? { clock, random, logger, onFailed }
+    : undefined;
+  const directory = dataFolder(config);
+  const voters = parseVoters(config['controller.quorum.voters']);
+  const hasPeers = typeof voters !== 'string' && voters.some(({ id }) => id !== config['node.id']);
+  const snapshotWarning = hasPeers ? MEMBER_WARNING : undefined;
+  const volume = await (openVolume?.(directory, journal) ??
+    openNodeVolume({ directory, buffers, journal, snapshotWarning }));
+  return { volume, failed };
+}
+
+/** Kafka's `log.dirs` may list several folders. This version supports one. */
+export const dataFolder = (config: BrokerConfig): string => {
+  const named = config['log.dirs'];
+  const directories = named.length > 0 ? named : config['log.dir'];
+  if (directories.length !== 1) {
+    throw new BrokerConfigError(
+      `log.dirs has ${directories.length} folders: configure one, because this version does not support several`,
+    );
+  }
+  return directories[0]!;
+};

@@ -1,0 +1,173 @@
+/** An open file whose syncs use the journal if it has all the bytes that are not durable yet. */
+import type { AppendFile } from '@odradek/ports';
+import { closedError, countError, growthError } from '../volume-errors.ts';
+import type { Commit } from './block-writer.ts';
+import { Changes } from './changes.ts';
+import type { Journal } from './journal.ts';
+
+/** What the file needs from its volume. */
+export interface FileHost {
+  readonly journal: Journal;
+  readonly removals: Changes;
+  closed(name: string): void;
+}
+
+export class JournaledFile implements AppendFile {
+  readonly name: string;
+  readonly #file: AppendFile;
+  readonly #host: FileHost;
+  /** Appends without an entry, and failures, which the next sync has to report. */
+  readonly #bypasses = new Changes();
+  /** A crash could undo an unsynced truncation, and a replay would then mix old and new bytes. */
+  readonly #truncations = new Changes();
+  /** Of the latest entry. Commits become durable in their order. */
+  #commit: Commit | undefined;
+  /** The latest append that may still get an entry. */
+  #appending: Promise<void> | undefined;
+  /**
+   * Set while a truncation waits for the journal to be drained. Later calls wait behind it. If the drain fails, the
+   * size becomes undefined, and they fail until the next truncation.
+   */
+  #held: { sizeBytes: number | undefined; last: Promise<unknown> } | undefined;
+  #syncs = 0;
+  #whenSynced: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(file: AppendFile, host: FileHost) {
+    this.name = file.name;
+    this.#file = file;
+    this.#host = host;
+  }
+
+  get sizeBytes(): number {
+    return this.#held?.sizeBytes ?? this.#file.sizeBytes;
+  }
+
+  append(chunks: readonly Uint8Array[], mayJournal = false): Promise<void> {
+    if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
+    if (this.#held === undefined) return this.#append(chunks, mayJournal);
+    if (this.#held.sizeBytes !== undefined)
+      for (const chunk of chunks) this.#held.sizeBytes += chunk.length;
+    return this.#behindHeld(() => this.#append(chunks, false));
+  }
+
+  read(position: number, length: number): Promise<Uint8Array> {
+    if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
+    return this.#file.read(position, length);
+  }
+
+  truncate(sizeBytes: number): Promise<void> {
+    const { name } = this;
+    const error =
+      this.#closing === undefined
+        ? (countError(name, name, 'size', sizeBytes) ??
+          growthError(name, name, this.sizeBytes, sizeBytes))
+        : closedError(name, name);
+    if (error !== undefined) return Promise.reject(error);
+    const { journal } = this.#host;
+    // From now on, an append in progress gets no entry.
+    this.#truncations.add();
+    if (this.#held === undefined && journal.entriesOf(name) === undefined)
+      return this.#file.truncate(sizeBytes);
+    if (this.#held?.sizeBytes === undefined) this.#held = { sizeBytes, last: journal.drain() };
+    else this.#held.sizeBytes = sizeBytes;
+    return this.#behindHeld(() => {
+      this.#truncations.add();
+      return this.#file.truncate(sizeBytes);
+    });
+  }
+
+  sync(): Promise<void> {
+    if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
+    return this.#held === undefined ? this.#sync() : this.#behindHeld(() => this.#flush());
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  #append(chunks: readonly Uint8Array[], mayJournal: boolean): Promise<void> {
+    if (!mayJournal || this.#truncations.areUnsynced) {
+      this.#bypasses.add();
+      return this.#file.append(chunks);
+    }
+    const position = this.#file.sizeBytes;
+    const truncations = this.#truncations.count;
+    const written = this.#file.append(chunks);
+    const length = this.#file.sizeBytes - position;
+    const appending: Promise<void> = written.then(
+      () => {
+        if (this.#appending === appending) this.#appending = undefined;
+        const { journal, removals } = this.#host;
+        const commit =
+          removals.areUnsynced || this.#truncations.count !== truncations
+            ? undefined
+            : journal.appended(this.name, position, chunks, length);
+        if (commit === undefined) this.#bypasses.add();
+        else this.#commit = commit;
+      },
+      (error: unknown) => {
+        if (this.#appending === appending) this.#appending = undefined;
+        this.#bypasses.add();
+        throw error;
+      },
+    );
+    return (this.#appending = appending);
+  }
+
+  async #sync(): Promise<void> {
+    this.#syncs += 1;
+    try {
+      if (this.#appending !== undefined) await this.#appending;
+      const isInJournal =
+        !this.#bypasses.areUnsynced &&
+        !this.#truncations.areUnsynced &&
+        !this.#host.removals.areUnsynced;
+      if (!isInJournal || this.#commit === undefined || !(await this.#commit.durable()))
+        await this.#flush();
+    } finally {
+      if (--this.#syncs === 0) this.#whenSynced?.();
+    }
+  }
+
+  async #flush(): Promise<void> {
+    const { removals } = this.#host;
+    // If the flush fails, the next sync comes here again.
+    const bypasses = this.#bypasses.add();
+    const truncations = this.#held === undefined ? this.#truncations.count : 0;
+    const removed = removals.count;
+    await this.#file.sync();
+    this.#bypasses.synced(bypasses);
+    this.#truncations.synced(truncations);
+    removals.synced(removed);
+  }
+
+  /** Makes the call when the journal is drained. */
+  #behindHeld(call: () => Promise<void>): Promise<void> {
+    const held = this.#held!;
+    // In an array, so that the next call does not wait for the end of this one.
+    const last: Promise<Promise<void>[]> = held.last.then(
+      () => {
+        if (held.last === last) this.#held = undefined;
+        return [call()];
+      },
+      (error: unknown) => {
+        held.sizeBytes = undefined;
+        throw error;
+      },
+    );
+    held.last = last;
+    return last.then(([done]) => done);
+  }
+
+  async #close(): Promise<void> {
+    if (this.#held !== undefined || this.#appending !== undefined)
+      await Promise.allSettled([this.#held?.last, this.#appending]);
+    if (this.#syncs > 0) await new Promise<void>((resolve) => (this.#whenSynced = resolve));
+    try {
+      await this.#host.journal.closing(this.name);
+    } finally {
+      await this.#file.close().finally(() => this.#host.closed(this.name));
+    }
+  }
+}

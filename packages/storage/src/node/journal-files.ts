@@ -1,0 +1,149 @@
+/** The files of the journal (../journal/journal.ts) in a volume's folder. */
+import { constants } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import type { JournalFiles } from '../journal/journal-disk.ts';
+import { createFolderDurably, syncFolder } from './create-folder.ts';
+import { volumeError } from './errors.ts';
+import { isErrorOf, writeFully, type Io } from './io.ts';
+import { FILE_MODE, JOURNAL_FOLDER } from './small-files.ts';
+
+const WASM_PAGE_BYTES = 64 * 1024;
+
+interface OpenFile {
+  readonly fd: number;
+  /** A write goes past the page cache, and is durable when it returns. That saves a call and the kernel's copy. */
+  readonly isDirect: boolean;
+}
+
+export class NodeJournalFiles implements JournalFiles {
+  readonly location: string;
+  readonly pageBytes = 4096;
+  readonly checksum = (bytes: Uint8Array, seed: number): number => crc32(bytes, seed);
+  readonly #io: Io;
+  readonly #root: string;
+  readonly #confirmOwner: () => Promise<void> | undefined;
+  readonly #open = new Map<string, OpenFile>();
+  /** Elsewhere O_DSYNC is missing, or does not empty the disk's cache. */
+  #mayBeDirect = process.platform === 'linux';
+
+  /** `io` must make no synchronous calls, because a write waits for the disk. */
+  constructor(io: Io, root: string, confirmOwner: () => Promise<void> | undefined) {
+    this.#io = io;
+    this.#root = root;
+    this.#confirmOwner = confirmOwner;
+    this.location = join(root, JOURNAL_FOLDER);
+  }
+
+  /** O_DIRECT needs memory that begins at a page. In Node only that of WebAssembly does. */
+  allocate(sizeBytes: number): Uint8Array {
+    try {
+      const { Memory } = (globalThis as unknown as { WebAssembly: WasmMemories }).WebAssembly;
+      const pages = Math.ceil(sizeBytes / WASM_PAGE_BYTES);
+      return new Uint8Array(new Memory({ initial: pages, maximum: pages }).buffer, 0, sizeBytes);
+    } catch {
+      // Node runs with --jitless, or with a limit on its address space.
+      this.#mayBeDirect = false;
+      return new Uint8Array(sizeBytes);
+    }
+  }
+
+  async list(): Promise<readonly string[]> {
+    try {
+      return (await this.#io.readdir(this.location)).map(({ name }) => name);
+    } catch (error) {
+      if (isErrorOf(error, 'ENOENT')) return [];
+      throw volumeError(error, `list of ${this.location}`);
+    }
+  }
+
+  async read(file: string): Promise<Uint8Array> {
+    const path = join(this.location, file);
+    try {
+      const fd = await this.#io.open(path, 'r+');
+      try {
+        // A killed process may have left an entry in the page cache. It must not be lost when its replay has begun.
+        await this.#io.fdatasync(fd);
+        const bytes = new Uint8Array(Number((await this.#io.fstat(fd)).size));
+        return bytes.subarray(0, await this.#io.read(fd, bytes, 0));
+      } finally {
+        await this.#io.close(fd);
+      }
+    } catch (error) {
+      throw volumeError(error, `read of ${path}`);
+    }
+  }
+
+  write(file: string, position: number, bytes: Uint8Array): Promise<void> {
+    const open = this.#open.get(file);
+    if (open?.isDirect !== true || this.#confirmOwner() !== undefined)
+      return this.#writeCarefully(file, position, bytes);
+    return new Promise((resolve, reject) =>
+      writeFully(this.#io.fs, open.fd, [bytes], position, (error) =>
+        error === null ? resolve() : reject(this.#writeError(error, file)),
+      ),
+    );
+  }
+
+  async removeAll(first: string | undefined): Promise<void> {
+    await this.#confirmOwner();
+    try {
+      await this.close();
+      const files = await this.list();
+      for (const file of files.toSorted((a, b) => Number(b === first) - Number(a === first))) {
+        await this.#io.unlink(join(this.location, file));
+        await syncFolder(this.#io, this.location);
+      }
+      await this.#io.rmdir(this.location).catch((error: unknown) => {
+        if (!isErrorOf(error, 'ENOENT')) throw error;
+      });
+      await syncFolder(this.#io, this.#root);
+    } catch (error) {
+      throw volumeError(error, `remove of ${this.location}`);
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const file of this.#open.keys()) await this.#close(file);
+  }
+
+  async #writeCarefully(file: string, position: number, bytes: Uint8Array): Promise<void> {
+    await this.#confirmOwner();
+    try {
+      const { fd, isDirect } = this.#open.get(file) ?? (await this.#create(file));
+      await this.#io.write(fd, [bytes], position);
+      if (!isDirect) await this.#io.fdatasync(fd);
+    } catch (error) {
+      // Some file systems refuse O_DIRECT when the file is opened, and others at the first write.
+      if (!this.#mayBeDirect || !isErrorOf(error, 'EINVAL')) throw this.#writeError(error, file);
+      this.#mayBeDirect = false;
+      await this.#close(file);
+      return this.#writeCarefully(file, position, bytes);
+    }
+  }
+
+  async #create(file: string): Promise<OpenFile> {
+    const { O_WRONLY, O_CREAT, O_DIRECT, O_DSYNC } = constants;
+    const isDirect = this.#mayBeDirect;
+    await createFolderDurably(this.#io, this.location);
+    const flags = O_WRONLY | O_CREAT | (isDirect ? O_DIRECT | O_DSYNC : 0);
+    const fd = await this.#io.open(join(this.location, file), flags, FILE_MODE);
+    this.#open.set(file, { fd, isDirect });
+    await syncFolder(this.#io, this.location);
+    return { fd, isDirect };
+  }
+
+  async #close(file: string): Promise<void> {
+    const open = this.#open.get(file);
+    this.#open.delete(file);
+    if (open !== undefined) await this.#io.close(open.fd);
+  }
+
+  #writeError(error: unknown, file: string): Error {
+    return volumeError(error, `write to ${join(this.location, file)}`);
+  }
+}
+
+interface WasmMemories {
+  readonly Memory: new (size: { initial: number; maximum: number }) => { buffer: ArrayBuffer };
+}

@@ -1,0 +1,151 @@
+/** The journal in a real folder. A copy of an open volume's folder, with files cut short, stands for a power loss. */
+import * as nodeFs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { silentLogger } from '@odradek/ports';
+import { ManualClock, seededRandom, volumeContract } from '@odradek/ports/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { bytesOf, commit, journalingAll } from '../journal/machine.testing.ts';
+import { DATA_FOLDER, createBackup, restoreBackup } from './backup/index.ts';
+import { openNodeVolume, type NodeFs } from './index.ts';
+import { refusingFs } from './refusing-fs.testing.ts';
+import { JOURNAL_FOLDER } from './small-files.ts';
+
+const { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } = nodeFs;
+const newFolder = (): string => mkdtempSync(join(tmpdir(), 'odradek-journal-'));
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+const read = (...path: string[]): string => readFileSync(join(...path), 'latin1');
+
+function folderOfTest(): string {
+  const path = newFolder();
+  onTestFinished(() => remove(path));
+  return path;
+}
+
+async function open(directory: string, fs: NodeFs = nodeFs) {
+  const volume = await openNodeVolume({
+    directory,
+    fs,
+    journal: {
+      clock: new ManualClock(),
+      random: seededRandom(1),
+      logger: silentLogger,
+      onFailed: () => {},
+      limits: { writesPerSecondMin: 1, lapBytes: 16_384 },
+    },
+  });
+  // The journal is not used before the first flush.
+  await volume.replace('boot', bytesOf(''));
+  rmSync(join(directory, 'boot'));
+  return volume;
+}
+
+volumeContract('a folder with a journal', () => {
+  const directory = newFolder();
+  return {
+    open: async () => journalingAll(await open(directory)),
+    dispose: async () => remove(directory),
+  };
+});
+
+/** Returns a folder whose files lack what is in its journal. */
+async function afterPowerLoss(fs?: NodeFs): Promise<string> {
+  const [directory, copy] = [folderOfTest(), folderOfTest()];
+  const volume = await open(directory, fs);
+  await volume.replace('a/id', bytesOf('id'), true);
+  const [a, b] = [await volume.open('a/log'), await volume.open('b/log')];
+  await Promise.all([commit(a, 'one'), commit(b, 'uno')]);
+  await commit(a, ' two');
+  cpSync(join(directory, JOURNAL_FOLDER), join(copy, JOURNAL_FOLDER), { recursive: true });
+  await volume.close();
+  expect(readdirSync(directory).sort()).toEqual(['a', 'b']);
+  nodeFs.mkdirSync(join(copy, 'a'));
+  nodeFs.writeFileSync(join(copy, 'a/id'), 'garbage');
+  nodeFs.writeFileSync(join(copy, 'a/log'), '\0\0\0 t');
+  return copy;
+}
+
+const contentsOf = (directory: string): string[] =>
+  ['a/id', 'a/log', 'b/log'].map((name) => read(directory, name));
+const CONTENTS = ['id', 'one two', 'uno'];
+
+describe('a journal that a power loss has left', () => {
+  it('is replayed, also by an owner that uses none', async () => {
+    const directory = await afterPowerLoss();
+    await (await openNodeVolume({ directory })).close();
+    expect(contentsOf(directory)).toEqual(CONTENTS);
+    expect(readdirSync(directory).sort()).toEqual(['a', 'b']);
+  });
+
+  it('stays if the replay fails', async () => {
+    const directory = await afterPowerLoss();
+    const { fs, refuseNext } = refusingFs();
+    refuseNext('fdatasync', 'EIO', 1);
+    await expect(openNodeVolume({ directory, fs })).rejects.toThrow(/replay of the journal.*EIO/);
+    expect(readdirSync(join(directory, JOURNAL_FOLDER))).toHaveLength(1);
+    await (await openNodeVolume({ directory })).close();
+    expect(contentsOf(directory)).toEqual(CONTENTS);
+  });
+
+  it('is complete on a file system without O_DIRECT, where each write is flushed', async () => {
+    let flushes = 0;
+    const fs = {
+      ...refusingFs().fs,
+      fdatasync: (fd: number, done: () => void) => ((flushes += 1), nodeFs.fdatasync(fd, done)),
+      open(path: string, flags: string | number, mode: number, done: (error: unknown) => void) {
+        if (typeof flags === 'number' && (flags & nodeFs.constants.O_DIRECT) !== 0)
+          done(Object.assign(new Error('EINVAL'), { code: 'EINVAL' }));
+        else nodeFs.open(path, flags, mode, done);
+      },
+    } as unknown as NodeFs;
+    const directory = await afterPowerLoss(fs);
+    // At least three writes to the journal, and the three files.
+    expect(flushes).toBeGreaterThanOrEqual(6);
+    await (await openNodeVolume({ directory })).close();
+    expect(contentsOf(directory)).toEqual(CONTENTS);
+  });
+
+  it('is replayed before a backup', async () => {
+    const [directory, backup] = [await afterPowerLoss(), folderOfTest()];
+    await createBackup(directory, backup);
+    expect(contentsOf(join(backup, DATA_FOLDER))).toEqual(CONTENTS);
+  });
+
+  it('is moved aside by a restore, with the files that it belongs to', async () => {
+    const [directory, source, backup] = [await afterPowerLoss(), folderOfTest(), folderOfTest()];
+    nodeFs.writeFileSync(join(source, 'restored'), 'x');
+    await createBackup(source, backup);
+    const { replacedFolder } = await restoreBackup(backup, directory, { mayReplace: true });
+    await (await openNodeVolume({ directory })).close();
+    expect(existsSync(join(directory, 'a'))).toBe(false);
+    await (await openNodeVolume({ directory: replacedFolder! })).close();
+    expect(contentsOf(replacedFolder!)).toEqual(CONTENTS);
+  });
+});
+
+it('a backup of a folder in use has what is in its journal', async () => {
+  const [directory, backup] = [folderOfTest(), folderOfTest()];
+  const volume = await open(directory);
+  await volume.replace('a/id', bytesOf('id'), true);
+  await commit(await volume.open('a/log'), 'one');
+  const { manifest } = await createBackup(directory, backup);
+  expect(existsSync(join(directory, JOURNAL_FOLDER))).toBe(true);
+  await volume.close();
+  expect(manifest.files.map(({ name }) => read(backup, DATA_FOLDER, name)).sort()).toEqual([
+    'id',
+    'one',
+  ]);
+});
+
+it('a file is flushed for the journal after an append to it has failed', async () => {
+  const directory = folderOfTest();
+  const { fs, refuseNext, counts } = refusingFs();
+  const volume = await open(directory, fs);
+  const file = await volume.open('log');
+  await commit(file, 'one');
+  refuseNext('writev', 'ENOSPC');
+  await expect(commit(file, 'two')).rejects.toMatchObject({ kind: 'full' });
+  counts.clear();
+  await volume.close();
+  expect([counts.get('fdatasync'), readdirSync(directory)]).toEqual([1, ['log']]);
+});
