@@ -139,7 +139,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   seconds or more. In the row \`kafka over TCP\`, the clients connect directly to Apache Kafka. In all other rows they
   connect over WebSocket. In the row \`gateway to kafka\`, they reach Apache Kafka through Odradek's
   [gateway](gateway.md), which shares its core with Kafka. \`kafka, one client\` is Kafka's own delay. The last table
-  compares the gateway with its goal: twice the p99 of a broker, plus the p99 of that one client.
+  compares the gateway with its goal: twice the p99 of a broker, plus the p99 of that one client. \`kafka over TCP\`
+  is overloaded, so it is measured once, with the records of one second.
 - **Idle clients** (\`--only idle\`). Four clients wait at each topic, and nothing is written. The window contains
   everything that the clients and the broker repeat, so the long windows are measured only once. Afterwards every client
   must receive a record. The brokers of both sizes run at the same time on one core, with a higher

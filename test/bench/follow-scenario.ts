@@ -31,7 +31,7 @@ const BROKER = 'odradek';
 const GATEWAY = 'gateway to kafka';
 const KAFKA_ALONE = 'kafka, one client';
 /** Kafka's JVM has compiled its code for small requests after about this many. */
-const KAFKA_WARMUP = { ratePerSecond: 1_000, warmupRecords: 0, records: 15_000, followers: 3 };
+const KAFKA_WARMUP = { ratePerSecond: 1_000, warmupRecords: 0, records: 10_000, followers: 3 };
 
 interface Side {
   readonly side: string;
@@ -93,8 +93,9 @@ const followKafkaCluster = async (context: Context): Promise<Samples[]> => {
       { ...direct, side: KAFKA_ALONE, followers: 1 },
       { ...direct, side: GATEWAY, endpoint: { ...gateway.ready, path: KAFKA_PATH }, pid },
     ]);
-    // This load comes last, because Kafka compiles code and collects garbage for a while after it.
-    const crowd = await measure(context, FOLLOWERS, [{ ...direct, side: 'kafka over TCP', pid }]);
+    // Among so many fetches, Kafka accepts only a few writes a second. So this side is short, and comes last.
+    const brief = { ...context, rounds: 1, windowMs: 1_000 };
+    const crowd = await measure(brief, FOLLOWERS, [{ ...direct, side: 'kafka over TCP', pid }]);
     return [...compared, ...crowd];
   } finally {
     await gateway.stop();

@@ -63,7 +63,7 @@ const WORKLOADS: readonly Workload[] = [
   {
     kind: 'fetch',
     name: 'idle clients that only send Fetch',
-    sizes: [2_500, 10_000],
+    sizes: [1_000, 4_000],
     windows: 1,
     settleMs: 6_000,
     polls: true,
@@ -72,7 +72,7 @@ const WORKLOADS: readonly Workload[] = [
 
 const CLIENTS_PER_TOPIC = 4;
 const SETTINGS = ['max.connections=20000', 'group.initial.rebalance.delay.ms=0'];
-const START_TIMEOUT_MS = 300_000;
+const START_TIMEOUT_MS = 600_000;
 const DELIVERY_TIMEOUT_MS = 60_000;
 
 /** A broker and its clients. */
