@@ -1,10 +1,11 @@
 /**
- * Writes data to a socket without copying it. TCP connections and the server side of WebSocket connections use this
- * class. It corks the socket at the first write, so that consecutive writes are sent together in one system call
- * (writev). By default, it uncorks the socket at the end of the same turn of the event loop (see `FlushTime`).
+ * Writes data to a socket. TCP connections and the server side of WebSocket connections use this class. Consecutive
+ * writes are sent together in one system call, by default at the end of the turn of the event loop (see `FlushTime`).
+ * A few small chunks are held here and then copied into one. More go to the corked socket, and are not copied.
  */
 import type { Duplex } from 'node:stream';
 import { sendHighWaterBytes, reportedBytesMin } from './buffer-limits.ts';
+import { smallBytesMax, writeSmall } from './small-writes.ts';
 
 export interface SocketWriterHandler {
   readonly onDrain: () => void;
@@ -13,7 +14,7 @@ export interface SocketWriterHandler {
 }
 
 /**
- * When the socket is uncorked. 'nextTick' waits until all promise callbacks of this turn of the event loop have run.
+ * When the writes are sent. 'nextTick' waits until all promise callbacks of this turn of the event loop have run.
  * 'microtask' sends a write before later promise callbacks run.
  *
  * Client connections use 'microtask', which gives 1.3 times the throughput. A consumer often requests more records and
@@ -27,7 +28,10 @@ export class SocketWriter {
   readonly #highWaterBytes: number;
   readonly #onDrain: () => void;
   readonly #onSent: ((chunk: Uint8Array) => void) | undefined;
-  readonly #schedule: (uncork: () => void) => void;
+  readonly #schedule: (flush: () => void) => void;
+  #held: Uint8Array[] | undefined;
+  #heldBytes = 0;
+  #isScheduled = false;
   #corked = false;
   #awaitsDrain = false;
 
@@ -47,7 +51,7 @@ export class SocketWriter {
   }
 
   get bufferedBytes(): number {
-    return this.#socket.writableLength;
+    return this.#socket.writableLength + this.#heldBytes;
   }
 
   /**
@@ -58,6 +62,8 @@ export class SocketWriter {
    * caller resumes writing.
    */
   write(chunks: readonly Uint8Array[]): boolean {
+    this.#flushLater();
+    if (this.#hold(chunks)) return true;
     this.#cork();
     let last: Uint8Array | undefined;
     for (const chunk of chunks) {
@@ -89,21 +95,47 @@ export class SocketWriter {
     };
   }
 
+  /** Sends what has been written. Call it before ending the socket, or writing to it on another way. */
+  readonly flush = (): void => {
+    const held = this.#takeHeld();
+    if (held !== undefined && this.#socket.writable) writeSmall(this.#socket, held);
+    if (this.#corked) this.#socket.uncork();
+    this.#corked = this.#isScheduled = false;
+  };
+
   /**
-   * Corking gives four to six times the throughput with a hundred small requests in flight, and costs nothing with a
+   * Waiting gives four to six times the throughput with a hundred small requests in flight, and costs nothing with a
    * single request in flight.
    */
-  #cork(): void {
-    if (this.#corked) return;
-    this.#corked = true;
-    this.#socket.cork();
-    this.#schedule(this.#uncork);
+  #flushLater(): void {
+    if (!this.#isScheduled) this.#schedule(this.flush);
+    this.#isScheduled = true;
   }
 
-  readonly #uncork = (): void => {
-    this.#corked = false;
-    this.#socket.uncork();
-  };
+  /** Returns false if the chunks have to go to the socket. */
+  #hold(chunks: readonly Uint8Array[]): boolean {
+    let bytes = this.#heldBytes;
+    for (const chunk of chunks) bytes += chunk.length;
+    const fits = bytes <= smallBytesMax && bytes < this.#highWaterBytes;
+    if (!fits || this.#awaitsDrain || this.#socket.writableLength > 0) return false;
+    if (this.#held === undefined) this.#held = chunks.slice();
+    else for (const chunk of chunks) this.#held.push(chunk);
+    this.#heldBytes = bytes;
+    return true;
+  }
+
+  #cork(): void {
+    if (!this.#corked) this.#socket.cork();
+    this.#corked = true;
+    for (const chunk of this.#takeHeld() ?? []) if (chunk.length > 0) this.#socket.write(chunk);
+  }
+
+  #takeHeld(): readonly Uint8Array[] | undefined {
+    const held = this.#held;
+    this.#held = undefined;
+    this.#heldBytes = 0;
+    return held;
+  }
 
   readonly #written = (error?: Error | null): void => {
     if (error || !this.#awaitsDrain || this.#socket.writableLength > this.#highWaterBytes / 2)

@@ -93,6 +93,7 @@ export class TcpConnection implements Connection {
     if (this.#phase !== 'open') return;
     this.#phase = 'closing';
     this.#inbox.end();
+    this.#writer.flush();
     this.#socket.end();
     // Incoming bytes are still read, and dropped. If they stayed unread, the kernel would reset the connection, and the
     // other end would lose data that is still in flight.

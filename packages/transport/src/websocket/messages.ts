@@ -19,7 +19,9 @@ export const slowLinkMessageBytes = 32 * 1024;
 export function cutIntoMessages(
   chunks: readonly Uint8Array[],
   bytesMax: number = messageBytesMax,
-): Uint8Array[][] {
+): (readonly Uint8Array[])[] {
+  const size = sizeOf(chunks);
+  if (size <= bytesMax) return size === 0 ? [] : [chunks];
   const messages: Uint8Array[][] = [];
   let message: Uint8Array[] = [];
   let room = bytesMax;
@@ -76,21 +78,22 @@ export function binaryFrameHeader(payloadBytes: number): Uint8Array {
   return header;
 }
 
-/** Adds the frame header to a message. The header and a small first chunk become one chunk, which is faster to send. */
+/** Adds the frame header to a message. */
 export function framed(message: readonly Uint8Array[]): Uint8Array[] {
-  const header = binaryFrameHeader(sizeOf(message));
-  const [first] = message;
-  if (first === undefined || first.length > JOINED_BYTES_MAX) return [header, ...message];
-  const joinedBytes = new Uint8Array(header.length + first.length);
-  joinedBytes.set(header);
-  joinedBytes.set(first, header.length);
-  return [joinedBytes, ...message.slice(1)];
+  const size = sizeOf(message);
+  const header =
+    size < SHARED_HEADERS_MAX
+      ? (sharedHeaders[size] ??= binaryFrameHeader(size))
+      : binaryFrameHeader(size);
+  return message.length === 1 ? [header, message[0]!] : [header, ...message];
 }
+
+/** The headers of short messages, by size. Nobody changes them. */
+const sharedHeaders: (Uint8Array | undefined)[] = [];
+const SHARED_HEADERS_MAX = 1024;
 
 /** A ping without data, from a server to a client. */
 export const pingFrame = (): Uint8Array => Uint8Array.of(0x89, 0);
-
-const JOINED_BYTES_MAX = 256;
 
 /** The first byte of a frame: final fragment, binary data. */
 const finalBinary = 0x82;

@@ -228,6 +228,7 @@ export class WebSocketServerConnection implements Connection {
   #close(code: number, reason: string): void {
     this.#phase = 'closing';
     this.#inbox.end();
+    this.#writer.flush();
     this.#webSocket.close(code, reason);
     this.#webSocket.resume();
     this.#graceTimer = this.#clock.setTimeout(

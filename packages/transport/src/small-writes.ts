@@ -1,0 +1,49 @@
+/**
+ * Hands small writes to the kernel without Node's streams, which create several objects for each write. A server that
+ * sends one short message to each of many sockets spends much of its time on those.
+ */
+import { writeSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+
+/** Up to here, copying the chunks into one buffer is cheaper than passing each of them on. */
+export const smallBytesMax = 8 * 1024;
+
+/** Shared by all sockets: the kernel has copied the bytes when the call returns. */
+let scratch: Buffer | undefined;
+
+/** Sends chunks of at most `smallBytesMax` together. They follow whatever the socket has been given before. */
+export function writeSmall(socket: Duplex, chunks: readonly Uint8Array[]): void {
+  const bytes = (scratch ??= Buffer.allocUnsafeSlow(smallBytesMax));
+  let size = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, size);
+    size += chunk.length;
+  }
+  const written = socket.writableLength === 0 ? writeNow(socket, bytes, size) : 0;
+  if (written < size) socket.write(Buffer.from(bytes.subarray(written, size)));
+}
+
+/** Returns how many bytes the kernel has taken. */
+function writeNow(socket: Duplex, bytes: Buffer, size: number): number {
+  const descriptor = descriptorOf(socket);
+  if (descriptor < 0) return 0;
+  try {
+    return writeSync(descriptor, bytes, 0, size);
+  } catch {
+    // The socket is full or broken. The stream finds that out, too, and waits or reports it.
+    return 0;
+  }
+}
+
+const IS_NODE = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
+
+/**
+ * -1 if there is none, as on Windows. Node does not document the handle. A TLS socket has a descriptor, too, but bytes
+ * written to it would not be encrypted. So only the plain class counts.
+ */
+function descriptorOf(socket: Duplex & { readonly _handle?: { fd?: unknown } | null }): number {
+  const isPlain = IS_NODE && Object.getPrototypeOf(socket) === Socket.prototype;
+  const descriptor = isPlain ? socket._handle?.fd : -1;
+  return typeof descriptor === 'number' ? descriptor : -1;
+}
