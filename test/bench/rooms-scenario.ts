@@ -88,7 +88,8 @@ export const rooms = (context: Context): Promise<Measurement[]> =>
       ['clientKiB', 'memory for a client', 'KiB'],
       ['loadedMiB', 'memory under load', 'MiB'],
     ],
-    measure: (server) => generate(context, 'steady', server),
+    // At this rate a JavaScript engine needs several seconds to compile the hot code.
+    measure: (server) => generate(context, 'steady', server, { warmupMs: context.windowMs }),
   });
 
 export const roomsRate = (context: Context): Promise<Measurement[]> =>

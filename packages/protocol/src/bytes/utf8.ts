@@ -66,9 +66,17 @@ export function utf8Encode(text: string): Uint8Array {
  * requires.
  */
 export function utf8Decode(bytes: Uint8Array, start = 0, end = bytes.length): string {
+  let i = start;
+  while (i < end && bytes[i]! < 0x80) i++;
+  if (i === end && end - start <= UNITS_PER_CALL) {
+    // oxlint-disable-next-line no-new-array -- a growing array would need three times the memory
+    const ascii = new Array<number>(end - start);
+    for (i = start; i < end; i++) ascii[i - start] = bytes[i]!;
+    return String.fromCharCode.apply(null, ascii);
+  }
   let text = '';
   let units: number[] = [];
-  let i = start;
+  i = start;
   while (i < end) {
     const lead = bytes[i++]!;
     if (lead < 0x80) {

@@ -21,3 +21,4 @@ export type { BatchAcceptance, BatchValidation, ValidationOptions } from './vali
 export type { BatchRefusal, RecordError } from './validate-header.ts';
 export { filterBatch } from './filter-batch.ts';
 export type { FilteredBatch, FilterOptions } from './filter-batch.ts';
+export { varlongBytes, writeVarlong } from './varint.ts';

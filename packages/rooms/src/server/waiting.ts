@@ -60,6 +60,9 @@ export const fraction = (random: Random): number => random.uint32() / 2 ** 32;
 export const backoffMs = (random: Random, failures: number, maxMs: number): number =>
   Math.min(maxMs, 50 * 2 ** Math.min(failures, 20)) * (0.75 + fraction(random) / 4);
 
+export const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
+  typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function';
+
 /** Calls code of the app. Rejects if it throws, or has not answered in time. */
 export async function callApp<T>(
   clock: Clock,
@@ -67,12 +70,14 @@ export async function callApp<T>(
   call: () => T | PromiseLike<T>,
 ): Promise<T> {
   const result = call();
-  if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
-  return new Promise((resolve, reject) => {
+  return isThenable(result) ? inTime(clock, timeoutMs, result) : result;
+}
+
+export const inTime = <T>(clock: Clock, timeoutMs: number, answer: PromiseLike<T>): Promise<T> =>
+  new Promise((resolve, reject) => {
     const late = (): void => reject(new Error(`no answer within ${timeoutMs} ms`));
     const timer = clock.setTimeout(late, timeoutMs);
-    void Promise.resolve(result)
+    void Promise.resolve(answer)
       .then(resolve, reject)
       .finally(() => clock.clearTimeout(timer));
   });
-}

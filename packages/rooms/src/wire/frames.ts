@@ -22,11 +22,20 @@ export class InvalidFrame extends Error {
 /** Returns the frame without its body, which the caller sends behind it. */
 export function frameHead(message: FromPage | FromServer, bodyBytes = 0): Uint8Array {
   const text = JSON.stringify(message);
-  const head = new Uint8Array(LENGTHS_BYTES + utf8Length(text));
-  writeLength(head, 0, head.length - LENGTHS_BYTES);
-  writeLength(head, 4, bodyBytes);
-  utf8Write(text, head, LENGTHS_BYTES);
+  const head = new Uint8Array(headBytes(text));
+  writeHead(head, 0, text, bodyBytes);
   return head;
+}
+
+/** `text` is the message in JSON. */
+export const headBytes = (text: string): number => LENGTHS_BYTES + utf8Length(text);
+
+/** Returns the position of the body. */
+export function writeHead(target: Uint8Array, at: number, text: string, bodyBytes: number): number {
+  const end = utf8Write(text, target, at + LENGTHS_BYTES);
+  writeLength(target, at, end - at - LENGTHS_BYTES);
+  writeLength(target, at + 4, bodyBytes);
+  return end;
 }
 
 /** Cuts a stream of bytes into frames. Its memory grows with the bytes that have arrived, not with a claimed length. */
@@ -45,13 +54,13 @@ export class FrameReader {
   add(chunk: Uint8Array, isOwned: boolean): void {
     const held = this.#end - this.#start;
     if (held === 0 && isOwned) {
-      [this.#buffer, this.#start, this.#end] = [chunk, 0, chunk.length];
+      this.#hold(chunk, chunk.length);
       return;
     }
     if (this.#end + chunk.length > this.#buffer.length) {
       const larger = new Uint8Array(2 * held + chunk.length);
       larger.set(this.#buffer.subarray(this.#start, this.#end));
-      [this.#buffer, this.#start, this.#end] = [larger, 0, held];
+      this.#hold(larger, held);
     }
     this.#buffer.set(chunk, this.#end);
     this.#end += chunk.length;
@@ -70,13 +79,19 @@ export class FrameReader {
     if (end > this.#end) return undefined;
     const text = utf8Decode(buffer, this.#start + LENGTHS_BYTES, bodyStart);
     this.#start = end;
-    if (end === this.#end) [this.#buffer, this.#start, this.#end] = [NOTHING, 0, 0];
+    if (end === this.#end) this.#hold(NOTHING, 0);
     try {
       const body = bodyBytes === 0 ? NOTHING : new Uint8Array(buffer.subarray(bodyStart, end));
       return { message: JSON.parse(text), body };
     } catch (cause) {
       throw new InvalidFrame('a frame does not contain JSON', { cause });
     }
+  }
+
+  #hold(buffer: Uint8Array, end: number): void {
+    this.#buffer = buffer;
+    this.#start = 0;
+    this.#end = end;
   }
 }
 

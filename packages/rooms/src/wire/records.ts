@@ -1,28 +1,54 @@
 /** The body of a frame is a series of records. Each is encoded by itself, so all its readers get the same bytes. */
 import type { HeaderInput } from '@odradek/protocol';
-import { Reader, Writer, utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import {
+  Reader,
+  utf8Decode,
+  utf8Length,
+  utf8Write,
+  varlongBytes,
+  writeVarlong,
+} from '@odradek/protocol/core';
 import type { Content, RoomRecord } from '../records/room-record.ts';
 
-/** Enough for the numbers, and for a short key and author. The writer grows if it is not. */
-const USUAL_FIELDS_BYTES = 64;
+type Field = Uint8Array | string | null;
 
 export function encodeRecord(record: RoomRecord): Uint8Array {
-  const { key, author, value, headers } = record;
-  const writer = new Writer(USUAL_FIELDS_BYTES + (value?.length ?? 0));
-  const write = (field: Uint8Array | string | null): void => {
-    const bytes = typeof field === 'string' ? utf8Encode(field) : field;
-    writer.unsignedVarint(bytes === null ? 0 : bytes.length + 1);
-    if (bytes !== null) writer.raw(bytes);
-  };
-  writer.varlong(record.offset);
-  writer.varlong(record.timestampMs);
-  for (const field of [key, author, value]) write(field);
-  writer.unsignedVarint(headers.length);
-  for (const header of headers) {
-    write(header.key);
-    write(header.value);
-  }
-  return joined(writer.finish());
+  const { offset, timestampMs, key, author, value, headers } = record;
+  let size = varlongBytes(offset) + varlongBytes(timestampMs) + countBytes(headers.length);
+  size += fieldBytes(key) + fieldBytes(author) + fieldBytes(value);
+  for (const header of headers) size += fieldBytes(header.key) + fieldBytes(header.value);
+  const bytes = new Uint8Array(size);
+  let at = writeVarlong(bytes, writeVarlong(bytes, 0, offset), timestampMs);
+  at = writeField(bytes, writeField(bytes, at, key), author);
+  at = writeCount(bytes, writeField(bytes, at, value), headers.length);
+  for (const header of headers)
+    at = writeField(bytes, writeField(bytes, at, header.key), header.value);
+  return bytes;
+}
+
+const lengthOf = (field: Uint8Array | string): number =>
+  typeof field === 'string' ? utf8Length(field) : field.length;
+
+function fieldBytes(field: Field): number {
+  const length = field === null ? 0 : lengthOf(field);
+  return countBytes(length + 1) + length;
+}
+
+/** A field is its length plus one, or 0 for null, and its bytes. Returns the position behind it. */
+function writeField(bytes: Uint8Array, at: number, field: Field): number {
+  if (field === null) return writeCount(bytes, at, 0);
+  const start = writeCount(bytes, at, lengthOf(field) + 1);
+  if (typeof field === 'string') return utf8Write(field, bytes, start);
+  bytes.set(field, start);
+  return start + field.length;
+}
+
+/** A count is an unsigned varint. */
+const countBytes = (count: number): number => (count < 0x80 ? 1 : 1 + countBytes(count >>> 7));
+
+function writeCount(bytes: Uint8Array, at: number, count: number): number {
+  bytes[at] = count < 0x80 ? count : count | 0x80;
+  return count < 0x80 ? at + 1 : writeCount(bytes, at + 1, count >>> 7);
 }
 
 /** The body of a `write`. */
@@ -42,8 +68,11 @@ export function decodeRecords(
   const records: RoomRecord[] = [];
   while (reader.bytesLeft > 0) {
     if (records.length >= recordsMax) reader.fail('too many records');
-    const [offset, timestampMs] = [reader.varlong(), reader.varlong()];
-    const [key, author, value] = [text(), text(), reader.compactNullableBytes()];
+    const offset = reader.varlong();
+    const timestampMs = reader.varlong();
+    const key = text();
+    const author = text();
+    const value = reader.compactNullableBytes();
     const count = reader.unsignedVarint();
     if (count > headersMax) reader.fail(`a record may have at most ${headersMax} headers`);
     const headers: HeaderInput[] = [];

@@ -269,3 +269,25 @@ describe('writes to a room', () => {
     ]);
   });
 });
+
+describe('batches', () => {
+  it('take the writes of several pages under load, but hold back no writer that waits for its answers', async () => {
+    const { world } = await startTestWorld();
+    const pages = [];
+    for (const n of numbers(40)) pages.push(await WirePage.open(world, `user${n}`));
+    const [reader] = pages as [WirePage];
+    const id = await reader.follow(ROOM, 'messages');
+    for (const page of pages) {
+      page.write(ROOM, 'messages', 1);
+      await world.wait(2);
+    }
+    await world.until(() => reader.records(id).length === 40);
+    const timestamps = new Set(reader.records(id).map(({ timestampMs }) => timestampMs));
+    expect(timestamps.size).toBeLessThanOrEqual(23);
+
+    const room = world.servers[0]!.server!.room(ROOM);
+    const startMs = world.scheduler.nowMs;
+    for (const value of numbers(40)) await world.result(room.publish(messages, { value }));
+    expect((world.scheduler.nowMs - startMs) / 40).toBeLessThan(3);
+  });
+});

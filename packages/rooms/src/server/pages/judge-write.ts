@@ -7,9 +7,9 @@ import { applyPatch } from '../../records/patch.ts';
 import type { Content } from '../../records/room-record.ts';
 import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import { callApp } from '../waiting.ts';
+import { inTime } from '../waiting.ts';
 import { RuleFailed, type Accepted, type Refused } from '../writes/write.ts';
-import { askRule, type Page } from './page.ts';
+import { askRule, type Page, type Services } from './page.ts';
 
 const MAY_NOT_WRITE = 'you may not write this record';
 /** These names wait in memory with the write, but do not count among the unanswered bytes. */
@@ -57,7 +57,7 @@ export async function judgeWrite(
   write: PageWrite,
   row: LogRecord | undefined,
 ): Promise<Accepted | Refused> {
-  const { app, clock, warnings } = page.services;
+  const { app } = page.services;
   const { room, key, headers } = write;
   const topic = app.topics.get(write.topic)!;
   const rules = app.rulesOf(room)!;
@@ -81,22 +81,12 @@ export async function judgeWrite(
       'RecordTooLarge',
       `the record has ${bytes} bytes, and may have ${app.limits.recordBytes}`,
     );
-  // A schema is code of the app, too, and may hang.
-  const decode = (encoded: Uint8Array | null): Promise<{ value: unknown } | Refused> =>
-    callApp(clock, app.limits.ruleTimeoutMs, () => decoded(topic, encoded)).catch(
-      (cause: unknown) => {
-        warnings.warn('a schema has not answered, and will be asked again', {
-          topic: topic.name,
-          error: cause,
-        });
-        throw new RuleFailed('a schema of the app has failed: the server tries again', { cause });
-      },
-    );
-  const next = await decode(value);
+  const decoding = decoded(page.services, topic, value);
+  const next = decoding instanceof Promise ? await decoding : decoding;
   if ('reason' in next) return next;
   let previous: Write<unknown, never>['previous'];
   if (row !== undefined) {
-    const stored = await decode(row.value);
+    const stored = await decoded(page.services, topic, row.value);
     // To show the rule no row would let anybody replace this one.
     if ('reason' in stored)
       return refused('SchemaMismatch', `the stored row does not fit: ${stored.reason}`);
@@ -110,15 +100,32 @@ export async function judgeWrite(
 
 type Decoded = { value: unknown } | Refused;
 
-function decoded(topic: AnyTopic, bytes: Uint8Array | null): Decoded | Promise<Decoded> {
-  const mismatch = (error: unknown): Refused =>
-    refused('SchemaMismatch', messageOf(error).slice(0, 1000));
-  // The rule would take JSON's null for the deletion of a row.
-  const checked = (value: unknown): Decoded =>
-    value === null && bytes !== null ? mismatch('the value is null') : { value };
+const mismatch = (error: unknown): Refused =>
+  refused('SchemaMismatch', messageOf(error).slice(0, 1000));
+
+/** The rule would take JSON's null for the deletion of a row. */
+const notNull = (value: unknown): Decoded =>
+  value === null ? mismatch('the value is null') : { value };
+
+function decoded(
+  { app, clock, warnings }: Services,
+  topic: AnyTopic,
+  bytes: Uint8Array | null,
+): Decoded | Promise<Decoded> {
+  if (bytes === null) return { value: null };
   try {
-    const value = bytes && topic.value.decode(bytes);
-    return value instanceof Promise ? value.then(checked, mismatch) : checked(value);
+    const value = topic.value.decode(bytes);
+    if (!(value instanceof Promise)) return notNull(value);
+    // A schema is code of the app, too, and may hang.
+    return inTime(clock, app.limits.ruleTimeoutMs, value.then(notNull, mismatch)).catch(
+      (cause: unknown) => {
+        warnings.warn('a schema has not answered, and will be asked again', {
+          topic: topic.name,
+          error: cause,
+        });
+        throw new RuleFailed('a schema of the app has failed: the server tries again', { cause });
+      },
+    );
   } catch (error) {
     return mismatch(error);
   }

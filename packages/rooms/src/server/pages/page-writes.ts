@@ -39,8 +39,9 @@ export class PageWrites {
   readonly #page: Page;
   readonly #writer: Writer;
   readonly #whyUnreadable: (room: string) => Promise<string | undefined>;
-  readonly #unanswered = new Map<number, Unanswered>();
-  readonly #overRate: Unanswered[] = [];
+  /** These two are undefined while they are empty, as they are for most pages. */
+  #unanswered: Map<number, Unanswered> | undefined;
+  #overRate: Unanswered[] | undefined;
   #bytes = 0;
   #timer: TimerHandle | undefined;
 
@@ -58,10 +59,11 @@ export class PageWrites {
   add(message: MessageOf<FromPage, 'write'>, body: Uint8Array): void {
     const { app, rechecks } = this.#page.services;
     const limits = pageLimitsOf(app.limits);
-    if (this.#unanswered.has(message.sequence))
+    const unanswered = (this.#unanswered ??= new Map());
+    if (unanswered.has(message.sequence))
       throw new InvalidFrame('two writes have the same sequence');
     if (
-      this.#unanswered.size >= limits.unansweredWrites ||
+      unanswered.size >= limits.unansweredWrites ||
       this.#bytes + body.length > limits.unansweredBytes
     )
       throw new InvalidFrame('too many writes are unanswered');
@@ -78,10 +80,10 @@ export class PageWrites {
       key,
       value,
       headers,
-      ...(removed && { removed }),
+      removed,
     };
     const entry: Unanswered = { write, bytes: body.length };
-    this.#unanswered.set(sequence, entry);
+    unanswered.set(sequence, entry);
     this.#bytes += entry.bytes;
     const problem =
       headers.length > HEADERS_MAX
@@ -95,14 +97,14 @@ export class PageWrites {
       return this.#answer(entry, problem);
     }
     rechecks.expectRecord();
-    this.#overRate.push(entry);
+    (this.#overRate ??= []).push(entry);
     if (this.#timer === undefined) this.#admit();
   }
 
   /** The rules are asked again for the writes that are not appended yet. */
   decideAgain(room: string | undefined): void {
     const lanes = new Set<string>();
-    for (const { write, submitted } of this.#unanswered.values()) {
+    for (const { write, submitted } of this.#unanswered?.values() ?? []) {
       const lane = `${write.topic}|${write.room}`;
       if ((room === undefined || room === write.room) && !lanes.has(lane)) submitted?.decideAgain();
       lanes.add(lane);
@@ -111,24 +113,22 @@ export class PageWrites {
 
   close(): void {
     if (this.#timer !== undefined) this.#page.services.clock.clearTimeout(this.#timer);
-    for (const { submitted } of this.#unanswered.values()) submitted?.cancel();
+    for (const { submitted } of this.#unanswered?.values() ?? []) submitted?.cancel();
   }
 
   #admit(): void {
     const { allowance, services } = this.#page;
-    for (
-      this.#timer = undefined;
-      this.#overRate.length > 0;
-      this.#submit(this.#overRate.shift()!)
-    ) {
+    const waiting = this.#overRate!;
+    for (this.#timer = undefined; waiting.length > 0; this.#submit(waiting.shift()!)) {
       const waitMs = allowance.waitMs('recordsPerSecond');
       if (waitMs > 0) {
-        this.#delayed(this.#overRate.at(-1)!, 'RateLimited');
+        this.#delayed(waiting.at(-1)!, 'RateLimited');
         this.#timer = services.clock.setTimeout(() => this.#admit(), waitMs);
         return;
       }
-      allowance.take('recordsPerSecond', Math.ceil(this.#overRate[0]!.bytes / BYTES_PER_RECORD));
+      allowance.take('recordsPerSecond', Math.ceil(waiting[0]!.bytes / BYTES_PER_RECORD));
     }
+    this.#overRate = undefined;
   }
 
   #submit(entry: Unanswered): void {
@@ -168,11 +168,12 @@ export class PageWrites {
   }
 
   #answer({ write: { sequence }, bytes }: Unanswered, outcome: Outcome): void {
-    this.#unanswered.delete(sequence);
+    this.#unanswered!.delete(sequence);
+    if (this.#unanswered!.size === 0) this.#unanswered = undefined;
     this.#bytes -= bytes;
     this.#page.output.send(
       'offset' in outcome
-        ? { type: 'written', sequence, ...outcome }
+        ? { type: 'written', sequence, offset: outcome.offset }
         : { type: 'refused', sequence, ...outcome },
     );
   }

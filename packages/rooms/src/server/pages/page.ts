@@ -6,7 +6,7 @@ import type { RoomLogs } from '../log/room-logs.ts';
 import type { Presence } from '../peers/presence.ts';
 import type { Rechecks } from '../peers/rechecks.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
-import { callApp, type Changes } from '../waiting.ts';
+import { inTime, isThenable, type Changes } from '../waiting.ts';
 import type { ServerWriter } from '../writes/server-writer.ts';
 import { RuleFailed } from '../writes/write.ts';
 import type { Allowance } from './allowance.ts';
@@ -49,7 +49,10 @@ export async function askRule(
   rule: () => Verdict | PromiseLike<Verdict>,
 ): Promise<string | undefined> {
   try {
-    const verdict: unknown = await callApp(clock, app.limits.ruleTimeoutMs, rule);
+    const answer = rule();
+    const verdict: unknown = isThenable(answer)
+      ? await inTime(clock, app.limits.ruleTimeoutMs, answer)
+      : answer;
     if (verdict === true) return undefined;
     const reason = (verdict as { refused?: unknown } | null | undefined)?.refused;
     if (typeof reason === 'string') return reason.slice(0, REASON_LENGTH_MAX);

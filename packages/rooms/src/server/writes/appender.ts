@@ -32,6 +32,7 @@ const WINNER_WAIT_MS = 1000;
 const WAITS_BEFORE_DOUBT = 60;
 const LOSSES_BEFORE_ASKING = 2;
 const FAILURES_BEFORE_NOTICE = 3;
+const BATCH_INTERVAL_MS = 4;
 
 const CONFLICTS: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -75,6 +76,7 @@ export class Appender {
   #restarts = 0;
   #losses = 0;
   #waitsInVain = 0;
+  #last = { startMs: -Infinity, writers: new Set<Writer>() };
   /** Set while the broker has forgotten the producer, and accepts only 0. The value is the number that was refused. */
   #forgottenAt: number | undefined;
 
@@ -110,7 +112,9 @@ export class Appender {
   #applied(record: LogRecord): void {
     // Before the write itself ends, because that gives the next write of the row its turn.
     const deciding =
-      record.mark === undefined ? this.#laneOptions.rows.first(rowOf(record)) : undefined;
+      record.mark === undefined && this.#partition.hasRows
+        ? this.#laneOptions.rows.first(rowOf(record))
+        : undefined;
     const isItself =
       deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
     if (deciding?.write.needsPrevious && !isItself) deciding.lane.decideAgain(deciding);
@@ -142,7 +146,9 @@ export class Appender {
     for (let failures = 0; ;) {
       const waitMs = this.#options.rightOfWay.waitMs(this.#name);
       if (waitMs > 0 && this.#losses < LOSSES_BEFORE_ASKING) await changes.pause(waitMs);
-      await this.#partition.whenCurrent();
+      const gatherMs = this.#gatherMs();
+      if (gatherMs > 0) await changes.pause(gatherMs);
+      if (!this.#partition.isCurrent) await this.#partition.whenCurrent();
       if (this.#restarts !== this.#partition.restarts) {
         this.#restarts = this.#partition.restarts;
         for (const lane of this.#lanes.values()) lane.decideAgain();
@@ -172,6 +178,19 @@ export class Appender {
     this.#isAppending = false;
   }
 
+  /**
+   * A batch costs a flush and two requests, which is several times as much as a write. So under load the writes of a few
+   * milliseconds go together. The first write after a quiet time does not wait. Nor does a writer of the last batch,
+   * because it may send one write after the other.
+   */
+  #gatherMs(): number {
+    const sinceMs = this.#partition.client.cluster.host.clock.monotonicMs() - this.#last.startMs;
+    if (sinceMs >= BATCH_INTERVAL_MS || this.#decided.size === 0) return 0;
+    for (const { writes } of this.#decided)
+      if (this.#last.writers.has(writes[0]!.write.writer)) return 0;
+    return BATCH_INTERVAL_MS - sinceMs;
+  }
+
   #nextBatch(): Pending[] {
     const batch: Pending[] = [];
     let bytes = 0;
@@ -198,7 +217,11 @@ export class Appender {
     const hasMoved = (): boolean =>
       partition.nextSequence !== nextSequence || partition.restarts !== restarts;
     const [timestampMs, startMs] = [clock.wallTimeMs(), clock.monotonicMs()];
-    const records = batch.map(({ record }) => ({ ...record, timestampMs }));
+    const records = batch.map(({ record }) => {
+      const { key, value, headers } = record!;
+      return { key, value, headers, timestampMs };
+    });
+    this.#last = { startMs, writers: new Set(batch.map(({ write }) => write.writer)) };
     for (const pending of batch) pending.wasSent = true;
     const sequence = nextSequence === this.#forgottenAt ? 0 : (nextSequence ?? 0);
     try {

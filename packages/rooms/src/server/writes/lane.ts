@@ -117,9 +117,11 @@ export class Lane {
 
   async #decideAll(): Promise<void> {
     const { partition, rows, onDecided } = this.#options;
+    // The follower may be in the middle of a batch.
+    await undefined;
     for (let failures = 0; ;) {
-      // This also leaves the call in which the follower is in the middle of a batch.
-      if (!(await partition.whenCurrent(NOTICE_AFTER_MS))) {
+      if (partition.changes.isClosed) return;
+      if (!partition.isCurrent && !(await partition.whenCurrent(NOTICE_AFTER_MS))) {
         if (this.writes.length === 0) break;
         this.writes[0]!.write.onDelay('ClusterUnavailable', undefined);
         continue;
@@ -137,7 +139,8 @@ export class Lane {
           if (!hasTurn()) break;
         } else if ('isFinal' in decision) this.end(pending, decision.outcome);
         else {
-          [pending.record, pending.refusal] = [recordOf(write, decision), decision.refusal];
+          pending.record = recordOf(write, decision);
+          pending.refusal = decision.refusal;
           this.#decidedCount++;
           if (decision.refusal !== undefined) write.onMark?.();
           onDecided(this);
@@ -187,14 +190,9 @@ function recordOf(
   write: Write,
   { value, headers, mark }: Accepted,
 ): Omit<RecordInput, 'timestampMs'> {
-  return {
-    key: recordKeyOf(write.room, mark === undefined ? write.key : ''),
-    value,
-    headers: [
-      ...headers,
-      ...(mark === undefined ? [] : [markHeader(mark)]),
-      ...(write.author === null ? [] : [textHeader(AUTHOR_HEADER, write.author)]),
-      textHeader(WRITE_HEADER, `${write.writer.id}:${write.sequence}`),
-    ],
-  };
+  const all = headers.slice();
+  if (mark !== undefined) all.push(markHeader(mark));
+  if (write.author !== null) all.push(textHeader(AUTHOR_HEADER, write.author));
+  all.push(textHeader(WRITE_HEADER, `${write.writer.id}:${write.sequence}`));
+  return { key: recordKeyOf(write.room, mark === undefined ? write.key : ''), value, headers: all };
 }
