@@ -76,6 +76,13 @@ it('a log with an erasure checkpoint of format 1 goes on erasing', async () => {
   await until(async () => (await firstValues(bus, 'notes', 1))[0] === 'of c');
 });
 
+it('a journal of format 1 is replayed', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('journal-3ca74902'), folder.path);
+  await using server = await serving(folder.path);
+  expect(await firstValues(server.bus, 'words', 2)).toEqual(['one', 'two']);
+});
+
 it('topics with rooms of format 1 have their authors, rows, read markers and deletions', async () => {
   await using folder = await temporaryFolder();
   await unpack(await storedData('room-topics-cf0b7a31'), folder.path);
