@@ -142,7 +142,7 @@ async function open(options: object = { user: 'ann' }, hash = ''): Promise<Page>
     const sent: string[] = [];
     sockets.push({ page, socket, sent });
     socket.on('framesent', ({ payload }) =>
-      sent.push(/"type":"(\w+)"/.exec(`${payload}`)?.[1] ?? ''),
+      sent.push(...Array.from(`${payload}`.matchAll(/"type":"(\w+)"/g), ([, type]) => type!)),
     );
   });
   await page.goto(`http://${site.host}/#${hash}`);
