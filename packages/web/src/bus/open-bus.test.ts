@@ -124,9 +124,9 @@ describe('a bus in each tab', () => {
       const [a, b] = [await openTab(name), await openTab(name)];
       const [first, second] = [channelOf(a), channelOf(b)];
       const [byFirst, bySecond] = [messagesOf(first), messagesOf(second)];
-      await second.postMessage('ready?');
-      // Replies are received even if they are sent immediately.
+      // Replies are received even if they are sent immediately. The question can arrive before its sender has the answer.
       first.addEventListener('message', () => void first.postMessage({ yes: [1, null] }));
+      await second.postMessage('ready?');
       await until(() => bySecond.length === 1);
       void second.postMessage('two');
       void second.postMessage('three');
