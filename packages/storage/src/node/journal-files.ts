@@ -9,11 +9,14 @@ import { isErrorOf, writeFully, type Io } from './io.ts';
 import { FILE_MODE, JOURNAL_FOLDER } from './small-files.ts';
 
 const WASM_PAGE_BYTES = 64 * 1024;
+/** A write that makes a file grow costs twice as much. So it adds these zeros, which the next writes replace. */
+const AHEAD_BYTES = 256 * 1024;
 
 interface OpenFile {
   readonly fd: number;
   /** A write goes past the page cache, and is durable when it returns. That saves a call and the kernel's copy. */
   readonly isDirect: boolean;
+  sizeBytes: number;
 }
 
 export class NodeJournalFiles implements JournalFiles {
@@ -26,6 +29,7 @@ export class NodeJournalFiles implements JournalFiles {
   readonly #open = new Map<string, OpenFile>();
   /** Elsewhere O_DSYNC is missing, or does not empty the disk's cache. */
   #mayBeDirect = process.platform === 'linux';
+  #zeros: Uint8Array | undefined;
 
   /** `io` must make no synchronous calls, because a write waits for the disk. */
   constructor(io: Io, root: string, confirmOwner: () => Promise<void> | undefined) {
@@ -76,7 +80,8 @@ export class NodeJournalFiles implements JournalFiles {
 
   write(file: string, position: number, bytes: Uint8Array): Promise<void> {
     const open = this.#open.get(file);
-    if (open?.isDirect !== true || this.#confirmOwner() !== undefined)
+    const isInFile = open !== undefined && position + bytes.length <= open.sizeBytes;
+    if (!isInFile || !open.isDirect || this.#confirmOwner() !== undefined)
       return this.#writeCarefully(file, position, bytes);
     return new Promise((resolve, reject) =>
       writeFully(this.#io.fs, open.fd, [bytes], position, (error) =>
@@ -110,9 +115,13 @@ export class NodeJournalFiles implements JournalFiles {
   async #writeCarefully(file: string, position: number, bytes: Uint8Array): Promise<void> {
     await this.#confirmOwner();
     try {
-      const { fd, isDirect } = this.#open.get(file) ?? (await this.#create(file));
-      await this.#io.write(fd, [bytes], position);
-      if (!isDirect) await this.#io.fdatasync(fd);
+      const zeros = (this.#zeros ??= this.allocate(AHEAD_BYTES));
+      const open = this.#open.get(file) ?? (await this.#create(file));
+      const end = position + bytes.length;
+      const grows = end > open.sizeBytes;
+      await this.#io.write(open.fd, grows ? [bytes, zeros] : [bytes], position);
+      if (!open.isDirect) await this.#io.fdatasync(open.fd);
+      if (grows) open.sizeBytes = end + zeros.length;
     } catch (error) {
       // Some file systems refuse O_DIRECT when the file is opened, and others at the first write.
       if (!this.#mayBeDirect || !isErrorOf(error, 'EINVAL')) throw this.#writeError(error, file);
@@ -128,9 +137,10 @@ export class NodeJournalFiles implements JournalFiles {
     await createFolderDurably(this.#io, this.location);
     const flags = O_WRONLY | O_CREAT | (isDirect ? O_DIRECT | O_DSYNC : 0);
     const fd = await this.#io.open(join(this.location, file), flags, FILE_MODE);
-    this.#open.set(file, { fd, isDirect });
+    const open = { fd, isDirect, sizeBytes: 0 };
+    this.#open.set(file, open);
     await syncFolder(this.#io, this.location);
-    return { fd, isDirect };
+    return open;
   }
 
   async #close(file: string): Promise<void> {

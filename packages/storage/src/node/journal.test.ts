@@ -149,3 +149,17 @@ it('a file is flushed for the journal after an append to it has failed', async (
   await volume.close();
   expect([counts.get('fdatasync'), readdirSync(directory)]).toEqual([1, ['log']]);
 });
+
+it('grows its file ahead, so that most writes replace blocks', async () => {
+  const directory = folderOfTest();
+  const volume = await open(directory);
+  const file = await volume.open('a/log');
+  const sizes = new Set<number>();
+  for (const text of ['one', 'two', 'three']) {
+    await commit(file, text);
+    const [name] = readdirSync(join(directory, JOURNAL_FOLDER));
+    sizes.add(nodeFs.statSync(join(directory, JOURNAL_FOLDER, name!)).size);
+  }
+  await volume.close();
+  expect(sizes.size).toBe(1);
+});
