@@ -1,4 +1,5 @@
 // Creates docs/benchmarks.md from figures/benchmarks.jsonl, which `npm run bench` writes.
+import { goals } from './benchmark-goals.mjs';
 import { notesOn } from './benchmark-limits.mjs';
 import { table } from './markdown.mjs';
 
@@ -201,7 +202,7 @@ export const benchmarks = (measurements) => {
   );
   return `${METHOD}
 
-${sections.join('\n\n')}
+${goals(measurements)}${sections.join('\n\n')}
 ${profiles(measurements)}`;
 };
 

@@ -1,0 +1,67 @@
+// Creates the first table of docs/benchmarks.md, which sets the default settings beside the peers and says which goals
+// they reach. A goal whose measurement is missing has no row.
+import { table } from './markdown.mjs';
+
+const ROOMS = '10,000 clients in 2,500 rooms';
+const FLUSH_ON = { side: 'odradek, flush on', peer: 'apache kafka' };
+const NO_JOURNAL = { peer: 'odradek without journal', atMost: 1 / 3 };
+
+/** A goal is a ratio to the row `peer`. Without a peer it is a value. */
+const GOALS = [
+  { name: `${ROOMS}: latency p99`, peer: 'centrifugo', atMost: 1 },
+  { name: `${ROOMS}: CPU time for a delivery`, peer: 'centrifugo', atMost: 1 },
+  { name: `${ROOMS}: memory for a client`, peer: 'centrifugo', atMost: 1 },
+  { name: `${ROOMS}: highest rate`, peer: 'centrifugo', atLeast: 1.2 },
+  { name: `${ROOMS}: highest rate`, peer: 'socket.io', atLeast: 1.2 },
+  { name: `${ROOMS}: CPU time without messages`, atMost: 2 },
+  { name: "idle clients in consume: the broker's CPU time", side: '10,000 clients', atMost: 2 },
+  {
+    name: '10,000 clients reconnect: time until all have caught up',
+    peer: 'centrifugo',
+    atMost: 1,
+  },
+  {
+    name: '1,000 clients follow through a gateway: p99',
+    side: 'gateway to kafka',
+    peer: 'twice odradek, plus kafka',
+    atMost: 1,
+  },
+  { name: 'kafka-producer-perf-test, 1 KiB records', ...FLUSH_ON, atLeast: 1 },
+  { name: 'kafka-producer-perf-test, 100 B records', ...FLUSH_ON, atLeast: 1.2 },
+  { name: '10,000 partitions: first write to each', ...NO_JOURNAL },
+  { name: '10,000 partitions: second write to each', ...NO_JOURNAL },
+];
+
+const figure = (value) =>
+  value.toLocaleString('en', { maximumFractionDigits: value < 100 ? 2 : 0 });
+
+export function goals(measurements) {
+  const rows = GOALS.flatMap(({ name, side = 'odradek', peer, atMost, atLeast }) => {
+    const [ours, theirs] = [side, peer].map((wanted) =>
+      measurements.find((it) => it.name === name && it.side === wanted),
+    );
+    if (ours === undefined || (peer !== undefined && theirs === undefined)) return [];
+    const value = ours.median / (theirs?.median ?? 1);
+    const goal = atMost === undefined ? `at least ${figure(atLeast)}` : `at most ${figure(atMost)}`;
+    const isReached = atMost === undefined ? value >= atLeast : value <= atMost;
+    return [
+      [
+        name,
+        `${figure(ours.median)} ${ours.unit}`,
+        theirs === undefined ? '' : `${peer}: ${figure(theirs.median)}`,
+        theirs === undefined ? '' : figure(value),
+        theirs === undefined ? `${goal} ${ours.unit}` : goal,
+        isReached ? 'yes' : '**no**',
+      ],
+    ];
+  });
+  if (rows.length === 0) return '';
+  return `## Goals
+
+Odradek has its default settings, so it flushes each record before it acknowledges or delivers it. Here a ratio is that of
+the two medians of one run. The tables below have the details.
+
+${table(['', 'Odradek', 'beside', 'ratio', 'goal', 'reached'], rows)}
+
+`;
+}
