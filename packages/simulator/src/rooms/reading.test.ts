@@ -255,3 +255,20 @@ describe('a room server', () => {
     expect(String(node!.failure)).toMatch(/messages is compacted/);
   });
 });
+
+describe('heartbeats', () => {
+  it('are spread in time for pages that have connected together, and left out for a busy page', async () => {
+    const { world } = await startTestWorld();
+    const pages: WirePage[] = [];
+    for (const n of numbers(40)) pages.push(await WirePage.open(world, `user${n}`));
+    const busy = pages.pop()!;
+    const pinged: number[] = [];
+    for (const n of numbers(15)) {
+      await busy.answer(busy.write(ROOM, 'messages', n));
+      await world.wait(2000);
+      pinged.push(pages.filter((page) => page.all('ping').length > 0).length);
+    }
+    expect(Math.max(...pinged.map((count, at) => count - (pinged[at - 1] ?? 0)))).toBeLessThan(20);
+    expect([pinged.at(-1), busy.all('ping')]).toEqual([39, []]);
+  });
+});

@@ -1,5 +1,5 @@
 /** Collects what the server says to one page within a turn of the event loop, and sends it as one message. */
-import type { Connection } from '@odradek/ports';
+import type { Clock, Connection } from '@odradek/ports';
 import { headBytes, writeHead } from '../../wire/frames.ts';
 import type { FromServer } from '../../wire/messages.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -20,12 +20,15 @@ export class Output {
   isBlocked = false;
   /** The key of the page's writer. */
   writer: string | undefined;
+  sentMs = -Infinity;
   readonly #connection: Connection;
+  readonly #clock: Clock;
   /** Undefined between messages. A new empty array for each page would be garbage that outlives many collections. */
   #frames: Unsent[] | undefined;
   #bytes = 0;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, clock: Clock) {
+    this.#clock = clock;
     this.#connection = connection;
   }
 
@@ -63,6 +66,7 @@ export class Output {
     }
     this.#frames = undefined;
     this.#bytes = 0;
+    this.sentMs = this.#clock.monotonicMs();
     if (!this.#connection.send([message])) this.isBlocked = true;
   };
 

@@ -64,7 +64,7 @@ export class PageConnection implements Sleeper {
     this.#pages = pages;
     this.#connection = connection;
     this.#identify = identify;
-    this.#output = new Output(connection);
+    this.#output = new Output(connection, clock);
     this.#changes = new Changes(clock);
     this.#heardMs = clock.monotonicMs();
     pages.alarms.set(this, HELLO_TIMEOUT_MS);
@@ -245,10 +245,10 @@ export class PageConnection implements Sleeper {
       messageBytes: MESSAGE_BYTES_MAX,
       bodyBytes: app.limits.recordBytes + BODY_TOLERANCE_BYTES,
     };
-    // Pages that have connected together are not checked together.
-    this.#recheckAtMs =
-      clock.monotonicMs() + app.limits.recheckIntervalMs * (1 - fraction(random) / 2);
-    this.#beatLater();
+    // Pages that have connected together are not checked or pinged together.
+    const share = 1 - fraction(random) / 2;
+    this.#recheckAtMs = clock.monotonicMs() + app.limits.recheckIntervalMs * share;
+    this.#beatLater(HEARTBEAT_MS * share);
     const limits = pageLimitsOf(app.limits);
     output.send({
       type: 'welcome',
@@ -260,9 +260,9 @@ export class PageConnection implements Sleeper {
     });
   }
 
-  #beatLater(): void {
+  #beatLater(usualMs = HEARTBEAT_MS): void {
     const { clock } = this.#pages.services;
-    const intervalMs = this.#rooms?.presence.isShown ? PRESENCE_HEARTBEAT_MS : HEARTBEAT_MS;
+    const intervalMs = this.#rooms?.presence.isShown ? PRESENCE_HEARTBEAT_MS : usualMs;
     const delayMs = Math.max(0, Math.min(intervalMs, this.#recheckAtMs - clock.monotonicMs()));
     if (!this.#changes.isClosed) this.#pages.alarms.set(this, delayMs);
   }
@@ -277,11 +277,15 @@ export class PageConnection implements Sleeper {
     }
     const presence = this.#rooms?.presence;
     if (presence?.isShown && silentMs > 2 * PRESENCE_HEARTBEAT_MS) presence.setHidden(true);
-    if (this.#rooms !== undefined && !this.#output.isBlocked) this.#output.send({ type: 'ping' });
+    // Messages in both directions have the effect of a ping and its answer.
+    const quietMs = Math.max(silentMs, nowMs - this.#output.sentMs);
+    const isBusy = quietMs < HEARTBEAT_MS / 2 && !presence?.isShown;
+    if (!isBusy && this.#rooms !== undefined && !this.#output.isBlocked)
+      this.#output.send({ type: 'ping' });
     if (nowMs + ALARM_STEP_MS + 1 >= this.#recheckAtMs) {
       this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
       this.recheck(undefined);
     }
-    this.#beatLater();
+    this.#beatLater(isBusy ? HEARTBEAT_MS - quietMs : HEARTBEAT_MS);
   }
 }
