@@ -159,7 +159,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo --out
   The other servers check nothing and write nothing to the disk. Centrifugo keeps the last 100 messages of a room in
   memory. \`raw ws\` only passes the bytes on, with the package \`ws\`.
   - The *latency* is measured at 1,000 messages a second. Each message is due within a certain millisecond. If the
-    generator sends it later, the latency counts from the end of that millisecond.
+    generator sends it later, the latency counts from the end of that millisecond. The warm-up is as long as the window.
+    Odradek's p99 depends on whether a full garbage collection falls into the window: its marking takes several hundred
+    milliseconds of the server's only core, and records queue up meanwhile.
   - The *memory for a client* is the growth of the resident size, divided by the clients.
   - The *highest rate* is the highest at which the p99 stays under 100 ms for a quarter of the window. It is searched in
     steps, to within 8 %. The generator has one core, too. Where it uses nearly all of it, the generator may be the
