@@ -26,6 +26,8 @@ export class Lease {
   #lock: HeldLock;
   #validUntilMs: number;
   #renewing: Promise<void> | undefined;
+  /** Why the last renewal could not tell who owns the folder. */
+  #checkError: unknown;
   #lossError: VolumeError | undefined;
 
   /** Called each second while this process owns the folder. */
@@ -51,12 +53,11 @@ export class Lease {
 
   /**
    * Must be called before each write. Returns undefined if this process certainly owns the folder, which is the usual
-   * case. Otherwise checks the lock, and rejects if another process owns it. The check is needed after a pause of this
-   * process, for example while the machine was suspended.
+   * case. Otherwise checks the lock, and rejects if another process owns it or if it cannot be read. The check is
+   * needed after a pause of this process, for example while the machine was suspended.
    */
   confirm(): Promise<void> | undefined {
-    if (this.#lossError === undefined && performance.now() < this.#validUntilMs) return undefined;
-    return this.#renew();
+    return this.#isValid() ? undefined : this.#check();
   }
 
   /** Stops renewing the lock. The caller must remove and close it. */
@@ -64,6 +65,23 @@ export class Lease {
     clearInterval(this.#timer);
     await this.#renewing?.catch(() => {});
     return this.#lock;
+  }
+
+  #isValid(): boolean {
+    return this.#lossError === undefined && performance.now() < this.#validUntilMs;
+  }
+
+  async #check(): Promise<void> {
+    // A renewal that has already begun may have looked at the lock before the pause.
+    await this.#renewing;
+    if (this.#isValid()) return;
+    await this.#renew();
+    if (this.#checkError !== undefined)
+      throw new VolumeError(
+        'failed',
+        `${this.#path} cannot be read, so another process may own the folder now`,
+        { cause: this.#checkError },
+      );
   }
 
   #renew(): Promise<void> {
@@ -96,9 +114,12 @@ export class Lease {
   /** Returns undefined if the lock file cannot be read or created. */
   async #currentInode(): Promise<bigint | undefined> {
     try {
-      return (await this.#io.stat(this.#path)).ino;
+      const { ino } = await this.#io.stat(this.#path);
+      this.#checkError = undefined;
+      return ino;
     } catch (error) {
-      if (!isErrorOf(error, 'ENOENT')) return undefined;
+      this.#checkError = isErrorOf(error, 'ENOENT') ? undefined : error;
+      if (this.#checkError !== undefined) return undefined;
     }
     const { fd } = this.#lock;
     try {

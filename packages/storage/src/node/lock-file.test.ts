@@ -20,9 +20,10 @@ import { join } from 'node:path';
 import { once } from 'node:events';
 import type { Random, Volume } from '@odradek/ports';
 import { seededRandom } from '@odradek/ports/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openNodeVolume } from './index.ts';
 import { createIo, type NodeFs } from './io.ts';
+import { LEASE_MS } from './lease.ts';
 import { acquireLock, type FolderLock } from './lock-file.ts';
 import { refusingFs } from './refusing-fs.testing.ts';
 
@@ -169,44 +170,77 @@ describe('the lock of a folder', () => {
     });
   });
 
-  it('prevents its previous owner from writing after another process has taken it over', async () => {
-    const volume = await open();
-    const file = await volume.open('log');
-    await file.append([Uint8Array.of(1)]);
-    replaceLock();
-    const write = (): Promise<unknown> =>
-      file.append([Uint8Array.of(2)]).then(
-        () => 'written',
-        (error: Error) => error.message,
-      );
-    await expect.poll(write, { timeout: 20_000 }).toContain('belongs to another process now');
-    await expect(volume.replace('vote', Uint8Array.of(1))).rejects.toThrow(
-      'belongs to another process now',
-    );
-  });
-
-  it('is checked before each write while it cannot be renewed', async () => {
-    const disk = refusingFs();
-    const volume = await openNodeVolume({ directory, fs: disk.fs });
-    volumes.push(volume);
-    const file = await volume.open('log');
-    disk.refuseNext('futimes', 'EIO', 0, Number.POSITIVE_INFINITY);
-    const checksOfTwoWrites = async (): Promise<number> => {
-      const before = disk.counts.get('futimes') ?? 0;
-      await file.append([Uint8Array.of(1)]);
-      await file.append([Uint8Array.of(2)]);
-      return (disk.counts.get('futimes') ?? 0) - before;
+  describe('as time passes', () => {
+    const LOST = 'belongs to another process now';
+    const RENEWAL_MS = 1_000;
+    beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
+    afterEach(() => void (vi.useRealTimers(), vi.restoreAllMocks()));
+    /** The time passes without a renewal, as in a process that is suspended. */
+    const pause = (): void =>
+      void vi.spyOn(performance, 'now').mockReturnValue(performance.now() + LEASE_MS);
+    const openFile = async (fs: NodeFs = nodeFs) => {
+      const volume = await openNodeVolume({ directory, fs });
+      volumes.push(volume);
+      const file = await volume.open('log');
+      return { volume, write: () => file.append([Uint8Array.of(1)]) };
     };
-    await expect.poll(checksOfTwoWrites, { timeout: 20_000 }).toBeGreaterThanOrEqual(2);
-    replaceLock();
-    await expect(file.append([Uint8Array.of(3)])).rejects.toThrow('belongs to another process now');
-  });
 
-  it('is created again if it was deleted manually', async () => {
-    await open();
-    rmSync(lockPath());
-    await expect.poll(() => existsSync(lockPath()), { timeout: 20_000 }).toBe(true);
-    await expect(open()).rejects.toMatchObject({ kind: 'locked' });
+    it('prevents its previous owner from writing after another process has taken it over', async () => {
+      const { volume, write } = await openFile();
+      await write();
+      replaceLock();
+      vi.advanceTimersByTime(RENEWAL_MS);
+      await expect.poll(() => write().catch(String)).toContain(LOST);
+      await expect(volume.replace('vote', Uint8Array.of(1))).rejects.toThrow(LOST);
+    });
+
+    it('is checked before each write while it cannot be renewed', async () => {
+      const disk = refusingFs();
+      const { write } = await openFile(disk.fs);
+      disk.refuseNext('futimes', 'EIO', 0, Number.POSITIVE_INFINITY);
+      pause();
+      await write();
+      await write();
+      replaceLock();
+      await expect(write()).rejects.toThrow(LOST);
+    });
+
+    it('is checked again if the process was paused in the middle of a renewal', async () => {
+      let onLooked: ((answer: () => void) => void) | undefined;
+      const stat = (path: string, options: object, done: (...all: unknown[]) => void): void =>
+        nodeFs.stat(path, options, (...results) => {
+          if (onLooked === undefined || path !== lockPath()) done(...results);
+          else onLooked(() => done(...results));
+        });
+      const { volume } = await openFile({ ...refusingFs().fs, stat: stat as NodeFs['stat'] });
+      const looked = new Promise<() => void>((resolve) => (onLooked = resolve));
+      vi.advanceTimersByTime(RENEWAL_MS);
+      const answer = await looked;
+      onLooked = undefined;
+      pause();
+      replaceLock();
+      const written = volume.replace('vote', Uint8Array.of(1));
+      await new Promise(setImmediate);
+      answer();
+      await expect(written).rejects.toThrow(LOST);
+    });
+
+    it('allows no write after a pause while it cannot be read', async () => {
+      const disk = refusingFs();
+      const { volume } = await openFile(disk.fs);
+      pause();
+      disk.refuseNext('stat', 'ESTALE');
+      await expect(volume.replace('vote', Uint8Array.of(1))).rejects.toThrow('cannot be read');
+      await volume.replace('vote', Uint8Array.of(1));
+    });
+
+    it('is created again if it was deleted manually', async () => {
+      await open();
+      rmSync(lockPath());
+      vi.advanceTimersByTime(RENEWAL_MS);
+      await expect.poll(() => existsSync(lockPath())).toBe(true);
+      await expect(open()).rejects.toMatchObject({ kind: 'locked' });
+    });
   });
 
   it('is respected if it is new and empty, because its owner may be about to write to it', async () => {
