@@ -9,6 +9,7 @@ import { benchmarks } from './generate/benchmarks.mjs';
 import { command } from './generate/command.mjs';
 import { configuration } from './generate/configuration.mjs';
 import { edgeFigures } from './generate/edge-figures.mjs';
+import { importTable } from './generate/import-table.mjs';
 import { machineOf } from './generate/lifecycle.mjs';
 import { machineComments } from './generate/machine-comments.mjs';
 import { betweenMarks, withFigures } from './generate/readme-figures.mjs';
@@ -53,16 +54,13 @@ async function makePages() {
     .map((line) => JSON.parse(line));
   made.set('docs/reference/benchmarks.md', benchmarks(measurements));
   made.set('README.md', withFigures(readFileSync(join(root, 'README.md'), 'utf8'), measurements));
-  const production = 'docs/operating/production.md';
-  made.set(
-    production,
-    betweenMarks(readFileSync(join(root, production), 'utf8'), sizing(measurements)),
-  );
-  const edge = edgeFigures(JSON.parse(figuresIn('edge.json')));
-  made.set(
-    'docs/reference/edge.md',
-    betweenMarks(readFileSync(join(root, 'docs/reference/edge.md'), 'utf8'), edge),
-  );
+  const inPlace = {
+    'docs/operating/production.md': sizing(measurements),
+    'docs/reference/edge.md': edgeFigures(JSON.parse(figuresIn('edge.json'))),
+    'docs/internals/architecture.md': importTable(),
+  };
+  for (const [name, text] of Object.entries(inPlace))
+    made.set(name, betweenMarks(readFileSync(join(root, name), 'utf8'), text));
   for (const [index, module] of machineModules.entries()) {
     const source = machineFiles[index];
     const machines = Object.values(module).flatMap(machinesIn);
