@@ -5,7 +5,7 @@
  */
 import { cp, rm } from 'node:fs/promises';
 import { Admin, Producer } from '@odradek/client';
-import { OutboxFull } from '@odradek/client/outbox';
+import { Outbox, OutboxFull } from '@odradek/client/outbox';
 import { describe, expect, it } from 'vitest';
 import { until } from '../support/until.ts';
 import { OutboxSetup, text } from './outbox-setup.ts';
@@ -40,6 +40,15 @@ describe('an outbox', () => {
     expect(found.get(fate.partition)![fate.offset]).toBe('7');
     expect(outbox.getSnapshot()).toMatchObject({ pending: 0, pendingBytes: 0, sent: 300 });
     await sender.close();
+  });
+
+  it('closes with its cluster, and tells those who wait', async () => {
+    await using setup = await OutboxSetup.start();
+    const local = setup.localCluster();
+    const outbox = await Outbox.open(local);
+    const settled = outbox.settled(await outbox.append('orders', { value: text('1') }));
+    local.close();
+    await expect(settled).rejects.toMatchObject({ name: 'ClientClosed' });
   });
 
   it('keeps keys, headers, timestamps, empty values and tombstones', async () => {

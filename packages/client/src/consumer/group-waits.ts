@@ -11,13 +11,21 @@ export class GroupWaits {
   /** Called when records are finished or given up. */
   readonly #idleWaiters = new Set<() => void>();
   readonly #timers = new Set<TimerHandle>();
+  /** The next timer of each work that `every` repeats. */
+  readonly #repeats = new Map<() => Promise<void>, TimerHandle>();
 
   constructor(consumerState: ConsumerState) {
     this.#consumerState = consumerState;
     consumerState.notifyIdle = () => {
       for (const notify of [...this.#idleWaiters]) notify();
     };
+    // These timers would keep a process alive that has closed only the consumer's cluster.
+    const { cluster } = consumerState;
+    const unsubscribe = cluster.status.subscribe(() => {
+      if (cluster.isClosed) for (const timer of this.#repeats.values()) this.#cancel(timer);
+    });
     consumerState.onClose = () => {
+      unsubscribe();
       for (const timer of [...this.#timers]) this.#cancel(timer);
     };
   }
@@ -44,13 +52,9 @@ export class GroupWaits {
 
   /** Repeats `work`, with a pause before each time, until the consumer ends. */
   every(intervalMs: number, work: () => Promise<void>): void {
-    this.after(
-      intervalMs,
-      () =>
-        void work().then(() => {
-          if (!this.#consumerState.isOver) this.every(intervalMs, work);
-        }),
-    );
+    if (this.#consumerState.isOver) return;
+    const repeat = (): void => void work().then(() => this.every(intervalMs, work));
+    this.#repeats.set(work, this.after(intervalMs, repeat));
   }
 
   /** Calls `work` after a pause, unless the consumer is closed earlier. */

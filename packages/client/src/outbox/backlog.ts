@@ -75,6 +75,7 @@ export class Backlog {
    */
   #reading = new AbortSource();
   readonly #changed: () => void;
+  readonly #cutOff: () => void;
   readonly #listeners = new Map<BacklogListener, string>();
   /** The records that come after the sender's position, and those that the sender must send again. By local offset. */
   readonly #pending = new Map<number, Waiting>();
@@ -100,10 +101,12 @@ export class Backlog {
   #lostAfter = -1;
   #unsubscribe: () => void = () => {};
 
-  constructor(local: Cluster, topics: OutboxTopics, changed: () => void) {
+  /** @param cutOff - is called when `local` was closed, and must close this backlog */
+  constructor(local: Cluster, topics: OutboxTopics, changed: () => void, cutOff: () => void) {
     this.#local = local;
     this.#topics = topics;
     this.#changed = changed;
+    this.#cutOff = cutOff;
   }
 
   /** Resolves when all pending entries are known. The results of earlier entries are then loaded in the background. */
@@ -295,6 +298,7 @@ export class Backlog {
               this.#changed();
             }
           } catch {
+            if (this.#local.isClosed) this.#cutOff();
             if (this.#abort.aborted) break;
             await pause(this.#local.host, RETRY_MS, this.#abort).catch(() => {});
             await this.#lookWhetherLost().catch(() => {});

@@ -119,7 +119,12 @@ export class Outbox {
     this.topics = outboxTopics(options.name);
     this.#local = local;
     this.#producer = new Producer(local);
-    this.#backlog = new Backlog(local, this.topics, () => this.#changed());
+    this.#backlog = new Backlog(
+      local,
+      this.topics,
+      () => this.#changed(),
+      () => void this.close(),
+    );
     this.#limits = {
       pending: options.maxPending ?? MAX_PENDING,
       bytes: options.maxPendingBytes ?? MAX_PENDING_BYTES,
@@ -257,7 +262,10 @@ export class Outbox {
     });
   }
 
-  /** Closes the outbox. Pending records stay on the local broker, and are sent while an `OutboxSender` runs. */
+  /**
+   * Closes the outbox. Pending records stay on the local broker, and are sent while an `OutboxSender` runs. An outbox
+   * also closes when its cluster is closed.
+   */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -414,8 +414,8 @@ export class QueueFetcher {
   #renewInTime(lockMs: number): void {
     this.#renewalTimer ??= this.#member.cluster.host.clock.setTimeout(() => {
       this.#renewalTimer = undefined;
-      const { deliveries } = this.#member;
-      if (deliveries.waiting + deliveries.started === 0) return;
+      const { cluster, deliveries } = this.#member;
+      if (cluster.isClosed || deliveries.waiting + deliveries.started === 0) return;
       this.pump();
       this.#renewInTime(lockMs);
     }, lockMs * RENEWAL_LOOK);

@@ -32,6 +32,8 @@ export interface TcpDialOptions {
   readonly tlsOptions?: ConnectionOptions | undefined;
 }
 
+const PORT_MAX = 65_535;
+
 /** Creates a Dial. With the reader 'onread' all of its connections share one read buffer (see readers.ts). */
 export function createTcpDial(options: TcpDialOptions = {}): Dial {
   const { reader, tls, tlsOptions } = options;
@@ -85,6 +87,8 @@ function dial(
     const inbox = new Inbox(() => socket.resume());
     let socket: Socket;
     try {
+      // Node creates the socket before it checks the port, and then nobody can close it.
+      if (!(port >= 0 && port <= PORT_MAX && port % 1 === 0)) throw new BadPortError();
       const to = { host, port, noDelay: true, keepAlive: true };
       socket = carrier.connect(
         shared === undefined ? to : { ...to, onread: onReadOptions(shared, inbox) },
@@ -124,6 +128,10 @@ function dial(
       );
     });
   });
+}
+
+class BadPortError extends RangeError {
+  readonly code = 'ERR_SOCKET_BAD_PORT';
 }
 
 class TimeoutError extends Error {

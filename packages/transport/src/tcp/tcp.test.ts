@@ -219,8 +219,10 @@ describe('a TCP listener', () => {
 });
 
 describe('a TCP dial', () => {
+  const drain = (socket: Socket): void => void socket.on('error', () => {}).resume();
+
   it('reports that nothing listens', async () => {
-    const server = createServer().listen(0, '127.0.0.1');
+    const server = createServer(drain).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as { port: number };
     server.close();
@@ -231,7 +233,7 @@ describe('a TCP dial', () => {
   });
 
   it('can be aborted before and while it connects', async () => {
-    const server = createServer().listen(0, '127.0.0.1');
+    const server = createServer(drain).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as { port: number };
     const aborted = AbortSignal.abort('changed my mind');
@@ -247,7 +249,7 @@ describe('a TCP dial', () => {
   });
 
   it('fails if it has no connection within `connectTimeoutMs`', async () => {
-    const server = createServer().listen(0, '127.0.0.1');
+    const server = createServer(drain).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as { port: number };
     // After `setImmediate`, Node runs timers before it looks at sockets.
@@ -259,7 +261,7 @@ describe('a TCP dial', () => {
   });
 
   it('waits at most `closeGraceMs` for the other end to close', async () => {
-    const server = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+    const server = createServer(drain).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as { port: number };
     const connection = await createTcpDial({ closeGraceMs: 1_234 })({ host: '127.0.0.1', port });
