@@ -4,6 +4,7 @@
 //   --folder DIR    a folder that contains node_modules/odradek (default: the result of `npm run build`)
 //   --runs N        the number of visits (default: 5)
 //   --policy TEXT   the Content-Security-Policy of the page
+//   --gzip          the server compresses with gzip, not with Brotli
 //   --files         also lists the downloads
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -20,6 +21,7 @@ const { values } = parseArgs({
     folder: { type: 'string', default: join(root, '.cache/reader') },
     runs: { type: 'string', default: '5' },
     policy: { type: 'string', default: '' },
+    gzip: { type: 'boolean', default: false },
     files: { type: 'boolean', default: false },
   },
 });
@@ -30,9 +32,12 @@ const browser = await chromium.launch({
   args: ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
 });
 const visits = [];
+const options = { policy: values.policy, encoding: values.gzip ? 'gzip' : 'br' };
 try {
+  // The server compresses the files during this visit.
+  await measureFirstRecord(browser, files, options);
   while (visits.length < Number(values.runs))
-    visits.push(await measureFirstRecord(browser, files, { link: LINK, policy: values.policy }));
+    visits.push(await measureFirstRecord(browser, files, { ...options, link: LINK }));
 } finally {
   await browser.close();
 }
@@ -40,7 +45,7 @@ const { bytes, requests } = visits.toSorted((a, b) => b.bytes - a.bytes)[0];
 const times = visits.map(({ ms }) => Math.round(ms)).sort((a, b) => a - b);
 const lines = [
   ...(values.files ? requests.map((each) => `${shownKiB(each.bytes)} ${each.path}`) : []),
-  `until the first record: ${shownKiB(bytes)} KiB gzip in ${requests.length} files`,
+  `until the first record: ${shownKiB(bytes)} KiB ${options.encoding} in ${requests.length} files`,
   `at ${LINK.bitsPerSecond / 1e6} Mbit/s and ${LINK.latencyMs} ms latency: median ${times[times.length >> 1]} ms (${times.join(', ')})`,
 ];
 process.stdout.write(`${lines.join('\n')}\n`);

@@ -108,7 +108,7 @@ export const brokers = [
   },
 ];
 
-/** The packed pieces of the worker in the package `odradek`. */
+/** The pieces of the worker in the package `odradek`. */
 export const workerLoads = [
   {
     name: "the package's worker, first piece",

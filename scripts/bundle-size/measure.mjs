@@ -71,10 +71,9 @@ async function measureSource({ source }) {
 }
 
 async function measureWorker() {
-  const { texts, packed, chunks } = await workerPieces();
+  const { texts, chunks } = await workerPieces();
   const pieces = [chunks.first, ...chunks.later.map((chunk) => [chunk])].map((own, at) => ({
-    code: packed[at],
-    textBytes: Buffer.byteLength(texts[at]),
+    code: texts[at],
     rendered: Object.fromEntries(
       own.flatMap(({ modules }) =>
         Object.entries(modules).map(([id, { renderedLength }]) => [id, renderedLength]),
@@ -82,11 +81,7 @@ async function measureWorker() {
     ),
   }));
   const loads = { first: pieces.slice(0, 1), all: pieces };
-  return workerLoads.map((row) => ({
-    ...row,
-    ...sizeOf(loads[row.take]),
-    minified: loads[row.take].reduce((sum, { textBytes }) => sum + textBytes, 0),
-  }));
+  return workerLoads.map((row) => ({ ...row, ...sizeOf(loads[row.take]) }));
 }
 
 async function measureConsole() {

@@ -1,8 +1,8 @@
 // Measures in Chromium what a page downloads until its first record is stored, and how long that takes.
 import { bundleSite, serveSite } from './site.mjs';
 
-/** The most that a page may download until then, in KiB gzip. */
-export const FIRST_RECORD_KIB = 200.2;
+/** The most that a page may download until then, in KiB with Brotli. */
+export const FIRST_RECORD_KIB = 196;
 
 const STORED = '/stored';
 /** The request is synchronous, so that the server gets it before every download that begins later. */
@@ -26,8 +26,12 @@ export const firstRecordSite = (folder) => bundleSite(folder, APP);
  * Visits the page with empty storage and an empty cache. Resolves to `{ bytes, requests, ms }`. `link` slows the
  * network down: `{ bitsPerSecond, latencyMs }`.
  */
-export async function measureFirstRecord(browser, files, { link, policy = '' } = {}) {
-  const site = Object.assign(await serveSite(files), { policy });
+export async function measureFirstRecord(
+  browser,
+  files,
+  { link, policy = '', encoding = 'br' } = {},
+) {
+  const site = Object.assign(await serveSite(files), { policy, encoding });
   const context = await browser.newContext();
   try {
     const page = await context.newPage();

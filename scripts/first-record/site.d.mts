@@ -1,4 +1,4 @@
-export type SiteFiles = ReadonlyMap<string, Uint8Array>;
+export type SiteFiles = ReadonlyMap<string, string>;
 
 export interface SiteRequest {
   readonly path: string;
@@ -10,6 +10,7 @@ export interface Site extends AsyncDisposable {
   readonly requests: readonly SiteRequest[];
   isReachable: boolean;
   policy: string;
+  encoding: 'identity' | 'gzip' | 'br';
 }
 
 export function bundleSite(folder: string, source: string): Promise<SiteFiles>;

@@ -4,7 +4,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
@@ -23,8 +22,8 @@ import { until } from '../support/until.ts';
 import { openWebKit } from '../support/webkit.ts';
 
 const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
-/** The module of a piece has the hash of the build, and the packed text, which begins with its length. */
-const PIECE = /=\["[\w-]{10}","AA/;
+/** The module of a piece has the hash of the build, and the text. */
+const PIECE = /=\["[\w-]{10}",["'`]odradekModules\.define/;
 const STRICT = "default-src 'none'; script-src 'self'; worker-src blob:; connect-src 'self' ws:";
 const WITH_BLOBS = STRICT.replace("script-src 'self'", "script-src 'self' blob:");
 const EVERYTHING = {
@@ -60,9 +59,9 @@ async function visit(site: Site): Promise<Page & AsyncDisposable> {
 const missing = ({ requests }: Site, paths: readonly string[]): readonly string[] =>
   paths.filter((path) => !requests.some((each) => each.path === path));
 const piecesOfWorker = (): readonly string[] =>
-  [...files].flatMap(([path, body]) => (PIECE.test(gunzipSync(body).toString()) ? path : []));
+  [...files].flatMap(([path, text]) => (PIECE.test(text) ? path : []));
 
-it(`downloads at most ${FIRST_RECORD_KIB} KiB until the first record is stored`, async () => {
+it(`downloads at most ${FIRST_RECORD_KIB} KiB with Brotli until the first record is stored`, async () => {
   const { bytes } = await measureFirstRecord(browser, await firstRecordSite(INSTALLED));
   expect(bytes / 1024).toBeGreaterThan(0);
   expect(bytes / 1024).toBeLessThanOrEqual(FIRST_RECORD_KIB);
@@ -98,7 +97,7 @@ it('downloads the rest by itself, also after a failure, and then has every featu
 it('has every feature after a reload offline, with a service worker that keeps what was fetched', async () => {
   const keep = `onfetch = (event) => event.respondWith(caches.open('files').then(async (cache) =>
     (await cache.match(event.request)) ?? cache.add(event.request).then(() => cache.match(event.request))))`;
-  await using site = await serveSite(new Map([...files, ['/keep.js', gzipSync(keep)]]));
+  await using site = await serveSite(new Map([...files, ['/keep.js', keep]]));
   await using page = await visit(site);
   await page.evaluate('app.installServiceWorker()');
   await page.reload();

@@ -6,7 +6,6 @@ import type { LoadPatternEngine } from '@odradek/broker';
 import { zstdWasm } from '@odradek/compression/zstd-from-package';
 import { ZSTD_REQUEST } from '@odradek/compression/zstd-from-page';
 import { piecesOfStorage, prelude, program, starts } from 'odradek:worker-program';
-import { loaded } from '../bus/loaded.ts';
 import { addressOfProgram, mayAddCode } from '../pieces/may-add-code.ts';
 import { PIECE_REQUEST, type PieceRequest } from '../pieces/messages.ts';
 import { PieceDownloads } from '../pieces/piece-downloads.ts';
@@ -45,12 +44,12 @@ export const makeClusterWorker = async (): Promise<() => Worker> => {
 
 const addressOf = async (kind: 'tab' | 'broker', storage?: StorageKind): Promise<string> => {
   const pieces = (downloads ??= new PieceDownloads(program));
-  const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : wholeProgram(pieces)));
-  const first = pieces.packed(0);
+  const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : pieces.all()));
+  const first = pieces.text(0);
   // The worker decides about the storage. The guess saves a round trip, and only Chromium has `userAgentData`.
   const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
-  for (const piece of piecesOfStorage[likely] ?? []) pieces.packed(piece).catch(() => {});
-  const [core, texts = [`odradekRun("${core}");`]] = await Promise.all([first, whole]);
+  for (const piece of piecesOfStorage[likely] ?? []) pieces.text(piece).catch(() => {});
+  const [core, texts = [core]] = await Promise.all([first, whole]);
   return (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
 };
 
@@ -64,14 +63,6 @@ const startWorker = (address: string, name: string): Worker => {
   });
   return worker;
 };
-
-async function wholeProgram(pieces: PieceDownloads): Promise<readonly Uint8Array<ArrayBuffer>[]> {
-  const [{ unpack }, all] = await Promise.all([
-    loaded('the broker', import('../pieces/packing/unpack.ts')),
-    pieces.all(),
-  ]);
-  return all.map(unpack);
-}
 
 const answer = async (port: MessagePort): Promise<void> =>
   port.postMessage(await zstdWasm().catch(() => undefined));

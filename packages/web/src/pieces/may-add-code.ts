@@ -6,7 +6,7 @@
 const TRIAL = `try{importScripts(URL.createObjectURL(new Blob([""],{type:"text/javascript"})));postMessage(true)}catch{postMessage(false)}`;
 const TRIAL_MS_MAX = 10_000;
 
-export const addressOfProgram = (texts: readonly (string | Uint8Array<ArrayBuffer>)[]): string =>
+export const addressOfProgram = (texts: readonly string[]): string =>
   URL.createObjectURL(new Blob([...texts], { type: 'text/javascript' }));
 
 /** Resolves with false in doubt, because a whole program works under every policy that allows the worker. */

@@ -9,4 +9,4 @@ export const PIECE_REQUEST = 'odradek: piece';
 /** The worker sends this with a port for the answer. */
 export type PieceRequest = readonly [typeof PIECE_REQUEST, piece: number];
 
-export type PieceAnswer = { readonly packed: string } | { readonly error: string };
+export type PieceAnswer = { readonly text: string } | { readonly error: string };

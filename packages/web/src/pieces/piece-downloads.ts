@@ -11,47 +11,47 @@ export interface WorkerProgram {
   readonly pieces: readonly (() => Promise<{ readonly default: Piece }>)[];
 }
 
-export type Piece = readonly [build: string, packed: string];
+export type Piece = readonly [build: string, text: string];
 
 export class PieceDownloads {
   readonly #program: WorkerProgram;
   /** Kept for the workers that the page starts later, perhaps offline. */
-  readonly #packed = new Map<number, Promise<string>>();
+  readonly #texts = new Map<number, Promise<string>>();
 
   constructor(program: WorkerProgram) {
     this.#program = program;
   }
 
   /** Rejects with `ConnectionLost` if the piece cannot be downloaded. The next call tries again. */
-  packed(piece: number): Promise<string> {
-    const packed =
-      this.#packed.get(piece) ??
+  text(piece: number): Promise<string> {
+    const text =
+      this.#texts.get(piece) ??
       this.#download(piece).catch((error: unknown) => {
-        this.#packed.delete(piece);
+        this.#texts.delete(piece);
         throw error;
       });
-    this.#packed.set(piece, packed);
-    return packed;
+    this.#texts.set(piece, text);
+    return text;
   }
 
   all(): Promise<readonly string[]> {
-    return Promise.all(this.#program.pieces.map((_, piece) => this.packed(piece)));
+    return Promise.all(this.#program.pieces.map((_, piece) => this.text(piece)));
   }
 
   answer(piece: number): Promise<PieceAnswer> {
-    return this.packed(piece).then(
-      (packed) => ({ packed }),
+    return this.text(piece).then(
+      (text) => ({ text }),
       (error: Error) => ({ error: error.message }),
     );
   }
 
   async #download(piece: number): Promise<string> {
-    const [build, packed] = (await loaded('the broker', this.#program.pieces[piece]!())).default;
+    const [build, text] = (await loaded('the broker', this.#program.pieces[piece]!())).default;
     // Some bundlers give a file the same name in each version of an application.
     if (build !== this.#program.build)
       throw new ConnectionLost(
         'the server has the code for the broker in another version than this page: reload the page',
       );
-    return packed;
+    return text;
   }
 }

@@ -30,6 +30,6 @@ it('refuses a piece of another build, downloads it again, and keeps the right on
     pieces: [async () => ({ default: served.shift()! })],
   });
   expect(await downloads.answer(0)).toEqual({ error: expect.stringContaining('reload the page') });
-  expect(await downloads.answer(0)).toEqual({ packed: 'right' });
+  expect(await downloads.answer(0)).toEqual({ text: 'right' });
   expect(await downloads.all()).toEqual(['right']);
 });

@@ -1,13 +1,11 @@
 /** The first lines of each worker of the package `odradek`. They let the worker ask its page for pieces of code. */
 import { PIECE_REQUEST, type PieceAnswer, type PieceRequest } from './messages.ts';
-import { unpack } from './packing/unpack.ts';
 import { PieceModules } from './piece-modules.ts';
 
 declare function importScripts(address: string): void;
 
-/** The worker unpacks its pieces itself, so that the page can go on rendering. */
-function run(packed: string): void {
-  const address = URL.createObjectURL(new Blob([unpack(packed)], { type: 'text/javascript' }));
+function run(text: string): void {
+  const address = URL.createObjectURL(new Blob([text], { type: 'text/javascript' }));
   try {
     importScripts(address);
   } finally {
@@ -23,7 +21,7 @@ async function fetchAndRun(piece: number): Promise<void> {
   });
   port1.close();
   if ('error' in data) throw new Error(data.error);
-  run(data.packed);
+  run(data.text);
 }
 
-Object.assign(globalThis, { odradekModules: new PieceModules(fetchAndRun), odradekRun: run });
+Object.assign(globalThis, { odradekModules: new PieceModules(fetchAndRun) });
