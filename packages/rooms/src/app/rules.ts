@@ -179,7 +179,7 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   ) => U | undefined | null | PromiseLike<U | undefined | null>;
   /** Rules by pattern. `:name` matches one part between slashes. The first pattern that matches a room applies. */
   readonly rooms: {
-    readonly [Pattern in Patterns]: RoomRules<NoInfer<U>, Params<Pattern>, NoInfer<T>>;
+    readonly [Pattern in Patterns]: RoomRules<NoInfer<U>, NoInfer<Params<Pattern>>, NoInfer<T>>;
   };
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
   readonly origins?: readonly string[];
