@@ -1,7 +1,7 @@
 /** From an empty folder to a running app, as the quick start describes it. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -71,7 +71,11 @@ describe.each(testedSources)(
     function install(template: string): string {
       expect(odradekNew(template, '--template', template)).toMatchObject({ status: 0 });
       const app = join(folder.path, template);
+      // npm would remove this file if it built the package from git a second time.
+      const mark = join(app, 'node_modules/odradek/mark');
+      if (address.startsWith('git+')) writeFileSync(mark, '');
       npm(app, 'install');
+      expect(existsSync(mark)).toBe(address.startsWith('git+'));
       return app;
     }
 

@@ -37,10 +37,25 @@ export function dependencyOn(packageFolder: string): string | undefined {
     const manifest = manifestIn(dirname(modules));
     const named = manifest?.dependencies?.['odradek'] ?? manifest?.devDependencies?.['odradek'];
     if (named === undefined) continue;
-    // The app's package.json will be committed, so it gets no password.
-    if (!named.startsWith('file:')) return named.replace(/^((?:git\+)?https?:\/\/)[^/]*@/, '$1');
+    if (!named.startsWith('file:')) return withoutPassword(named);
     const path = resolve(dirname(modules), named.slice('file:'.length));
     return existsSync(path) ? `file:${path}` : undefined;
   }
   return undefined;
 }
+
+/** The package's entry in a lock file, if npm has built it from a git address. `resolved` names the commit. */
+export function lockOfGitBuild(packageFolder: string): { readonly resolved: string } | undefined {
+  const record = join(dirname(packageFolder), '.package-lock.json');
+  if (!existsSync(record)) return undefined;
+  const { packages } = JSON.parse(readFileSync(record, 'utf8')) as {
+    readonly packages?: Readonly<Record<string, { readonly resolved?: string }>>;
+  };
+  const entry = packages?.['node_modules/odradek'];
+  if (!entry?.resolved?.startsWith('git+')) return undefined;
+  return { ...entry, resolved: withoutPassword(entry.resolved) };
+}
+
+/** The app's package.json and its lock file will be committed. */
+const withoutPassword = (address: string): string =>
+  address.replace(/^((?:git\+)?https?:\/\/)[^/]*@/, '$1');

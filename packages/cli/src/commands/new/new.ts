@@ -1,10 +1,17 @@
 /** `odradek new`: copies an example, and makes it a project of its own. */
-import { cpSync, existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EXIT_OK, UsageError, type World } from '../../host/world.ts';
 import { firstLine, printMessage } from '../../output/messages.ts';
-import { dependencyOn, manifestIn, packageOf, type Manifest } from './dependency.ts';
+import {
+  dependencyOn,
+  lockOfGitBuild,
+  manifestIn,
+  packageOf,
+  type Manifest,
+} from './dependency.ts';
 import { TEMPLATES } from './templates.ts';
 
 export interface NewOptions {
@@ -45,6 +52,7 @@ export async function newApp(
   const filter = (path: string): boolean => !IGNORED.includes(basename(path));
   cpSync(source, folder, { recursive: true, filter });
   if (dependency === undefined) copyPackage(own, join(folder, COPY));
+  else if (options.odradek === undefined) passOnBuild(own, folder, dependency);
   writeManifest(
     folder,
     manifestOfApp(manifestIn(source)!, basename(folder), dependency ?? `file:${COPY}`),
@@ -108,6 +116,24 @@ function copyPackage(own: string, target: string): void {
     cpSync(join(own, name), join(target, name), { recursive: true });
   const unwanted = { scripts: undefined, devDependencies: undefined, workspaces: undefined };
   writeManifest(target, { ...manifestIn(own), ...unwanted });
+}
+
+/**
+ * npm builds a package from git at each installation, which takes a minute. But it keeps a copy that the lock file names
+ * and whose command is linked, and adds the other dependencies to both.
+ */
+function passOnBuild(own: string, folder: string, odradek: string): void {
+  const entry = lockOfGitBuild(own);
+  if (entry === undefined) return;
+  const packages = { '': { dependencies: { odradek } }, 'node_modules/odradek': entry };
+  const lock = JSON.stringify({ lockfileVersion: 3, packages }, null, 2);
+  writeFileSync(join(folder, 'package-lock.json'), `${lock}\n`);
+  const modules = join(folder, 'node_modules');
+  const filter = (path: string): boolean => path !== join(own, 'node_modules');
+  cpSync(own, join(modules, 'odradek'), { recursive: true, filter });
+  mkdirSync(join(modules, '.bin'));
+  if (process.platform !== 'win32')
+    symlinkSync('../odradek/dist/bin/odradek.cjs', join(modules, '.bin/odradek'));
 }
 
 function writeManifest(folder: string, manifest: object): void {
