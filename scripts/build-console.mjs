@@ -1,22 +1,11 @@
-// Writes the broker's web console to packages/console/dist. Each file is also stored in compressed form, so that the
-// broker does not have to compress it when a browser requests it.
+// Writes the broker's web console to packages/console/dist. Each file is also stored in Brotli's encoding, which is
+// too slow to make when a browser requests it.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  brotliCompressSync,
-  brotliDecompressSync,
-  constants,
-  gunzipSync,
-  gzipSync,
-} from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { publish } from './build-output.mjs';
 import { consoleBundle } from './console-bundle.mjs';
 import { consoleDistFolder } from './tree.mjs';
-
-const encodings = [
-  { ending: '.gz', compress: (bytes) => gzipSync(bytes, { level: 9 }), decompress: gunzipSync },
-  { ending: '.br', compress: brotli, decompress: brotliDecompressSync },
-];
 
 const startedAt = new Date();
 const files = await consoleBundle();
@@ -26,20 +15,20 @@ const inOrder = [...files.filter((file) => !isPage(file)), ...files.filter(isPag
 publish(consoleDistFolder, inOrder.flatMap(withCompressed), startedAt);
 
 function withCompressed({ name, contents }) {
-  const compressed = encodings.map(({ ending, compress, decompress }) => ({
-    name: `${name}${ending}`,
-    contents: previouslyCompressed(`${name}${ending}`, contents, decompress) ?? compress(contents),
-  }));
-  return [...compressed, { name, contents }];
+  const compressed = previouslyCompressed(`${name}.br`, contents) ?? brotli(contents);
+  return [
+    { name: `${name}.br`, contents: compressed },
+    { name, contents },
+  ];
 }
 
 /**
  * Returns the compressed file of the previous build if its content is the same. Compression takes most of the time.
  */
-function previouslyCompressed(name, contents, decompress) {
+function previouslyCompressed(name, contents) {
   try {
     const compressed = readFileSync(join(consoleDistFolder, name));
-    return decompress(compressed).equals(contents) ? compressed : undefined;
+    return brotliDecompressSync(compressed).equals(contents) ? compressed : undefined;
   } catch {
     return undefined; // The file is missing or damaged. It is compressed again.
   }

@@ -2,12 +2,13 @@
 // installs the package from a git URL. With the option `--trial`, the script builds the package into
 // .cache/reader/node_modules. The tests use that build like an installed package.
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { consoleBundle } from './console-bundle.mjs';
+import { billOfMaterials, librariesIn, noticesOf } from './package/bundled-libraries.mjs';
 import { NODE_ENTRIES } from './package/entries.mjs';
 import { declarations } from './package/declarations.mjs';
 import { kafkajsReplacements } from './package/kafkajs-replacements.mjs';
-import { licencesOf } from './package/licences.mjs';
 import { nodeLibrary } from './package/node-library.mjs';
 import { pageLibrary } from './package/page.mjs';
 import { consoleDistFolder, root, zstdWasmFile } from './tree.mjs';
@@ -17,8 +18,7 @@ const READER = join(root, '.cache/reader');
 const PACKAGE = isTrial ? join(READER, 'node_modules/odradek') : root;
 const FOLDER = join(PACKAGE, 'dist');
 
-if (!isTrial)
-  execFileSync(process.execPath, [join(root, 'scripts/build-console.mjs')], { stdio: 'inherit' });
+execFileSync(process.execPath, [join(root, 'scripts/build-console.mjs')], { stdio: 'inherit' });
 const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(), declarations()]);
 rmSync(FOLDER, { recursive: true, force: true });
 cpSync(join(root, 'scripts/package/bin'), join(FOLDER, 'bin'), { recursive: true });
@@ -27,15 +27,13 @@ for (const name of Object.keys(NODE_ENTRIES)) put(`lib/node/${name}.mjs`, asModu
 for (const { name, contents } of page.modules) put(`lib/page/${name}`, contents);
 for (const { name, contents } of kafkajsReplacements()) put(`lib/kafkajs/${name}`, contents);
 for (const { name, contents } of types) put(`types/${name}`, contents);
-// ES modules and CommonJS share these types, because they share the classes.
 put('types/package.json', '{ "type": "commonjs" }\n');
 // Versions of Node without built-in zstd need this file. packages/compression/src/zstd.ts loads it from lib/node.
 cpSync(join(root, zstdWasmFile), join(FOLDER, 'lib/node/zstd.wasm'));
-// Copies the console only in compressed form. The broker decompresses a file for the few clients that do not accept
-// compression.
+// Copies the console only in Brotli's encoding. The broker converts a file for clients that do not accept it.
 cpSync(consoleDistFolder, join(FOLDER, 'console/dist'), {
   recursive: true,
-  filter: (path) => !existsSync(`${path}.gz`),
+  filter: (path) => path.endsWith('.br') || statSync(path).isDirectory(),
 });
 // For `odradek new`.
 cpSync(join(root, 'examples'), join(FOLDER, 'templates'), {
@@ -48,7 +46,14 @@ if (isTrial) {
   // sources.
   writeFileSync(join(READER, 'package.json'), '{ "private": true }\n');
 }
-put('LICENCES.txt', licencesOf([...node.inputs, ...page.inputs, zstdWasmFile]));
+const ofConsole = (await consoleBundle()).flatMap(({ rendered = {} }) => Object.keys(rendered));
+const libraries = librariesIn({
+  'dist/lib/node': [...node.inputs, zstdWasmFile],
+  'dist/lib/page': [...page.inputs, zstdWasmFile],
+  'dist/console': [...ofConsole, zstdWasmFile],
+});
+put('LICENCES.txt', noticesOf(libraries));
+put('sbom.cdx.json', `${JSON.stringify(billOfMaterials(libraries), null, 2)}\n`);
 
 /** Re-exports the CommonJS file, so that `import` and `require` return the same classes. */
 function asModule(name) {

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { oneAtATime } from './one-at-a-time.mjs';
 import { referToSources } from './package/checkout.mjs';
+import { provideSiteGenerator } from './setup/site-generator.mjs';
 import { provideSystemTools } from './setup/system-tools.mjs';
 import { buildIsStale, root } from './tree.mjs';
 
@@ -24,7 +25,10 @@ if (!isInstalled() || needsBuild())
     () => print('waiting for another process that sets up this checkout'),
   );
 referToSources();
-if (!product && !demo) provideTestTools();
+if (!product && !demo) {
+  provideTestTools();
+  await provideSiteGenerator();
+}
 
 function checkNode() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);

@@ -1,10 +1,11 @@
 // `npm run site` builds the manual as a static site, and fails if the site has a dead link. docs/internals/site.md
 // explains the steps.
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build as buildWithVite, preview } from 'vite';
-import { build as buildWithVitePress } from 'vitepress';
+import { provideSiteGenerator, siteGeneratorFolder } from './setup/site-generator.mjs';
 import { allowAnyPath } from './site/any-path.mjs';
 import { deadLinksIn } from './site/dead-links.mjs';
 import { writeSources } from './site/sources.mjs';
@@ -33,8 +34,10 @@ if (values.out !== undefined && existsSync(outDir) && readdirSync(outDir).length
   process.exit(2);
 }
 
+const installed = (path) => join(siteGeneratorFolder, 'node_modules', path);
+await provideSiteGenerator();
 await buildManual();
-cpSync(join(root, 'node_modules/mermaid/dist/mermaid.min.js'), join(outDir, 'mermaid.min.js'));
+cpSync(installed('mermaid/dist/mermaid.min.js'), join(outDir, 'mermaid.min.js'));
 await buildWithVite({
   configFile: join(root, 'demo/vite.config.ts'),
   logLevel: 'error',
@@ -56,12 +59,12 @@ if (values.serve) {
 }
 
 async function buildManual() {
-  // The folder is in the checkout, so that its files find node_modules. Each run has its own.
-  mkdirSync(join(root, '.cache'), { recursive: true });
-  const sources = mkdtempSync(join(root, '.cache/site-sources-'));
+  const vitePress = await import(pathToFileURL(installed('vitepress/dist/node/index.js')));
+  // The files of this folder find the generator's node_modules. Each run has its own.
+  const sources = mkdtempSync(join(siteGeneratorFolder, 'sources-'));
   try {
     writeSources(sources);
-    await buildWithVitePress(sources, { outDir, reportCompressedSize: false });
+    await vitePress.build(sources, { outDir, reportCompressedSize: false });
   } finally {
     rmSync(sources, { recursive: true, force: true });
   }

@@ -15,6 +15,7 @@ const {
 
 const isWithin = (number, min, max) => Number.isInteger(number) && number >= min && number <= max;
 // `reserved` is missing here, because only the stock may say that.
+/** @param {import('xstate').AnyEventObject} event */
 const isValid = ({ type, item, quantity, payWithinMs }) =>
   type === 'place'
     ? ITEMS.includes(item) && isWithin(quantity, 1, 10) && isWithin(payWithinMs, 1000, 600_000)
@@ -44,5 +45,5 @@ const vite = isDevelopment ? await import('vite') : undefined;
 const development = await vite?.createServer({ server: { middlewareMode: true, ws: { server } } });
 web.use(development?.middlewares ?? express.static('dist'));
 if (isDevelopment) await host(await connect({ brokers: broker.brokers }), [orders, stock]);
-broker.attach(server.listen(PORT, '127.0.0.1'), { path: '/bus' });
+broker.attach(server.listen(Number(PORT), '127.0.0.1'), { path: '/bus' });
 process.stdout.write(`Orders: http://127.0.0.1:${PORT}\n`);

@@ -21,6 +21,6 @@ const rooms = {
   'private/:owner': { read: (user, { owner }) => user.id === owner, write, presence: true },
 };
 export function appOf(password) {
-  const authenticate = async (request) => (await sessionOf(password, request)).user;
+  const authenticate = async (request) => (await sessionOf(password, request))['user'];
   return defineApp({ topics: [messages, notes, tasks], authenticate, rooms });
 }

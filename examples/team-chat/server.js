@@ -23,5 +23,5 @@ web.use(development?.middlewares ?? express.static('dist'));
 
 const options = { app: appOf(password), dataDir, config: JSON.parse(CONFIG) };
 const odradek = await (KAFKA ? startGateway({ ...options, brokers: KAFKA }) : startBroker(options));
-odradek.attach(server.listen(PORT, '127.0.0.1'), { path: '/bus' });
+odradek.attach(server.listen(Number(PORT), '127.0.0.1'), { path: '/bus' });
 process.stdout.write(`Team chat: http://127.0.0.1:${PORT}\n`);

@@ -171,8 +171,9 @@ export async function apiReference() {
   const known = new Map();
   const rows = [];
   const undocumented = [];
-  for (const { title, from = `\`${title}\``, file, path, intro, also = [] } of ENTRIES) {
-    const { exported, declared } = readDeclarations(await declarationsOf(path));
+  const texts = await declarationsOf(ENTRIES.map(({ path }) => path));
+  for (const [at, { title, from = `\`${title}\``, file, intro, also = [] }] of ENTRIES.entries()) {
+    const { exported, declared } = readDeclarations(texts[at]);
     const missing = also.filter((name) => !declared.has(name));
     if (missing.length > 0)
       throw new Error(

@@ -15,11 +15,11 @@ export function referToSources() {
     ...Object.entries(NODE_ENTRIES).flatMap(([name, source]) => [
       [`lib/node/${name}.mjs`, `export * from '../../../${source}';\n`],
       [`lib/node/${name}.cjs`, `module.exports = require('../../../${source}');\n`],
-      [`types/${name}.d.ts`, `export * from '../../${source}';\n`],
+      ...typesOf(name, source),
     ]),
     ...Object.entries(PAGE_ENTRIES).flatMap(([name, source]) => [
       [`lib/page/${name}.js`, `export * from '../../../${source}';\n`],
-      [`types/page-${name}.d.ts`, `export * from '../../${source}';\n`],
+      ...typesOf(`page-${name}`, source),
     ]),
   ];
   if (files.every(([name, text]) => isUnchanged(join(FOLDER, name), text))) return;
@@ -29,6 +29,12 @@ export function referToSources() {
     writeFileSync(join(FOLDER, name), text);
   }
 }
+
+const typesOf = (name, source) =>
+  ['ts', 'mts'].map((ending) => [
+    `types/${name}.d.${ending}`,
+    `export * from '../../${source}';\n`,
+  ]);
 
 function isUnchanged(path, text) {
   try {

@@ -6,18 +6,11 @@ import { root } from '../tree.mjs';
 
 const web = (path) => join(root, 'packages/web/src', path);
 
-/** Provides the module `odradek:cluster-program` to the build for pages. */
-export const clusterProgram = () => ({
-  name: 'cluster-program',
-  setup({ onLoad }) {
-    onLoad({ filter: /cluster-program$/, namespace: 'part' }, async () => ({
-      contents: `export default ${JSON.stringify(await programText())};`,
-    }));
-  },
-});
-
-async function programText() {
-  const { outputFiles } = await build({
+/** Resolves to the program's `text`, and the paths of its sources as `inputs`. */
+export async function clusterProgram() {
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    metafile: true,
     entryPoints: [web('cluster/cluster-tab.worker.ts')],
     bundle: true,
     write: false,
@@ -32,7 +25,7 @@ async function programText() {
     logLevel: 'warning',
     plugins: [inWorker()],
   });
-  return outputFiles[0].text;
+  return { text: outputFiles[0].text, inputs: Object.keys(metafile.inputs) };
 }
 
 const inWorker = () => ({

@@ -1,13 +1,13 @@
 // Bundles the type declarations of the package `odradek`, with one file for each entry point. The input is in the
 // folder .cache/types, where the TypeScript compiler writes the declarations. Types that several entry points use are
 // in shared files. Types that no entry point uses are left out.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { checkTypes } from '../check/types.mjs';
 import { root } from '../tree.mjs';
-import { DEPENDENCIES, NODE_ENTRIES, PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
+import { NODE_ENTRIES, PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 
 const PROJECTS = ['actors', 'console', 'edge', 'node', 'react', 'state', 'web', 'yjs'].map(
   (name) => `packages/${name}/tsconfig.json`,
@@ -33,19 +33,56 @@ export async function declarations() {
     ...mapped(NODE_ENTRIES, (name, path) => [name, forNode(path)]),
     ...mapped(PAGE_ENTRIES, (name, path) => [`page-${name}`, forPages(path)]),
   });
-  return files.map(({ fileName, code }) => ({
+  const forRequire = files.map(({ fileName, code }) => ({
     name: fileName,
-    contents: LANGUAGE + forOlderCompilers(code) + (fileName === 'page-console.d.ts' ? TAG : ''),
+    contents:
+      LANGUAGE +
+      forOlderXState(forOlderCompilers(code)) +
+      (fileName === 'page-console.d.ts' ? TAG : ''),
   }));
+  return [...forRequire, ...forImport(forRequire)];
 }
 
 /**
- * Resolves to one text with the types that an entry exports, and the types that they use. `path` is the source file of
- * the entry. Call `updateTypes` first.
+ * `import` and `require` share the classes, so the declarations of an ES module re-export those of CommonJS. But a peer
+ * dependency can have different types for the two. So a file that uses one, also indirectly, is copied.
  */
-export async function declarationsOf(path) {
-  const [file] = await bundled({ entry: forPages(path) });
-  return file.code;
+function forImport(files) {
+  const specifierOf = (name) => `./${name.replace('.d.ts', '.js')}`;
+  const copied = new Set(PEER_DEPENDENCIES);
+  // The loop also visits the files that it adds.
+  for (const specifier of copied)
+    for (const { name, contents } of files)
+      if (contents.includes(`"${specifier}"`)) copied.add(specifierOf(name));
+  const asModule = (path) => (copied.has(path) ? path.replace(/\.js$/, '.mjs') : path);
+  return files
+    .filter(({ name }) => copied.has(specifierOf(name)) || !name.startsWith('shared-'))
+    .map(({ name, contents }) => ({
+      name: name.replace('.d.ts', '.d.mts'),
+      contents: copied.has(specifierOf(name))
+        ? contents.replaceAll(/(?<=")\.\/[\w-]+\.js(?=")/g, asModule)
+        : `export * from '${specifierOf(name)}';\n`,
+    }));
+}
+
+/**
+ * Resolves to one text for each entry, with the types that it exports and the types that they use. `paths` has the
+ * source files of the entries. Call `updateTypes` first.
+ */
+export async function declarationsOf(paths) {
+  // Parsing is slow, and most declarations belong to no entry. So these are dropped once, for all entries.
+  const folder = mkdtempSync(join(FOR_NODE, 'entries-'));
+  try {
+    const entries = paths.map((path, at) => [`entry-${at}`, forPages(path)]);
+    for (const { fileName, code } of await bundled(Object.fromEntries(entries)))
+      writeFileSync(join(folder, fileName), code);
+    const texts = [];
+    for (const [name] of entries)
+      texts.push((await bundled({ entry: join(folder, `${name}.d.ts`) }))[0].code);
+    return texts;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 /** Writes the declarations of all packages into .cache/types. Rejects when the type check fails. */
@@ -57,7 +94,7 @@ export async function updateTypes() {
 async function bundled(input) {
   const bundle = await rolldown({
     input,
-    external: [/^(?:node|cloudflare):/, ...DEPENDENCIES, ...PEER_DEPENDENCIES],
+    external: [/^(?:node|cloudflare):/, 'xstate', ...PEER_DEPENDENCIES],
     checks: { pluginTimings: false },
     plugins: [emitted(), dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false })],
   });
@@ -72,7 +109,7 @@ async function bundled(input) {
 const mapped = (entries, each) =>
   Object.fromEntries(Object.entries(entries).map(([name, path]) => each(name, path)));
 
-const declarationOf = (source, folder) => join(folder, source.replace(/\.ts$/, '.d.ts'));
+const declarationOf = (source, folder) => join(folder, source.replace(/\.[jt]s$/, '.d.ts'));
 
 /** Some packages have separate declarations for pages. */
 function forPages(source) {
@@ -92,6 +129,9 @@ function forNode(source) {
  */
 const forOlderCompilers = (code) =>
   code.replaceAll(/\b(Uint8Array|Buffer|DataView)<ArrayBuffer(?:Like)?>/g, '$1');
+
+/** Removes the last type argument of a `StateMachine`. It is the default, and older versions of XState 5 lack it. */
+const forOlderXState = (code) => code.replaceAll(/^\}, [\w$]+\.MetaObject>;$/gm, '}>;');
 
 /**
  * Finds the files that declarations import. An import is a relative path, or a name that the package.json of a

@@ -45,9 +45,5 @@ export const PAGE_ENTRIES = {
   yjs: 'packages/yjs/src/entry.ts',
 };
 
-/** Dependencies of the package, which npm installs. */
-export const DEPENDENCIES = ['@node-rs/crc32', 'xstate'];
 /** Packages that the application installs, if it uses the entries that need them. */
 export const PEER_DEPENDENCIES = ['@tanstack/db', 'react', 'y-protocols/awareness', 'yjs'];
-/** Optional dependencies of `ws` that are not installed. */
-export const OPTIONAL_DEPENDENCIES = ['bufferutil', 'utf-8-validate'];

@@ -4,7 +4,8 @@
 import { basename, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { root } from '../tree.mjs';
-import { NODE_ENTRIES, OPTIONAL_DEPENDENCIES, PEER_DEPENDENCIES } from './entries.mjs';
+import { dependenciesInNode } from './dependencies.mjs';
+import { NODE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { withMap } from './source-map.mjs';
 
 const ENTRIES = { ...NODE_ENTRIES, command: 'packages/cli/src/main.ts' };
@@ -42,13 +43,12 @@ export async function nodeLibrary() {
     cwd: root,
     input: ENTRIES,
     platform: 'node',
-    // XState is a dependency for its types. Its code is bundled, because a broker then starts sooner.
-    external: ['@node-rs/crc32', ...PEER_DEPENDENCIES, ...OPTIONAL_DEPENDENCIES],
+    external: PEER_DEPENDENCIES,
     resolve: { conditionNames: ['node', 'module', 'import', 'default'] },
     transform: { target: 'node20' },
     preserveEntrySignatures: 'allow-extension',
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
-    plugins: [withoutUnused()],
+    plugins: [dependenciesInNode(), withoutUnused()],
   });
   const chunksOf = async (options) =>
     (await bundle.generate({ ...OUTPUT, ...options })).output.filter(

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { root, zstdWasmFile } from '../tree.mjs';
 import { clusterProgram } from './cluster-program.mjs';
+import { dependenciesInPages } from './dependencies.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { library } from './library.mjs';
 import { workerPieces } from './worker-pieces.mjs';
@@ -15,7 +16,8 @@ const WORKER_OF_BUNDLERS =
 
 export async function pageLibrary() {
   const program = await workerPieces();
-  return library({
+  const cluster = await clusterProgram();
+  const { modules, inputs } = await library({
     entries: { ...PAGE_ENTRIES, 'kafkajs-buffer': 'packages/web/src/kafkajs/buffer.ts' },
     platform: 'browser',
     conditions: ['package'],
@@ -23,17 +25,17 @@ export async function pageLibrary() {
     // library that the application must share with this package stays outside.
     external: [...PEER_DEPENDENCIES, 'cloudflare:workers'],
     plugins: [
-      parts(program),
-      clusterProgram(),
+      parts(program, cluster.text),
       withoutBundlersWorkers(),
       smallProtocolCore(),
-      sharedXState(),
+      dependenciesInPages(),
     ],
   });
+  return { modules, inputs: [...inputs, ...program.inputs, ...cluster.inputs] };
 }
 
-function parts({ build, prelude, packed, starts, piecesOfStorage }) {
-  const imports = packed.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
+function parts({ build, prelude, texts, starts, piecesOfStorage }, clusterText) {
+  const imports = texts.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
   return {
     name: 'parts-of-the-package',
     setup({ onResolve, onLoad }) {
@@ -45,7 +47,10 @@ function parts({ build, prelude, packed, starts, piecesOfStorage }) {
           export const piecesOfStorage = ${JSON.stringify(piecesOfStorage)};`,
       }));
       onLoad({ filter: /worker-piece\/\d+$/, namespace: 'part' }, ({ path }) => ({
-        contents: `export default ${JSON.stringify([build, packed[path.split('/')[1]]])};`,
+        contents: `export default ${JSON.stringify([build, texts[path.split('/')[1]]])};`,
+      }));
+      onLoad({ filter: /cluster-program$/, namespace: 'part' }, () => ({
+        contents: `export default ${JSON.stringify(clusterText)};`,
       }));
       // The WebAssembly code is compressed, too. esbuild embeds it as base64, which is a third longer than the bytes.
       onLoad({ filter: /zstd\.wasm$/, namespace: 'part' }, () => ({
@@ -58,23 +63,6 @@ function parts({ build, prelude, packed, starts, piecesOfStorage }) {
         contents: deflateRawSync(readFileSync(join(root, zstdWasmFile)), { level: 9 }),
         loader: 'binary',
       }));
-    },
-  };
-}
-
-/**
- * A page that imports `odradek/xstate` has XState for its own machines. Its bundler finds the version that this package
- * depends on, and needs only one copy if the app has that version.
- */
-function sharedXState() {
-  return {
-    name: 'shared-xstate',
-    setup({ onResolve }) {
-      onResolve({ filter: /^xstate$/ }, ({ importer }) =>
-        /[\\/]packages[\\/]actors[\\/]/.test(importer)
-          ? { external: true, sideEffects: false }
-          : undefined,
-      );
     },
   };
 }

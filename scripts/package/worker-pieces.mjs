@@ -16,8 +16,8 @@ const pathOfStorage = (storage) => join(root, `packages/storage/src/${storage}/i
 const OUTPUT = { format: 'esm', minify: true, comments: false };
 
 /**
- * Resolves to `{ build, prelude, packed, starts, piecesOfStorage }` (see entries/built.d.ts), with `texts` and `chunks`
- * for reports. A module has the number of its piece. The first piece has all modules that a worker needs to start.
+ * Resolves to `{ build, prelude, texts, starts, piecesOfStorage }` (see entries/built.d.ts), with `inputs` and
+ * `chunks` for reports. A module has the number of its piece. The first piece has all modules that a worker needs to start.
  */
 export async function workerPieces() {
   const chunks = await workerChunks();
@@ -47,14 +47,14 @@ export async function workerPieces() {
   const mapped = (keys, valueOf) => Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
   return {
     build: createHash('sha256').update(texts.join('')).digest('base64url').slice(0, 10),
-    prelude: await script('pieces/prelude.worker.ts', 'iife'),
-    packed: await packed(texts),
+    prelude: await script('pieces/prelude.worker.ts'),
     starts: mapped(
       Object.keys(WORKERS),
       (kind) => `odradekModules.require(${numberOf(chunkWith(WORKERS[kind]))});`,
     ),
     piecesOfStorage: mapped(STORAGES, (storage) => piecesOf(chunkWith(pathOfStorage(storage)))),
     texts,
+    inputs: chunks.flatMap(({ moduleIds }) => moduleIds),
     chunks: { first: [...first], later },
   };
 }
@@ -100,24 +100,10 @@ async function workerChunks() {
   }
 }
 
-async function packed(texts) {
-  const imported = async (path) =>
-    import(`data:text/javascript,${encodeURIComponent(await script(path, 'esm'))}`);
-  const { pack } = await imported('pieces/packing/pack.ts');
-  const { unpack } = await imported('pieces/packing/unpack.ts');
-  return texts.map((text) => {
-    const bytes = Buffer.from(text);
-    const result = pack(bytes);
-    if (!bytes.equals(unpack(result)))
-      throw new Error('a packed piece does not unpack to its text');
-    return result;
-  });
-}
-
-async function script(path, format) {
+async function script(path) {
   const bundle = await bundleOf(web(path));
   try {
-    return `${(await bundle.generate({ ...OUTPUT, format })).output[0].code}\n`;
+    return `${(await bundle.generate({ ...OUTPUT, format: 'iife' })).output[0].code}\n`;
   } finally {
     await bundle.close();
   }

@@ -1,6 +1,7 @@
 // Writes the folder that VitePress builds: the pages of the manual, and all that they link to in the repository. The
 // repository has no public address, so the site contains these files itself.
-import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { FOLDERS, linksOf, pagesIn } from '../manual.mjs';
 import { root } from '../tree.mjs';
@@ -39,10 +40,10 @@ export function writeSources(folder) {
   }
   write('demo.md', DEMO_PAGE);
   write('public/icon.svg', read('demo/public/icon.svg'));
-  const reexport = (file) =>
-    `export { default } from ${JSON.stringify(join(import.meta.dirname, file))};\n`;
-  write('.vitepress/config.mjs', reexport('config.mjs'));
-  write('.vitepress/theme/index.mjs', reexport('theme/index.mjs'));
+  const config = JSON.stringify(join(import.meta.dirname, 'config.mjs'));
+  write('.vitepress/config.mjs', `export { default } from ${config};\n`);
+  // The theme imports VitePress and Vue, which only this folder finds.
+  cpSync(join(import.meta.dirname, 'theme'), join(folder, '.vitepress/theme'), { recursive: true });
 }
 
 /** Returns the Markdown of a page or a folder with links to places in the site, and adds their targets to `paths`. */

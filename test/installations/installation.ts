@@ -98,7 +98,8 @@ export function copySource(folder: string): void {
 /** Copies the package that `npm run build` has written. Its scripts are removed, because they would build it again. */
 export function copyBuild(folder: string): void {
   cpSync(join(ROOT, '.cache/reader/node_modules/odradek'), folder, { recursive: true });
-  for (const name of ['README.md', 'LICENSE']) cpSync(join(ROOT, name), join(folder, name));
+  for (const name of ['README.md', 'LICENSE', 'SECURITY.md'])
+    cpSync(join(ROOT, name), join(folder, name));
   const path = join(folder, 'package.json');
   const manifest = JSON.parse(readFileSync(path, 'utf8')) as object;
   writeFileSync(path, JSON.stringify({ ...manifest, scripts: {} }));

@@ -1,11 +1,12 @@
 /** Installs the package `odradek` in a new folder with `npm install`, as a user would, and tests that installation. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, cpSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { closeSync, openSync, statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { gunzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
+import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleSite } from '../../scripts/first-record/site.mjs';
 import { blocksOf } from '../readme/blocks.ts';
@@ -21,6 +22,29 @@ import { testedSources } from './sources.ts';
 
 const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></script>';
 const UNPACKED_BYTES_MAX = 9_900_000;
+/** These entries run only in pages and workers, so they have no CommonJS. Their types serve `require` all the same, for bundlers. */
+const ONLY_FOR_BUNDLERS = [
+  'broker-host',
+  'broker-worker',
+  'cluster',
+  'edge',
+  'shared-broker',
+  'tab-worker',
+  'workerd',
+];
+const OLDEST_XSTATE = /"xstate": "\^(.+)"/.exec(
+  readFileSync(join(ROOT, 'package.json'), 'utf8'),
+)![1];
+
+/** What `@arethetypeswrong/cli` prints. */
+interface TypesReport {
+  readonly analysis: {
+    readonly entrypoints: Record<
+      string,
+      { resolutions: Record<string, { visibleProblems: unknown[] }> }
+    >;
+  };
+}
 
 describe.each(testedSources)('the package, installed from %s,', (_, addressOf) => {
   let installation: Installation;
@@ -28,7 +52,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     await using source = await temporaryFolder();
     installation = new Installation();
     const startedMs = performance.now();
-    installation.install(addressOf(source.path));
+    installation.install(addressOf(source.path), `xstate@${OLDEST_XSTATE}`);
     process.stdout.write(
       `built and installed in ${Math.round(performance.now() - startedMs)} ms\n`,
     );
@@ -44,7 +68,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     const bytes = files.reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
     expect(bytes).toBeLessThan(UNPACKED_BYTES_MAX);
     expect(
-      files.filter((name) => /\.[cm]?tsx?$/.test(name) && !/\.d\.ts$|^dist.templates/.test(name)),
+      files.filter((name) => /\.[cm]?tsx?$/.test(name) && !/\.d\.m?ts$|^dist.templates/.test(name)),
     ).toEqual([]);
     const maps = files.filter((name) => name.endsWith('.map'));
     const sources = maps.flatMap(
@@ -58,6 +82,67 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     expect(readFileSync(installation.tool('odradek/LICENSE'), 'utf8')).toMatch(
       /^MIT License\n\nCopyright \(c\) \d+ the Odradek authors/,
     );
+  });
+
+  it('shares its libraries with the app, which has the oldest XState that it allows', () => {
+    const { stdout } = installation.run('npm', ['ls', '--parseable', 'ws', 'jose', 'xstate']);
+    expect(
+      stdout
+        .trim()
+        .split('\n')
+        .map((it) => basename(it))
+        .toSorted(),
+    ).toEqual(['jose', 'ws', 'xstate']);
+    expect(installation.run(process.execPath, ['own-xstate.mjs']).output).toBe(
+      `${OLDEST_XSTATE} paid true\n`,
+    );
+  });
+
+  it('loads ws and jose when it first needs them', () => {
+    const program = `
+      const loaded = () => ['ws', 'jose'].filter((name) =>
+        Object.keys(require.cache).some((path) => path.split(require('node:path').sep).includes(name)));
+      const { logInWithToken } = require('./libraries.cjs');
+      require('odradek/testing').startTestBroker().then(async (broker) => {
+        await broker.stop();
+        console.log(loaded().join(), await logInWithToken(), loaded().join());
+      });
+    `;
+    const { stdout } = installation.run(process.execPath, ['--input-type=commonjs', '-e', program]);
+    expect(stdout).toBe(' hello ws,jose\n');
+  });
+
+  it('passes publint', async () => {
+    const { messages } = await publint({
+      pkgDir: installation.tool('odradek'),
+      pack: false,
+      level: 'warning',
+    });
+    expect(messages).toEqual([]);
+  });
+
+  it('has types that fit each way to import it', () => {
+    mkdirSync(join(installation.folder, 'package'));
+    for (const name of ['package.json', 'dist'])
+      cpSync(installation.tool(`odradek/${name}`), join(installation.folder, 'package', name), {
+        recursive: true,
+      });
+    expect(installation.run('tar', ['-czf', 'packed.tgz', 'package']).succeeded).toBe(true);
+    const attw = join(ROOT, 'node_modules/@arethetypeswrong/cli/dist/index.js');
+    const args = [attw, '--format', 'json', join(installation.folder, 'packed.tgz')];
+    // The command cuts its report short in a pipe.
+    const report = join(installation.folder, 'types.json');
+    const file = openSync(report, 'w');
+    spawnSync(process.execPath, args, { stdio: ['ignore', file, 'inherit'] });
+    closeSync(file);
+    const { analysis } = JSON.parse(readFileSync(report, 'utf8')) as TypesReport;
+    const withProblems = (resolution: string): readonly string[] =>
+      Object.entries(analysis.entrypoints)
+        .filter(([, { resolutions }]) => resolutions[resolution]!.visibleProblems.length > 0)
+        .map(([entry]) => basename(entry));
+    expect(withProblems('bundler')).toEqual([]);
+    expect(withProblems('node16-esm')).toEqual([]);
+    expect(withProblems('node16-cjs')).toEqual(ONLY_FOR_BUNDLERS);
   });
 
   it('exports the same classes to `import` and `require`', () => {
@@ -208,7 +293,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
       const loaded = new Set(['/app.js']);
       let found = 0;
       for (const path of loaded) {
-        const code = gunzipSync(files.get(path)!).toString();
+        const code = files.get(path)!;
         for (const [, other] of code.matchAll(/(?:from|import)"\.(\/[\w-]+\.js)"/g))
           loaded.add(other!);
         found += code.split(text).length - 1;

@@ -17,6 +17,7 @@ export const tokenOf = (secret, team, user) =>
     .sign(keyOf(secret));
 
 const isText = (text) => typeof text === 'string' && text.length > 0 && text.length <= 500;
+/** @param {import('xstate').AnyEventObject} event */
 const isValid = ({ type, question, seconds, isYes }) =>
   type === 'ask'
     ? isText(question) && Number.isInteger(seconds) && seconds >= 1 && seconds <= 86_400

@@ -17,10 +17,11 @@ function render(store, draw) {
 }
 
 function onSubmit(id, send) {
-  element(id).addEventListener('submit', (event) => {
+  const form = document.forms.namedItem(id);
+  form.addEventListener('submit', (event) => {
     event.preventDefault();
-    send(Object.fromEntries(new FormData(event.target))).catch((error) => show('status', error));
-    event.target.reset();
+    send(Object.fromEntries(new FormData(form))).catch((error) => show('status', error));
+    form.reset();
   });
 }
 

@@ -79,6 +79,7 @@ function Form({ order }) {
   );
 }
 
+/** @param {{ order: ReturnType<typeof orders.get> }} props */
 function Order({ order }) {
   const { value, context, status } = useSelector(order, (snapshot) => snapshot);
   const { isReady, pending, recent } = useStatus(order);
@@ -112,9 +113,9 @@ function Order({ order }) {
 }
 
 function Refusal() {
-  const [write, setWrite] = useState();
+  const [write, setWrite] = useState(null);
   useEffect(() => bus.onRefused(setWrite), []);
-  const dismiss = () => write.discard().then(() => setWrite(undefined));
+  const dismiss = () => write.discard().then(() => setWrite(null));
   return (
     write && (
       <p role="alert">

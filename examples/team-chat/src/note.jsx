@@ -10,8 +10,8 @@ const COLORS = ['#2456c9', '#b3261e', '#1b7340', '#8a3ffc', '#9a5b00'];
 
 /** A text that everybody in the room edits at once, with their cursors. */
 export function Note({ room, user }) {
-  const parent = useRef();
-  const [provider, setProvider] = useState();
+  const parent = useRef(null);
+  const [provider, setProvider] = useState(undefined);
   useEffect(() => {
     const shared = new RoomProvider(room, notes);
     const color = COLORS[user.charCodeAt(0) % COLORS.length];

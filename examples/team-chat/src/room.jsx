@@ -46,10 +46,10 @@ export function Chat({ room }) {
 }
 
 export function Tasks({ bus, room, user }) {
-  const [refusal, onRefused] = useState();
-  const options = { bus, topic: tasks, room: room.name, getKey: ({ id }) => id, onRefused };
+  const [refusal, onRefused] = useState(null);
+  const options = { bus, topic: tasks, room: room.name, getKey: (it) => it.id, onRefused };
   const [list] = useState(() => createCollection(topicCollection(options)));
-  const { data } = useLiveQuery((q) => q.from({ task: list }).orderBy(({ task }) => task.text));
+  const { data } = useLiveQuery((q) => q.from({ task: list }).orderBy((row) => row.task['text']));
   const add = (text) => list.insert({ id: crypto.randomUUID(), text, owner: user, isDone: false });
   return (
     <section aria-label="Tasks">
@@ -65,7 +65,7 @@ export function Tasks({ bus, room, user }) {
         </label>
       ))}
       {refusal && (
-        <button role="alert" onClick={() => refusal.discard().then(() => onRefused())}>
+        <button role="alert" onClick={() => refusal.discard().then(() => onRefused(null))}>
           Refused: {refusal.reason}
         </button>
       )}

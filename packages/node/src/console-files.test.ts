@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createConsoleHandlers, type ConsoleHandlers } from './console-files.ts';
 import type { HttpReply, HttpRequest } from './http.ts';
@@ -16,8 +16,7 @@ beforeAll(async () => {
   await mkdir(join(folder, 'console'));
   await writeFile(join(folder, 'index.html'), '<!doctype html>');
   await writeFile(join(folder, 'secret.js'), 'secret');
-  await writeFile(join(folder, 'console/page-0A1B2C3D.js'), 'run()');
-  await writeFile(join(folder, 'console/page-0A1B2C3D.js.gz'), gzipSync('run()'));
+  await writeFile(join(folder, 'console/page-0A1B2C3D.js.br'), brotliCompressSync('run()'));
   await writeFile(join(folder, 'console/console.js'), 'export {}');
   handlers = createConsoleHandlers('plain', pathToFileURL(`${folder}/`));
 });
@@ -56,6 +55,8 @@ describe('the files of the console', () => {
     const packed = await file('page-0A1B2C3D.js', { 'accept-encoding': 'deflate, gzip' });
     expect(packed.headers).toMatchObject({ 'content-encoding': 'gzip' });
     expect(gunzipSync(packed.body).toString()).toBe('run()');
+    const smallest = await file('page-0A1B2C3D.js', { 'accept-encoding': 'gzip, br' });
+    expect(brotliDecompressSync(smallest.body).toString()).toBe('run()');
   });
 
   it('are cached for a year if their name has a hash, and revalidated otherwise', async () => {

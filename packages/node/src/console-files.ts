@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { gunzip as gunzipWith } from 'node:zlib';
+import { brotliDecompress, gzip } from 'node:zlib';
 import { text, type HttpHandler, type HttpReply, type HttpRequest } from './http.ts';
 
 /** The relative path is the same from the sources and from the bundle of the command. */
@@ -103,18 +103,21 @@ export const createConsoleHandlers = (frontPage: string, folder: URL = BUILT): C
 };
 
 const readFrom = async (folder: URL, name: string): Promise<ServedFile | undefined> => {
-  // The package contains only compressed files, because few clients request uncompressed ones.
-  const bytes = (await bytesAt(new URL(name, folder))) ?? (await readCompressed(folder, name));
+  const bytes = await contentsOf(folder, name);
   if (bytes === undefined) return undefined;
   return { bytes, etag: `"${createHash('sha256').update(bytes).digest('base64url')}"` };
 };
 
-const readCompressed = async (folder: URL, name: string): Promise<Uint8Array | undefined> => {
-  const compressed = await bytesAt(new URL(`${name}.gz`, folder));
-  return compressed && gunzip(compressed);
+/** The package has each file once, in Brotli's encoding. The other forms are made from it. */
+const contentsOf = async (folder: URL, name: string): Promise<Uint8Array | undefined> => {
+  const stored = await bytesAt(new URL(name, folder));
+  if (stored !== undefined || name.endsWith('.br')) return stored;
+  const [source, convert] = name.endsWith('.gz')
+    ? [name.slice(0, -'.gz'.length), gzip]
+    : [`${name}.br`, brotliDecompress];
+  const bytes = await contentsOf(folder, source);
+  return bytes && promisify<Uint8Array, Uint8Array>(convert)(bytes);
 };
-
-const gunzip = promisify<Uint8Array, Uint8Array>(gunzipWith);
 
 const bytesAt = async (url: URL): Promise<Uint8Array | undefined> => {
   try {

@@ -12,3 +12,7 @@ test('a consumer reads the event that was sent', async () => {
   }
   await bus.close();
 });
+
+test('a client logs in with a token over a WebSocket', async () => {
+  expect(await require('./libraries.cjs').logInWithToken()).toBe('hello');
+}, 60_000);

@@ -4,6 +4,7 @@ import { connect } from 'odradek';
 import { startBroker } from 'odradek/broker';
 import { Kafka } from 'odradek/kafkajs';
 import { defineApp, topic } from 'odradek/rooms';
+import libraries from './libraries.cjs';
 
 const outcomeOf = async (run) => {
   try {
@@ -59,7 +60,7 @@ let broker;
 const started = await outcomeOf(async () => {
   broker = await startBroker({ httpPort: 0 });
   const { ok } = await fetch(`${broker.url}/healthz`);
-  return ok && throughFetch();
+  return ok && (await libraries.logInWithToken()) === 'hello' && throughFetch();
 });
 const client = await outcomeOf(async () => {
   const bus = await connect({

@@ -10,6 +10,7 @@ import { defineConsole } from 'odradek/console';
 import { kafkajsPageBundle } from 'odradek/kafkajs-page-bundle';
 import { webSocketSocketFactory } from 'odradek/kafkajs-socket';
 import { Outbox } from 'odradek/outbox';
+import { defineApp } from 'odradek/rooms';
 import { shareBroker } from 'odradek/shared-broker';
 import { durable, fromTopic, host, publish } from 'odradek/xstate';
 import { sendTo, setup, waitFor, type ActorRefFrom, type AnyActorRef } from 'xstate';
@@ -61,3 +62,11 @@ export async function actors(bus: Bus): Promise<AnyActorRef> {
   await waitFor(handle, ({ status }) => status === 'done');
   return handle;
 }
+export const app = defineApp({
+  authenticate: () => ({ id: 'ann' }),
+  rooms: {
+    'stock/:item': { read: () => true },
+    'order/:owner': { read: () => true, send: (user, { params }) => user.id === params.owner },
+    'private/:owner': { read: (user, { owner }: { owner: string }) => user.id === owner },
+  },
+});

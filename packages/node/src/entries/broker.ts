@@ -15,6 +15,7 @@ export { createNodeLogger } from '../logger.ts';
 export type { LogLevel, NodeLoggerOptions } from '../logger.ts';
 export type { AttachOptions, AttachableServer, FetchOptions, HostedRooms } from '../rooms/api.ts';
 
+/** The options of `startBroker`. */
 export interface BrokerOptions {
   /** A result of `defineApp` of `odradek/rooms`. The broker then runs its rooms. */
   readonly app?: App;
