@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { commitSeed } from './scripts/commit-seed.mjs';
+import { FIXED_SEED } from './scripts/fixed-seed.mjs';
 import { leftOutOfPart } from './scripts/long-tests.mjs';
 import { OPTIMIZE_LATER } from './scripts/v8-flags.mjs';
 import failedSeeds from './test/failed-seeds.json' with { type: 'json' };
@@ -15,10 +15,11 @@ import { isThroughGateway } from './test/support/through-gateway.ts';
 import { providers } from './test/support/engines.ts';
 import { FailureReport } from './test/support/failure-report.ts';
 import { FileOrder } from './test/support/file-order.ts';
+import { fileTimes } from './test/support/file-times.ts';
 import { BROWSER_TARGET, packedWorkers } from './test/support/packed-workers.ts';
 
 // Worker processes inherit these variables.
-process.env['COMMIT_SEED'] ??= String(commitSeed());
+process.env['FIXED_SEED'] = String(FIXED_SEED);
 process.env['FAILED_SEEDS'] ??= failedSeeds.properties.join();
 
 const fileAt = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -38,6 +39,7 @@ const leftOut = [
   ...(process.env['TEST_SKIP']?.match(/\S+/g) ?? []),
 ];
 const isNpmTest = process.env['TEST_PART'] !== undefined;
+const timesFile = process.env['TEST_TIMES'];
 /** `npm test` runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
 const IN_ALL_BROWSERS = [
   'packages/storage/src/indexeddb/contract.test.ts',
@@ -57,12 +59,17 @@ const patient = { poll: { timeout: 60_000 } };
  * machine with few cores. `npm test` runs only one other file beside them, but two campaigns may run at the same time.
  */
 const SYSTEM_FILES_AT_ONCE = isNpmTest ? 4 : 3;
+const REFUSE_LEFTOVERS = 'test/support/refuse-leftovers.ts';
 const PARSER_TESTS = 'test/fuzz/{harness,parsers}/*.test.ts';
 const TIMER_TESTS = 'test/{edge/hibernation,edge/streams,compatibility/edge}.test.ts';
 
 export default defineConfig({
   test: {
-    reporters: ['default', new FailureReport({ refusesSkipped: isNpmTest })],
+    reporters: [
+      'default',
+      new FailureReport({ refusesSkipped: isNpmTest }),
+      ...(timesFile === undefined ? [] : [fileTimes(timesFile)]),
+    ],
     sequence: { sequencer: FileOrder },
     projects: [
       {
@@ -72,6 +79,7 @@ export default defineConfig({
           server,
           include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
           exclude: ['packages/web/**', ...browserTests, ...leftOut],
+          setupFiles: [REFUSE_LEFTOVERS],
           environment: 'node',
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.
@@ -91,7 +99,7 @@ export default defineConfig({
       }),
       // These tests measure the allocations and the processor time of their process, so each file needs its own.
       system('parsers', PARSER_TESTS, { isolate: true }),
-      // These tests count the timers of their process. A client that an earlier file has left behind would add some.
+      // These tests count the timers of their process, also those that do not keep it alive.
       system('timers', TIMER_TESTS, { isolate: true }),
       // These programs need Java, Python, downloads or a quiet machine. Only `npm run campaign` runs them.
       system('campaign', 'test/**/*.campaign.ts'),
@@ -117,7 +125,7 @@ function system(
       provide: { storages },
       include: [files],
       exclude: ['test/browser/**', ...exclude, ...leftOut],
-      setupFiles: ['test/support/explain-failures.ts'],
+      setupFiles: [REFUSE_LEFTOVERS, 'test/support/explain-failures.ts'],
       environment: 'node',
       isolate,
       execArgv,
@@ -131,7 +139,7 @@ function system(
 }
 
 /**
- * Returns the project for tests in a browser, with one page for each test file. The project for Chromium has the name
+ * Returns the project for tests in a browser. The project for Chromium has the name
  * `browser`.
  */
 function browser(engine: keyof typeof providers, groupOrder: number) {
@@ -182,9 +190,13 @@ function inBrowser(engine: keyof typeof providers) {
     expect: patient,
     hookTimeout: 120_000,
     fileParallelism: false,
+    // The files share a page, so that it loads the modules once.
+    isolate: false,
     browser: {
       enabled: true,
       headless: true,
+      // Firefox needs more than the default of a minute to start on a busy machine.
+      connectTimeout: 300_000,
       screenshotFailures: false,
       provider: providers[engine](),
       instances: [{ browser: engine }],

@@ -6,10 +6,10 @@ import { parseArguments } from './arguments.mjs';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';
 import { failedSeeds } from './campaign/record.mjs';
 import { endTurns, runTurn } from './campaign/turn.mjs';
-import { commitSeed } from './commit-seed.mjs';
+import { FIXED_SEED } from './fixed-seed.mjs';
 import { KNOWN_BUGS } from './known-bugs.mjs';
 
-// --seeds is the number of new seeds for each simulation that must find no bug. --mutants is the number of known bugs
+// --seeds is the number of seeds for each simulation that must find no bug. --mutants is the number of known bugs
 // to try, from the beginning of their list. --jobs is the number of simulations that run at the same time.
 const { values: given } = parseArguments({
   options: {
@@ -24,9 +24,9 @@ const SEARCH_SECONDS = 60;
 const PARALLEL_JOBS = Math.min(Number(given.jobs), availableParallelism());
 
 const startedMs = performance.now();
-const seed = Number(process.env.TEST_SEED ?? process.env.COMMIT_SEED ?? commitSeed());
+const seed = Number(process.env.TEST_SEED ?? FIXED_SEED);
 
-/** Simulations that must find no bug. They use new seeds for each commit, and all seeds that have failed before. */
+/** Simulations that must find no bug. They use the run's seed, and all seeds that have failed before. */
 const runs = CAMPAIGNS.filter(({ simulate }) => simulate !== undefined).map((campaign) => ({
   ...campaign,
   rounds: Number(given.seeds),

@@ -1,11 +1,11 @@
-/** Tests that `npm test` runs every test file of the repository, whatever the commit is. */
+/** Tests that `npm test` runs every test file of the repository. */
 import { execFileSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { PROJECTS } from './test-projects.mjs';
 import { filesBelow, packageFolders, root } from './tree.mjs';
 
-function listedWith(seed) {
+function listedFiles() {
   const projects = Object.values(PROJECTS).flatMap((names) => names.map((it) => `--project=${it}`));
   const output = execFileSync(
     process.execPath,
@@ -13,7 +13,7 @@ function listedWith(seed) {
     {
       cwd: root,
       encoding: 'utf8',
-      env: { ...process.env, COMMIT_SEED: seed, TEST_PART: 'all', TEST_SKIP: '' },
+      env: { ...process.env, TEST_PART: 'all', TEST_SKIP: '' },
     },
   );
   return JSON.parse(output)
@@ -21,9 +21,8 @@ function listedWith(seed) {
     .sort();
 }
 
-it('every commit runs the same files in the same projects, and no test file is left out', () => {
-  const listed = listedWith('16');
-  expect(listedWith('35')).toEqual(listed);
+it('no test file is left out', () => {
+  const listed = listedFiles();
   const folders = ['test', 'scripts', 'demo/src'].map((it) => join(root, it));
   const written = [...folders, ...packageFolders().map((it) => join(it, 'src'))]
     .flatMap((folder) => [...filesBelow(folder)])

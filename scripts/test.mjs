@@ -1,18 +1,18 @@
-// Runs `npm test` in stages: static checks, the build, the tests and a short simulation. The run stops at the first
+// Runs `npm test` in stages: the cheap checks, the build, the tests and a short simulation. The run stops at the first
 // stage that fails. The failures (test/support/failure-report.ts) and the totals are printed last, because some tools
 // show only the end of the output.
 //
-// Every test file runs. The commit chooses only the seeds. `--part N` is for use by hand: of the most expensive tests
-// (long-tests.mjs), it runs only part N.
-import { spawn } from 'node:child_process';
-import { join } from 'node:path';
+// Every test file runs. `--part N` is for use by hand: of the most expensive tests (long-tests.mjs), it runs only part N.
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { parseArguments } from './arguments.mjs';
-import { commitSeed } from './commit-seed.mjs';
+import { CHEAP_CHECKS } from './cheap-checks.mjs';
+import { FIXED_SEED } from './fixed-seed.mjs';
 import { LONG_TESTS } from './long-tests.mjs';
+import { print, runStages, script, secondsSince, tool } from './stages.mjs';
 import { PROJECTS } from './test-projects.mjs';
 import { root } from './tree.mjs';
 
-const seed = Number(process.env.COMMIT_SEED ?? commitSeed());
 const { part } = parseArguments({
   options: { part: { type: 'string', default: 'all' } },
 }).values;
@@ -21,34 +21,20 @@ if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
   process.exit(2);
 }
 
-const script = (name, ...args) => [join(root, 'scripts', name), ...args];
-const tool = (path, ...args) => [join(root, 'node_modules', path), ...args];
 const tests = (projects) =>
   tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]));
 const UNIT_SHARDS = 3;
 const unitTests = (shard) => [...tests(PROJECTS.unit), `--shard=${shard}/${UNIT_SHARDS}`];
-/** A stage has a name, its jobs, and the number of jobs that run at the same time. By default, all of them do. */
 const stages = [
-  ['lint', [tool('oxlint/bin/oxlint', '--deny-warnings')]],
-  ['format', [tool('oxfmt/bin/oxfmt', '--check')]],
+  ...CHEAP_CHECKS,
+  // Listing one test compiles the sources for all tests in Node (test/support/compiled-sources.ts). Without this step,
+  // two runs of Vitest would compile them at the same time.
   [
-    'types, configuration keys, bundle size',
-    [script('typecheck.mjs'), script('unread-keys.mjs'), script('bundle-size.mjs', '--check')],
-  ],
-  // The API reference is made from the declarations that the type check writes.
-  [
-    'generated pages, builds',
-    [
-      script('generate.mjs', '--check'),
-      ...['build.mjs', 'build-web.mjs', 'build-console.mjs'].map((name) => script(name)),
-    ],
-  ],
-  // The package contains the console. Listing one test compiles the sources for all tests in Node
-  // (test/support/compiled-sources.ts). Without this step, two runs of Vitest would compile them at the same time.
-  [
-    'package, compiled sources',
+    'builds',
     [
       script('package.mjs', '--trial'),
+      script('build.mjs'),
+      script('build-web.mjs'),
       tool('vitest/vitest.mjs', 'list', '--project', 'system', 'test/bench/frame-counter'),
     ],
   ],
@@ -66,69 +52,39 @@ const stages = [
   ],
 ];
 const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;
-
 /** The reports about the tests that failed or did not run, up to the totals. */
 const FAILURES = /^(FAILED|NOT RUN) {2}[^]*(?=^\d+ passed, \d+ failed)/m;
+const TEST_TIMES = join(root, '.cache/test-times.jsonl');
+const FILES_SHOWN = 20;
 
 // With NODE_EXTRA_CA_CERTS, Node reads all root certificates at its start, which takes longer than the rest of the
 // start. The tests start thousands of processes, and only npm needs these certificates (test/installations).
 const { NODE_EXTRA_CA_CERTS: TEST_EXTRA_CA_CERTS, ...inherited } = process.env;
-const env = { ...inherited, TEST_EXTRA_CA_CERTS, COMMIT_SEED: String(seed), TEST_PART: part };
-print(`seed ${env.TEST_SEED ?? seed}`);
+// GOGC lets esbuild collect its garbage less often.
+const env = { GOGC: '400', ...inherited, TEST_EXTRA_CA_CERTS, TEST_TIMES, TEST_PART: part };
+mkdirSync(dirname(TEST_TIMES), { recursive: true });
+rmSync(TEST_TIMES, { force: true });
+print(`seed ${env.TEST_SEED ?? FIXED_SEED}`);
 if (part !== 'all') print(`only part ${part} of ${LONG_TESTS.length} of the long tests`);
 const startedMs = performance.now();
-const secondsSince = (ms) => ((performance.now() - ms) / 1000).toFixed(1);
-const results = [];
-let lastStage;
-for (const [name, jobs, atOnce = jobs.length] of stages) {
-  print(`\n── ${name}`);
-  const beganMs = performance.now();
-  lastStage = await runJobs(jobs, atOnce);
-  for (const { output } of lastStage.slice(1)) print(output);
-  const passed = lastStage.every(({ code }) => code === 0);
-  results.push(`${passed ? 'ok   ' : 'FAIL '} ${name} (${secondsSince(beganMs)} s)`);
-  if (!passed) break;
-}
-for (const { output } of lastStage) print(FAILURES.exec(output)?.[0] ?? '');
+const results = await runStages(stages, { env });
+const { passed, outputs } = results.at(-1);
+if (existsSync(TEST_TIMES)) printLongestFiles();
+for (const output of outputs) print(FAILURES.exec(output)?.[0] ?? '');
 const notRun = stages.slice(results.length).map(([name]) => name);
-print(`\n${results.join('\n')}`);
+print(`\n${results.map(({ summary }) => summary).join('\n')}`);
 if (notRun.length > 0) print(`not run: ${notRun.join(', ')}`);
 if (!PROJECTS.browsers.includes('webkit')) print('not run: the tests in WebKit, which need Linux');
 print(`total time: ${secondsSince(startedMs)} s`);
-const totals = lastStage.flatMap(({ output }) => [...output.matchAll(TOTAL)]);
+const totals = outputs.flatMap((output) => [...output.matchAll(TOTAL)]);
 const sum = (at) => totals.reduce((total, found) => total + Number(found[at] ?? 0), 0);
 if (notRun.length === 0) print(`${sum(1)} passed, ${sum(2)} failed, ${sum(3)} skipped`);
-process.exit(lastStage.every(({ code }) => code === 0) ? 0 : 1);
+process.exitCode = passed ? 0 : 1;
 
-/** Runs all jobs, even if one of them fails. */
-async function runJobs(jobs, atOnce) {
-  const ended = [];
-  const waiting = jobs.entries();
-  const work = async () => {
-    for (const [at, args] of waiting) ended[at] = await run(args, at === 0);
-  };
-  await Promise.all(Array.from({ length: atOnce }, work));
-  return ended;
-}
-
-/** `isLive`: prints the output while the command runs. */
-function run(args, isLive) {
-  return new Promise((resolve) => {
-    const child = spawn(process.execPath, args, {
-      cwd: root,
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (text) => {
-        output += text;
-        if (isLive) process.stdout.write(text);
-      });
-    child.on('close', (code) => resolve({ code, output }));
-  });
-}
-
-function print(text) {
-  process.stdout.write(`${text}\n`);
+function printLongestFiles() {
+  const lines = readFileSync(TEST_TIMES, 'utf8').trim().split('\n');
+  const files = lines.map((line) => JSON.parse(line)).sort((a, b) => b.seconds - a.seconds);
+  print(`\nthe ${FILES_SHOWN} longest of ${files.length} files, of which several ran at once:`);
+  for (const { seconds, file, project } of files.slice(0, FILES_SHOWN))
+    print(`${seconds.toFixed(0).padStart(5)} s  ${file} (${project})`);
 }

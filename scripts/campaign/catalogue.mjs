@@ -14,7 +14,7 @@ const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
  * - `simulate`: arguments of scripts/simulate.mjs
  * - `rounds`: the work of one turn. For a simulation, this is the number of seeds. Without it, a test does as much
  *   work as in `npm test`.
- * - `script`: a separate script. With `takesTurnNumber`, its last argument is the number of the turn, from 1.
+ * - `script`: a separate script. With `takesTurnNumber`, its last argument is a number that grows by one with each turn.
  * - `isAlone`: the campaign measures time, so nothing else may run at the same time.
  */
 export const CAMPAIGNS = [

@@ -1,5 +1,6 @@
 // A campaign is a test or simulation that is run repeatedly with new seeds. Each run is called a turn. This module adds
 // up the results of the turns and stores the totals in .cache/campaign.jsonl, one line per campaign.
+import { randomInt } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../tree.mjs';
@@ -8,7 +9,9 @@ import { combined } from './turn.mjs';
 
 const RECORD = join(root, '.cache/campaign.jsonl');
 const FAILED_SEEDS = join(root, 'test/failed-seeds.json');
-const NEW = { nextSeed: 1, turns: 0, seconds: 0, figures: {}, failedTurns: 0 };
+/** Each checkout begins at another seed, so that it does not repeat the search of the others. */
+const FIRST_SEED_MAX = 2 ** 30;
+const NEW = { turns: 0, seconds: 0, figures: {}, failedTurns: 0 };
 
 export class CampaignRecord {
   /**
@@ -22,7 +25,10 @@ export class CampaignRecord {
     const rows = text === '' ? [] : text.split('\n').map((line) => JSON.parse(line));
     const known = rows.filter(({ name }) => CAMPAIGNS.some((it) => it.name === name));
     const added = CAMPAIGNS.filter(({ name }) => !known.some((it) => it.name === name));
-    this.#rows = [...added.map(({ name }) => ({ name, ...NEW })), ...known];
+    this.#rows = [
+      ...added.map(({ name }) => ({ name, nextSeed: randomInt(1, FIRST_SEED_MAX), ...NEW })),
+      ...known,
+    ];
   }
 
   /** Names of the campaigns. The one that has waited longest is first. */

@@ -1,5 +1,4 @@
-// Lists the parts of the project that `npm run check` covers: the packages, the demo, the scripts and the system tests.
-// The system tests are only type-checked, not run.
+// Lists the parts of the project whose unit tests `npm run check` can run: the packages, the demo and the scripts.
 import { spawnSync } from 'node:child_process';
 import { basename } from 'node:path';
 import { packageFolders, root } from '../tree.mjs';
@@ -8,17 +7,9 @@ export function areas() {
   return [
     ...packageFolders().map((path) => {
       const name = basename(path);
-      return { name, folder: `packages/${name}`, hasUnitTests: true };
+      return { name, folder: `packages/${name}` };
     }),
-    { name: 'demo', folder: 'demo', hasUnitTests: true },
-    { name: 'scripts', folder: 'scripts', hasUnitTests: true, projects: [] },
-    // `npm test` runs the system tests. Here only their types are checked.
-    {
-      name: 'test',
-      folder: 'test',
-      hasUnitTests: false,
-      projects: ['tsconfig.tests.json', 'tsconfig.browser.json', 'demo/tsconfig.tests.json'],
-    },
+    ...['demo', 'scripts'].map((name) => ({ name, folder: name })),
   ];
 }
 

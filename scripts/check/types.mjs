@@ -16,17 +16,10 @@ const FLAGS = ['--build', '--checkers', '1'];
 const COLLECT_LESS_OFTEN = { GOGC: '400' };
 
 /** Returns the tsconfig files of a package or of the demo, with the paths that tsconfig.json uses. */
-export const projectsOf = (folder) =>
+const projectsOf = (folder) =>
   readdirSync(join(root, folder))
     .filter((name) => /^tsconfig\b.*\.json$/.test(name))
     .map((name) => `${folder}/${name}`);
-
-/**
- * Returns all projects except those of tests. `npm run check` checks them, because a change of one package can cause
- * type errors in other packages.
- */
-export const sourceProjects = () =>
-  allProjects().filter((path) => !path.endsWith('/tsconfig.tests.json'));
 
 /** Checks the given projects, by default all, and the projects that they refer to. Resolves to `{ ok, output }`. */
 export function checkTypes(projects = [SOLUTION], { pretty = false } = {}) {

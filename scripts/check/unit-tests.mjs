@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { commitSeed } from '../commit-seed.mjs';
+import { FIXED_SEED } from '../fixed-seed.mjs';
 import { root } from '../tree.mjs';
 
 const FLAGS = [
@@ -24,7 +24,7 @@ const FLAGS = [
  * failed test.
  */
 export async function runUnitTests(areas, skipped) {
-  const seed = process.env.TEST_SEED ?? commitSeed();
+  const seed = process.env.TEST_SEED ?? FIXED_SEED;
   const folder = mkdtempSync(join(tmpdir(), 'odradek-check-'));
   const resultsPath = join(folder, 'results.json');
   try {

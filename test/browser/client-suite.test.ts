@@ -8,4 +8,4 @@ declare module 'vitest' {
   }
 }
 
-clientSuite(pageEnvironment, { isWhole: inject('isWholeClientSuite') });
+clientSuite(pageEnvironment, inject('isWholeClientSuite') ? 'whole' : 'short');

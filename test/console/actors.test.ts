@@ -6,13 +6,21 @@ import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
 
+const AN_HOUR = '3600000';
+
 describe('actors in the console', () => {
   const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   let broker: ControlledBroker;
   let bus: Bus;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await brokers.start({
+      config: {
+        'group.consumer.max.assignment.interval.ms': AN_HOUR,
+        'group.consumer.min.heartbeat.interval.ms': '500',
+        'group.consumer.heartbeat.interval.ms': '500',
+      },
+    });
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
     await bus.admin.createTopic({ name: 'orders', partitions: 3 });
   });
@@ -51,6 +59,10 @@ describe('actors in the console', () => {
       reading().catch(() => {});
       return member;
     };
+    const delayAssignments = (ms: string): Promise<void> =>
+      bus.admin.alterConfig({ group: 'readers' }, { 'consumer.assignment.interval.ms': ms });
+    // The page can miss a short state, so the group stays in `assigning` until the page has seen it.
+    await delayAssignments(AN_HOUR);
     await using console = await browser.open(broker.webSocket, { isNarrow: true });
     const { page } = console;
     await console.goTo('/actors/1/consumerGroup/readers');
@@ -61,6 +73,7 @@ describe('actors in the console', () => {
     await using _second = await join();
     const transitions = page.getByRole('log', { name: 'Transitions' });
     await transitions.getByText('assigning').first().waitFor();
+    await delayAssignments('0');
     await state.filter({ hasText: 'stable' }).waitFor();
     await console.expectNoProblems('actor-group-narrow');
   });

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { createNodeCompression } from '@odradek/compression/node';
 import { decodeRecord } from '@odradek/coordinator';
 import {
+  LogResources,
   PartitionLog,
   decodePartitionMetadata,
   defaultLogConfig,
@@ -55,11 +56,14 @@ const SEGMENTS: Partial<LogConfig> = {
 
 let folder: string;
 let volume: Volume;
+let resources: LogResources;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'odradek-golden-'));
   volume = await openNodeVolume({ directory: folder });
+  resources = new LogResources({ clock, traits: volume.traits });
 });
 afterEach(async () => {
+  resources.close();
   await volume.close();
   await rm(folder, { recursive: true, force: true });
 });
@@ -80,6 +84,7 @@ const open = (
 ) =>
   PartitionLog.open({
     volume,
+    resources,
     topic,
     partition: 0,
     topicId: decodePartitionMetadata(

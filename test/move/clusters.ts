@@ -7,20 +7,14 @@ import type { ConsumerRecord } from '@odradek/client';
 import { Move } from '@odradek/client/move';
 import { createClientHost } from '@odradek/node';
 import { initProducerIdRequest, initProducerIdResponse } from '@odradek/protocol';
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessOptions } from '../support/in-process-broker.ts';
 import { kafkaToCompare } from '../support/java.ts';
 import { KafkaProcess } from '../support/kafka-process.ts';
 
-const ends: (() => unknown)[] = [];
-
 /** Calls the function after the test. If there are several, the last one is called first. */
-export const atEnd = (end: () => unknown): void => void ends.push(end);
-
-afterEach(async () => {
-  for (const end of ends.splice(0).toReversed()) await end();
-});
+export const atEnd = (end: () => unknown): void => onTestFinished(async () => void (await end()));
 
 export const connectTo = (address: string): Cluster => {
   const [host = '', port] = address.split(':');

@@ -322,7 +322,8 @@ it('has the same calls with `connect`, which stores nothing', async () => {
     socket.once('data', (request) => {
       const upstream = dial(kafka.addresses.http!);
       upstream.write(String(request).replace('/events', '/kafka'));
-      for (const end of [socket, upstream]) end.on('error', () => {});
+      for (const end of [socket, upstream])
+        end.on('error', () => {}).on('close', () => [socket, upstream].map((it) => it.destroy()));
       socket.pipe(upstream).pipe(socket);
     }),
   );

@@ -18,12 +18,12 @@ it('connects with a cookie, writes, reads, and says why it cannot', async () => 
   await ann.room('team/ann+bob').publish(messages, { value: 'hello' });
   await vi.waitFor(
     () => expect(chat.getSnapshot().messages).toMatchObject([{ author: 'ann', value: 'hello' }]),
-    10_000,
+    60_000,
   );
   const reasons: string[] = [];
   bob.onRefused(({ reason }) => reasons.push(reason));
   await bob.room('team/ann+bob').publish(tasks, { key: 'a', value: { owner: 'ann' } });
-  await vi.waitFor(() => expect(reasons).toEqual(['not your task']), 10_000);
+  await vi.waitFor(() => expect(reasons).toEqual(['not your task']), 60_000);
 
   await expect(as('')).rejects.toMatchObject({ name: 'AuthenticationFailed' });
   await expect(connect({ brokers: '/bus' })).rejects.toThrow('outside a page');

@@ -13,8 +13,11 @@ const print =
         void process.stdout.write(`${atMs.toFixed(1)} ${source}: ${text}\n`)
     : undefined;
 
-describe.each(seeds)('rooms under faults, from seed %i', (first) => {
-  it.each(Array.from({ length: rounds }, (_, round) => first + round))(
+/** The seeds after the first have failed before, each by itself. */
+const [first, ...failed] = seeds;
+
+describe('rooms under faults', () => {
+  it.each([...Array.from({ length: rounds }, (_, round) => first! + round), ...failed])(
     'keep every rule with seed %i',
     async (seed) => {
       const { violation, counts } = await simulateRooms({

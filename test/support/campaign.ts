@@ -1,6 +1,6 @@
 /**
- * Chooses the seeds and the number of rounds for a randomized test. `npm test` uses one seed derived from the current
- * git commit, plus all seeds that have made the test fail before (test/failed-seeds.json). It runs a few rounds with
+ * Chooses the seeds and the number of rounds for a randomized test. `npm test` uses one fixed seed, plus all
+ * seeds that have made the test fail before (test/failed-seeds.json). It runs a few rounds with
  * each seed. `npm run campaign` repeats the test with new seeds, for as long as you choose (docs/internals/testing.md).
  */
 import { appendFileSync } from 'node:fs';
@@ -28,5 +28,5 @@ const seedsOf = (name: string): readonly number[] => {
   const given = process.env['TEST_SEED'];
   if (given !== undefined) return [Number(given)];
   const failed: Readonly<Record<string, readonly number[]>> = failedSeeds;
-  return [...new Set([Number(process.env['COMMIT_SEED']), ...(failed[name] ?? [])])];
+  return [...new Set([Number(process.env['FIXED_SEED']), ...(failed[name] ?? [])])];
 };

@@ -86,7 +86,7 @@ const failuresIn = (module: TestModule): readonly Failure[] => {
 
 const describe = ({ name, file, project, message, brokerLogs, pattern }: Failure): string => {
   const seed = /\(seed (\d+)\)/.exec(name)?.[1] ?? process.env['TEST_SEED'];
-  const variables = `TEST_SEED=${seed ?? process.env['COMMIT_SEED']}`;
+  const variables = `TEST_SEED=${seed ?? process.env['FIXED_SEED']}`;
   const test = pattern === undefined ? '' : ` -t ${quoted(escaped(pattern))}`;
   return [
     `FAILED  ${name}`,

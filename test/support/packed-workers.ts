@@ -35,6 +35,7 @@ async function pack(path: string, root: string): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [path],
     bundle: true,
+    minify: true,
     format: 'esm',
     target: BROWSER_TARGET,
     write: false,

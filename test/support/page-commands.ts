@@ -34,6 +34,7 @@ export const brokerCommands = {
     const { outputFiles } = await build({
       entryPoints: [path],
       bundle: true,
+      minify: true,
       format: 'esm',
       platform: 'browser',
       target: 'es2022',

@@ -1,11 +1,11 @@
 /**
  * Replaces the library `fast-check` in the unit tests (vitest.config.ts), so that the property tests use the seed of
- * the test run. The seed comes from the environment variable TEST_SEED, or from the id of the current commit.
+ * the test run. The seed comes from the environment variable TEST_SEED, or else is fixed.
  */
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
 
 const { default: fc } = createRequire(import.meta.url)('fast-check') as typeof FastCheck;
-fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? process.env['COMMIT_SEED']) });
+fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? process.env['FIXED_SEED']) });
 
 export default fc;

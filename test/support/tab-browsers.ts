@@ -69,9 +69,12 @@ export const tabBrowsers: readonly InstalledBrowser[] = [
   { name: 'Firefox', start: (profile) => Firefox.start(profile) },
 ];
 
+/** Only Chromium, unless TEST_BROWSERS is `all`. */
+export const chromiumOrAll: readonly InstalledBrowser[] =
+  process.env['TEST_BROWSERS'] === 'all' ? tabBrowsers : tabBrowsers.slice(0, 1);
+
 /**
  * For tests with frozen tabs. `npm test` uses Chromium, because Firefox may freeze a tab in the middle of a write, and
  * then keeps the data locked (docs/reference/browser.md).
  */
-export const freezingBrowsers: readonly InstalledBrowser[] =
-  process.env['TEST_BROWSERS'] === 'all' ? tabBrowsers : tabBrowsers.slice(0, 1);
+export const freezingBrowsers = chromiumOrAll;

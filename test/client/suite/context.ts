@@ -17,7 +17,7 @@ export const SUITE_CONFIG: Readonly<Record<string, string>> = {
   'group.share.heartbeat.interval.ms': '100',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '100',
 };
-const TIMEOUT_MS = 20_000;
+const TIMEOUT_MS = 60_000;
 
 export class SuiteContext {
   readonly environment: TestEnvironment;

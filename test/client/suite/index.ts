@@ -19,29 +19,34 @@ import { SuiteContext } from './context.ts';
 
 export type { TestEnvironment } from './environment.ts';
 
-/** The slowest parts: rebalances and restarts of the broker. */
-const LONG = [rebalanceTests, restartTests];
+const WITHOUT_GROUPS = [producerTests, consumerTests, closingTests, errorTests];
+const COMMON = [
+  ...WITHOUT_GROUPS,
+  groupTests,
+  consumerProtocolTests,
+  queueTests,
+  adminTests,
+  busTests,
+  beginningTests,
+  coordinationTests,
+];
+const PARTS = {
+  whole: [...COMMON, rebalanceTests, restartTests],
+  /** Without the slowest parts: rebalances and restarts of the broker. */
+  short: COMMON,
+  /** What a transport can get wrong: large and many requests, and connections that close or break. */
+  transport: [...WITHOUT_GROUPS, restartTests],
+};
 
-export function clientSuite(environment: TestEnvironment, { isWhole = true } = {}): void {
+export function clientSuite(
+  environment: TestEnvironment,
+  parts: keyof typeof PARTS = 'whole',
+): void {
   describe(`over ${environment.name}`, () => {
     const context = new SuiteContext(environment);
     expectNoOutput();
     beforeAll(() => context.start(), 120_000);
     afterAll(() => context.stop());
-    for (const part of [
-      producerTests,
-      consumerTests,
-      groupTests,
-      consumerProtocolTests,
-      queueTests,
-      adminTests,
-      busTests,
-      beginningTests,
-      closingTests,
-      coordinationTests,
-      errorTests,
-    ])
-      part(context);
-    if (isWhole) for (const part of LONG) part(context);
+    for (const part of PARTS[parts]) part(context);
   });
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.ts';
 import { startNginx } from '../../support/nginx.ts';
-import { tabBrowsers } from '../../support/tab-browsers.ts';
+import { chromiumOrAll, tabBrowsers } from '../../support/tab-browsers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { HandMadePage } from '../hosting/hand-made-page.ts';
 import { ChatServer, EXAMPLE, buildChat, startChatObject } from './chat-server.ts';
@@ -86,7 +86,10 @@ describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
     await again.signsOut();
     await shows(ada, { others: '' });
   });
+});
 
+// To a browser, a killed broker of three is a broken connection, as in the test above.
+describe.each(chromiumOrAll)('the team chat in $name', ({ start }) => {
   it('works on three brokers behind nginx, while one is killed', async () => {
     const ports = [await freePort(), await freePort(), await freePort()];
     const voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join(',');

@@ -42,7 +42,9 @@ describe('a state machine that shares its states with others', () => {
     const said: string[] = [];
     const both = sharingStates(isHome).provide({ actions: { call: () => said.push('call') } });
     const kept = createActor(both).start().getPersistedSnapshot();
-    createActor(both, { snapshot: kept }).start().send({ type: 'knock' });
+    const restored = createActor(both, { snapshot: kept }).start();
+    restored.send({ type: 'knock' });
+    restored.stop();
     expect(said).toEqual(['call']);
     expect(both.root).toBe(machine.root);
   });

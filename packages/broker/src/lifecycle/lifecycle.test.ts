@@ -107,7 +107,7 @@ describe('a start', () => {
   it('after an unclean stop begins new leader epochs at once, because coordinators write before clients do', async () => {
     const before = await startTestBroker();
     await createTopic(before.connect(), 'words');
-    before.volume.crash();
+    before.cutPower();
     const { broker, stop } = prepareTestBroker({ disk: before.disk });
     const epoch = () => broker.image.partition('words', 0)?.leaderEpoch;
     await broker.recover();

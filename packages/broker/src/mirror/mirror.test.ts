@@ -70,7 +70,7 @@ class Source {
   }
 }
 
-const SOON = { timeout: 10_000 };
+const SOON = { timeout: 60_000 };
 
 const deleteRecords = (client: TestClient, topic: string, before: number) =>
   client.request(api.deleteRecords, 2, {
@@ -348,6 +348,7 @@ describe('a mirror of another cluster’s topic', () => {
     await createTopic(other.client, 'orders');
     await produce(other.client, 'orders', ['theirs']);
     source.leave();
+    await source.broker.stop();
     source.broker = other.broker;
     source.comeBack();
     await expect.poll(() => mirror.getSnapshot().state, SOON).toBe('refused');

@@ -28,13 +28,15 @@ export interface TestBroker {
   readonly volume: MemoryVolume;
   connect(listenerName?: string, host?: string): TestClient;
   stop(): Promise<void>;
+  /** Ends the broker at once. The disk loses what was not flushed. */
+  cutPower(): void;
   /** Loses power, and starts a new broker with what the disk has kept. */
   crash(): Promise<TestBroker>;
   /** Stops cleanly and starts again. */
   restart(): Promise<TestBroker>;
 }
 
-/** Test files share a process. A broker that is still running must not get the fake timers of a later file. */
+/** A broker that is running must not get the fake timers of a test. */
 const { setTimeout, clearTimeout } = globalThis;
 
 /**
@@ -49,6 +51,33 @@ export const testClock = (speed = 1): Clock => {
     monotonicMs,
     setTimeout: (callback, delayMs) => setTimeout(callback, delayMs / speed) as TimerHandle,
     clearTimeout: (handle) => clearTimeout(handle as ReturnType<typeof setTimeout>),
+  };
+};
+
+/** The timers of a process end with it. */
+const mortal = (clock: Clock): Clock & { die(): void } => {
+  const timers = new Set<TimerHandle>();
+  let isDead = false;
+  return {
+    wallTimeMs: () => clock.wallTimeMs(),
+    monotonicMs: () => clock.monotonicMs(),
+    setTimeout(callback, delayMs) {
+      const timer = clock.setTimeout(() => {
+        timers.delete(timer);
+        callback();
+      }, delayMs);
+      if (isDead) clock.clearTimeout(timer);
+      else timers.add(timer);
+      return timer;
+    },
+    clearTimeout(timer) {
+      timers.delete(timer);
+      clock.clearTimeout(timer);
+    },
+    die() {
+      isDead = true;
+      for (const timer of timers) clock.clearTimeout(timer);
+    },
   };
 };
 
@@ -104,10 +133,11 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
   const disk = options.disk ?? new MemoryDisk({ random });
   const volume = disk.mount();
   const config = { 'group.initial.rebalance.delay.ms': '0', ...options.config };
+  const clock = mortal(options.clock ?? testClock());
   const broker = new Broker({
     entries: Object.entries(config).map(([key, value]) => ({ key, value, origin: 'test' })),
     volume,
-    clock: options.clock ?? testClock(),
+    clock,
     random,
     cryptography: createWebCryptography(() => crypto.subtle),
     logger: options.logger ?? silentLogger,
@@ -121,6 +151,10 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
   });
   const again = (cuts: number): Promise<TestBroker> =>
     startTestBroker({ ...options, disk, boots: (options.boots ?? 0) + cuts });
+  const cutPower = (): void => {
+    volume.crash();
+    clock.die();
+  };
   const stop = async (): Promise<void> => {
     await broker.stop();
     await volume.close();
@@ -132,8 +166,9 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
     connect: (listenerName = 'PLAINTEXT', host) =>
       connectTo((connection) => broker.accept(connection, listenerName), host),
     stop,
+    cutPower,
     async crash() {
-      volume.crash();
+      cutPower();
       return again(1);
     },
     async restart() {

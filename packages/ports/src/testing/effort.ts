@@ -2,13 +2,13 @@
  * Decides how many random cases a unit test tries, and with which seeds. By default a test tries only a few cases.
  * Environment variables control the choice (docs/internals/testing.md):
  *
- * - COMMIT_SEED is the default seed. It changes with each Git commit.
+ * - FIXED_SEED is the default seed.
  * - TEST_SEED overrides that seed, to repeat the cases of an earlier run.
  * - TEST_ROUNDS raises the number of cases. `npm run campaign` sets it.
  */
 const env = (): Readonly<Record<string, string | undefined>> =>
   typeof process === 'undefined' ? {} : process.env;
-const firstSeed = (): number => Number(env()['TEST_SEED'] ?? env()['COMMIT_SEED'] ?? 1);
+const firstSeed = (): number => Number(env()['TEST_SEED'] ?? env()['FIXED_SEED'] ?? 1);
 
 /**
  * Returns `few` consecutive seeds, or TEST_ROUNDS of them if that is set. Adds the seeds that have failed before

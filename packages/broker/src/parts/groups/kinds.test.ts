@@ -19,7 +19,7 @@ import { consumerGroups } from '../consumer-groups/declaration.ts';
 import { shareGroups } from '../share-groups/declaration.ts';
 
 const { NONE, COORDINATOR_LOAD_IN_PROGRESS, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = ErrorCode;
-const WAIT = { interval: 5, timeout: 20_000 };
+const WAIT = { interval: 5 };
 const groupApi = {
   consumer: { request: consumerGroupHeartbeatRequest, response: consumerGroupHeartbeatResponse },
   share: { request: shareGroupHeartbeatRequest, response: shareGroupHeartbeatResponse },
