@@ -9,6 +9,8 @@ import { describeConformance } from './conformance.ts';
 describeConformance('Durable Streams on a broker', async () => {
   const broker = await startTestBroker({ app });
   const server = createServer((_, response) => response.writeHead(404).end());
+  // One test blocks this process for seconds. The server would then close the connection that the next one reuses.
+  server.keepAliveTimeout = 0;
   broker.attach(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
