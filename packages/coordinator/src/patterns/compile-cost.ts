@@ -14,6 +14,9 @@ const MANY_FLAGS = /\(\?[imsU-]{9}/;
 const IGNORES_CASE = /\(\?[msU-]*i/;
 const UNICODE_CLASS = /\\[pP]/g;
 const WIDE_CHARACTER = /\\x\{|[\u0100-\uffff]/g;
+const OPEN_CLASS_NAME = /\[:(?!\^?[a-z]{1,6}:\])/g;
+/** For each `[:` in a class, re2js searches the rest of the text for `:]`. */
+const OPEN_CLASS_NAME_COST = 100;
 /** A class such as `\pL` has hundreds of ranges. */
 const UNICODE_CLASS_COST = 200;
 /** To ignore case, re2js visits each character of a range. A range can have a hundred thousand. */
@@ -62,7 +65,10 @@ export function compileCost(text: string): number {
       add(size);
     } else if (token.startsWith('\\Q')) add(token.length, 1);
     else {
-      if (token.startsWith('[')) classes += count(token, WIDE_CHARACTER) * wideCost;
+      if (token.startsWith('[')) {
+        classes += count(token, WIDE_CHARACTER) * wideCost;
+        classes += count(token.slice(1), OPEN_CLASS_NAME) * OPEN_CLASS_NAME_COST;
+      }
       add(1);
     }
   }

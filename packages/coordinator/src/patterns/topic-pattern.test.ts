@@ -105,6 +105,7 @@ describe('a topic pattern', () => {
     `(${'a'.repeat(900)})\\Q\\E{1000}`,
     `(?i)${'[B-\\x{1e942}]'.repeat(50)}`,
     '\\pL'.repeat(3_000),
+    `[${'[:'.repeat(4_000)}`,
   ])('is refused before a long compilation (%#)', (pattern) => {
     expect(() => new TopicPattern(pattern)).toThrow('the expression is too large');
   });
