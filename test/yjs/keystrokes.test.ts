@@ -12,7 +12,7 @@ import { SeededRandom } from '../../packages/simulator/src/seeded-random.ts';
 import { campaign } from '../support/campaign.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { startNoteServer } from './notes.ts';
+import { notes, startNoteServer } from './notes.ts';
 
 const KEYSTROKES = 100_000;
 const isEachWritten = process.env['TEST_KEYSTROKES'] === 'each';
@@ -60,16 +60,20 @@ it.each(seeds)(
     expect(people[0]!.text.length).toBeGreaterThan(0.75 * KEYSTROKES);
     const merged = Y.encodeStateAsUpdate(people[0]!.provider.doc).length;
 
-    // The last merge may still be under way.
-    let downloaded = 0;
-    const download = async (): Promise<number> => {
-      const reader = await server.open('new');
-      expect(texts().has(reader.text.toString())).toBe(true);
-      downloaded = reader.downloaded();
-      await reader.client.close();
-      return downloaded;
-    };
-    await expect.poll(download, { interval: 1000 }).toBeLessThanOrEqual(2 * merged);
+    // The last merge may still be under way. A reader that came now would hold it up, because all share one thread.
+    const { client } = people[0]!;
+    const rows = client.room('note').rows(notes);
+    const storedBytes = (): number =>
+      JSON.stringify(Array.from(rows.getSnapshot().rows.values(), ({ value }) => value)).length;
+    await until(
+      () =>
+        client.getSnapshot().pending === 0 && !rows.get('claims') && storedBytes() < 1.7 * merged,
+    );
+    const reader = await server.open('new');
+    expect(reader.text.toString()).toBe(people[0]!.text.toString());
+    const downloaded = reader.downloaded();
+    expect(downloaded).toBeLessThanOrEqual(2 * merged);
+    await reader.client.close();
 
     // Compaction waits for the end of a segment, which takes an hour.
     const log = join(folder.path, 'notes-0');

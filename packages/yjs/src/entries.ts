@@ -27,6 +27,18 @@ export interface Changes {
 
 const larger = (one: Entry, other: Entry = one): Entry => (one.bytes > other.bytes ? one : other);
 
+/**
+ * Yjs rewrites all updates that wait for a missing one, whenever another joins them. While a merge removes its entries,
+ * what the others lack is in the merged state, so the largest goes first.
+ */
+export function applyEntries(doc: Y.Doc, entries: readonly Entry[], origin?: unknown): void {
+  if (entries.length === 0) return;
+  const largest = entries.reduce((one, other) => larger(one, other));
+  const ordered = [largest, ...entries.filter((entry) => entry !== largest)];
+  const apply = (): void => ordered.forEach(({ update }) => Y.applyUpdate(doc, update, origin));
+  Y.transact(doc, apply, origin, false);
+}
+
 export class Entries {
   readonly complete = new Map<string, Entry>();
   readonly #rows = new Map<string, Fields>();
@@ -50,9 +62,7 @@ export class Entries {
   /** Returns the document that a new reader would get. */
   toDoc(): Y.Doc {
     const doc = new Y.Doc();
-    doc.transact(() => {
-      for (const { update } of this.complete.values()) Y.applyUpdate(doc, update);
-    });
+    applyEntries(doc, [...this.complete.values()]);
     return doc;
   }
 

@@ -3,7 +3,7 @@ import type { PublicUser, RefusedWrite, Room, Rows, Store } from '@odradek/rooms
 import type { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { EditSender } from './edit-sender.ts';
-import { Entries, type Changes } from './entries.ts';
+import { Entries, applyEntries, type Changes } from './entries.ts';
 import { DocumentError } from './errors.ts';
 import { CLAIMS, FORMAT, HEAD } from './format.ts';
 import { Merger } from './merger.ts';
@@ -151,15 +151,9 @@ export class RoomProvider implements Store<DocumentSnapshot> {
       this.#host.report(new DocumentError('InvalidUpdate', reason));
     const hadContent = this.doc.store.clients.size > 0;
     this.#isReady = true;
-    const apply = (): void =>
-      changes.added.forEach(({ update }) => Y.applyUpdate(this.doc, update, this));
-    if (changes.added.length > 0) Y.transact(this.doc, apply, this, false);
+    applyEntries(this.doc, changes.added, this);
     if (isFirst && hadContent) this.#compare();
-    else if (changes.hasRemoved)
-      this.#comparison ??= this.#host.clock.setTimeout(
-        () => void this.#compareStored(),
-        COMPARE_AFTER_MS,
-      );
+    else if (changes.hasRemoved) this.#compareLater();
     this.#merger?.check();
     this.#changed();
   }
@@ -177,9 +171,15 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     return undefined;
   }
 
+  #compareLater(): void {
+    const { clock } = this.#host;
+    if (this.#comparison !== undefined) clock.clearTimeout(this.#comparison);
+    this.#comparison = clock.setTimeout(() => void this.#compareStored(), COMPARE_AFTER_MS);
+  }
+
   async #compareStored(): Promise<void> {
-    for (let stored; stored !== this.#sender.stored;) await (stored = this.#sender.stored);
     this.#comparison = undefined;
+    for (let stored; stored !== this.#sender.stored;) await (stored = this.#sender.stored);
     this.#compare();
   }
 
