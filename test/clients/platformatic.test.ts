@@ -213,6 +213,10 @@ describe('a group of @platformatic/kafka consumers', () => {
       expect(owned.flat().toSorted()).toEqual([0, 1, 2, 3]);
       return true;
     };
+    const leave = async (consumer: TextConsumer): Promise<void> => {
+      await until(() => consumer.isActive());
+      await consumer.close(true);
+    };
     let sent = 0;
     const load = async (): Promise<void> => {
       await send('plt-shared', sent, 40, partitions);
@@ -226,15 +230,15 @@ describe('a group of @platformatic/kafka consumers', () => {
     await until(() => isShared(3));
     await load();
     await until(() => seen.size === sent);
-    await second.close(true);
+    await leave(second);
     await until(() => isShared(2));
     await load();
     await until(() => seen.size === sent);
-    await first.close(true);
+    await leave(first);
     await until(() => isShared(1));
     await load();
     await until(() => seen.size === sent);
-    await third.close(true);
+    await leave(third);
     for (const generation of owners.values()) {
       const owned = [...generation.values()].flat();
       expect(owned.toSorted()).toEqual([...new Set(owned)].toSorted());
@@ -266,8 +270,9 @@ describe('a group of @platformatic/kafka consumers', () => {
     expect(after!.groupInstanceId).toBe('one');
     expect(after!.id).not.toBe(before!.id);
     expect(second.generationId).toBe(generation);
-    await second.close(true);
+    // In the other order the first would join the empty group again, and this client cannot close while it joins.
     await first.close(true);
+    await second.close(true);
   });
 });
 
