@@ -51,6 +51,10 @@ const code = `
     // Refused text has lost its stored copy.
     if (errorName === 'StorageCleared') note.resume();
   };
+  // A write rejects if the storage is cleared while it is being stored.
+  const unlessCleared = (error) => {
+    if (error.errorName !== 'StorageFailed') throw error;
+  };
   const bus = await openBus({ name: 'words', user: 'ann', upstream: '/bus', transport: 'websocket', onError });
   const room = bus.room('team');
   room.rows('tasks').subscribe(() => {});
@@ -62,8 +66,8 @@ const code = `
     change(changes) {
       for (const { kind, name, key } of changes)
         if (kind === 'word') for (const at of [0, 1, 2]) text.insert(text.length, String.fromCharCode(${FIRST_LETTER} + 3 * name.slice(1) + at));
-        else if (kind === 'row') room.publish('tasks', { key, value: { [name]: true } });
-        else room.update('tasks', key, { [name]: true });
+        else if (kind === 'row') room.publish('tasks', { key, value: { [name]: true } }).catch(unlessCleared);
+        else room.update('tasks', key, { [name]: true }).catch(unlessCleared);
     },
     resume: () => (bus.resume(), note.resume()),
     isSettled() {
