@@ -3,6 +3,7 @@
  * example its clock, storage and network.
  */
 export * from './async-dispose.ts';
+export * from './backoff.ts';
 export * from './buffer-pool.ts';
 export * from './checksum.ts';
 export * from './clock.ts';
