@@ -85,7 +85,8 @@ export const fromSources = [
   {
     name: 'the bus with a collection, and the client',
     what: 'the previous row, plus the client code that is loaded when the page calls `openBus`. The worker is not counted',
-    source: `${collection} export { TabBus } from './src/bus/tab-bus.ts';`,
+    source: `${collection} export { TabBus } from './src/bus/tab-bus.ts';
+      export { LocalBroker } from './src/bus/local-bus.ts';`,
   },
   {
     name: 'handles of durable actors',

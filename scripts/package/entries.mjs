@@ -3,6 +3,7 @@
 // `import` of `odradek/yjs` gets the variant for pages also in Node: CommonJS would load a second copy of Yjs.
 export const NODE_ENTRIES = {
   index: 'packages/node/src/entries/index.ts',
+  app: 'packages/node/src/entries/app.ts',
   assignors: 'packages/client/src/consumer/assignors/index.ts',
   broker: 'packages/node/src/entries/broker.ts',
   bus: 'packages/node/src/entries/bus.ts',
@@ -22,11 +23,12 @@ export const NODE_ENTRIES = {
 };
 export const PAGE_ENTRIES = {
   index: 'packages/web/src/entries/index.ts',
+  app: 'packages/web/src/entries/app.ts',
   assignors: 'packages/client/src/consumer/assignors/index.ts',
   broker: 'packages/web/src/entries/broker.ts',
   'broker-host': 'packages/web/src/worker/host-broker.ts',
   'broker-worker': 'packages/web/src/worker/broker.worker.ts',
-  bus: 'packages/web/src/entries/bus.ts',
+  bus: 'packages/web/src/bus/index.ts',
   cluster: 'packages/web/src/entries/cluster.ts',
   console: 'packages/console/src/entry.ts',
   edge: 'packages/edge/src/entry.ts',

@@ -133,7 +133,10 @@ it('a reader waits for a mirrored topic that does not exist yet, longer than the
   await using bus = await openBus(options);
   const local = { bootstrap: [HOSTED_ENDPOINT], retry: { timeoutMs: 200 } };
   const impatient = new Cluster(bus.cluster.host, local);
-  const patient = new PatientCluster(bus.cluster.host, local, options.name, { topics: ['late'] });
+  const patient = new PatientCluster(bus.cluster.host, local, options.name, () => ({
+    shared: { wanted: [{ topics: ['late'] }] },
+    wishes: { selections: [], refresh: async () => {} },
+  }));
   const waiting = patient.topic('late', { mayCreate: true });
   await expect(impatient.topic('late', { mayCreate: true })).rejects.toMatchObject({
     errorName: 'LEADER_NOT_AVAILABLE',

@@ -1,4 +1,5 @@
 /** Decides when a page downloads the code that its start did not need. */
+import { backoffMs } from '@odradek/ports';
 import type { Clock, TimerHandle } from '@odradek/ports';
 
 export interface IdlePreloadOptions {
@@ -16,8 +17,8 @@ const FIRST_WORK_MS = 50;
 /** A page that is never quiet or idle must get the code, too. */
 const QUIET_WAIT_MS_MAX = 10_000;
 const IDLE_WAIT_MS_MAX = 1_000;
-const RETRY_MS = 2_000;
-const RETRY_MS_MAX = 600_000;
+const RETRIES = { firstMs: 2_000, maxMs: Infinity };
+const RETRIES_MAX = 9;
 
 /**
  * Waits for the application's first work, then for an idle moment, and then loads. After a failure it tries again
@@ -26,7 +27,7 @@ const RETRY_MS_MAX = 600_000;
 export class IdlePreload {
   readonly #options: IdlePreloadOptions;
   #timer: TimerHandle | undefined;
-  #retryMs = RETRY_MS;
+  #failures = 0;
   #isOver = false;
 
   constructor(options: IdlePreloadOptions) {
@@ -58,8 +59,8 @@ export class IdlePreload {
     this.#options.load().then(
       () => this.close(),
       () => {
-        if (this.#retryMs <= RETRY_MS_MAX) this.#after(this.#retryMs, this.#attempt);
-        this.#retryMs *= 2;
+        if (this.#failures < RETRIES_MAX)
+          this.#after(backoffMs(RETRIES, this.#failures++), this.#attempt);
       },
     );
   };

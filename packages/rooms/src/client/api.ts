@@ -18,6 +18,11 @@ export type Readable<V> = Topic<never, never, unknown, V> | string;
 /** A result of `topic()`, or the name of a topic with JSON values. */
 export type Writable<V> = Topic<string, V, unknown, unknown> | string;
 
+/** Refuses a topic of `odradek/app` that has the other kind of records. */
+export type Holding<Kind extends 'events' | 'rows', Of> = Of extends string
+  ? Of
+  : Of & { readonly holds?: Kind };
+
 /** A record of a room. */
 export interface RoomMessage<V> {
   /** For React's `key`. It stays the same when a pending message is confirmed. That of a row is its key. */
@@ -171,25 +176,36 @@ export interface FollowOptions extends WaitOptions {
 /** A named slice of the app's topics. Calls with the same arguments return the same store, so they fit into a render. */
 export interface Room extends Store<RoomStatus> {
   readonly name: string;
-  /** Writes a record, exactly once and in order, now or when the server can be reached. */
+  /** Writes a row, or an event with a key, exactly once and in order, now or when the server can be reached. */
   publish<V>(
     to: Writable<V>,
+    message: Pick<OutgoingMessage<string, NoInfer<V>>, 'value' | 'headers'> & { key: string },
+  ): Promise<RoomWrite>;
+  /** Writes an event. */
+  publish<V>(
+    to: Holding<'events', Writable<V>>,
     message: Pick<OutgoingMessage<string, NoInfer<V>>, 'key' | 'value' | 'headers'>,
   ): Promise<RoomWrite>;
   /** Changes some fields of a row, and keeps what others have changed in the rest. Undefined removes a field. */
   update<V>(
-    to: Writable<V>,
+    to: Holding<'rows', Writable<V>>,
     key: string,
     fields: NoInfer<Partial<NonNullable<V>>>,
   ): Promise<RoomWrite>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
   /** `last` is 50 by default. `Infinity` loads all events. */
-  timeline<V>(of: Readable<V>, options?: { readonly last?: number }): Timeline<V>;
+  timeline<V>(
+    of: Holding<'events', Readable<V>>,
+    options?: { readonly last?: number },
+  ): Timeline<V>;
   /** All events, and then each change, also offline. Unlike a timeline it builds no list. Returns a function that ends it. */
-  replay<V>(of: Readable<V>, listener: (change: ReplayChange<V>) => void): () => void;
-  rows<V>(of: Readable<V>): Rows<NonNullable<V>>;
-  unread(of: Readable<unknown>): Unread;
+  replay<V>(
+    of: Holding<'events', Readable<V>>,
+    listener: (change: ReplayChange<V>) => void,
+  ): () => void;
+  rows<V>(of: Holding<'rows', Readable<V>>): Rows<NonNullable<V>>;
+  unread(of: Holding<'events', Readable<unknown>>): Unread;
   readonly presence: Presence;
   /** Sends JSON to everybody else who listens now. It is never stored, and may be dropped. */
   signal(name: string, data?: unknown): void;

@@ -112,7 +112,11 @@ export interface WritesChange {
 }
 
 export type ToFront =
-  | { readonly type: 'status'; readonly status: ConnectionStatus }
+  | {
+      readonly type: 'status';
+      readonly status: ConnectionStatus;
+      readonly topics?: readonly string[];
+    }
   | WritesChange
   | { readonly type: 'update'; readonly id: number; readonly update: Update }
   | { readonly type: 'error'; readonly failure: Failure; readonly room: string };

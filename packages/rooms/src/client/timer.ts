@@ -1,3 +1,4 @@
+import { backoffMs } from '@odradek/ports';
 import type { Clock, Random, TimerHandle } from '@odradek/ports';
 
 /** At most one pending call. */
@@ -28,9 +29,8 @@ export class Timer {
   }
 }
 
-const BACKOFF_MS = 1_000;
-const BACKOFF_MS_MAX = 30_000;
+const RETRIES = { firstMs: 1_000, maxMs: 30_000, jitter: 1 };
 
-/** Exponential backoff with full jitter. `failures` begins at 0. */
-export const backoffMs = (random: Random, failures: number): number =>
-  Math.ceil((random.uint32() / 2 ** 32) * Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** failures));
+/** The pause before the next attempt. `failures` begins at 0. */
+export const retryMs = (random: Random, failures: number): number =>
+  backoffMs(RETRIES, failures, random);

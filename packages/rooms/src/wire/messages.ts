@@ -140,6 +140,8 @@ export type FromServer =
       heartbeatMs: number;
       limits: PageLimits;
       verifies?: boolean;
+      /** All topics of the app. */
+      topics?: readonly string[];
     }
   /** The last message. After `OtherUser` and `InvalidMessage`, connecting again in the same way does not help. */
   | {

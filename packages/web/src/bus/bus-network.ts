@@ -4,6 +4,7 @@
  */
 import { TransportError } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
+import { Listeners } from '../listeners.ts';
 import { OpenConnections } from '../worker/open-connections.ts';
 
 /**
@@ -30,25 +31,21 @@ export type BusWay = 'tabs' | 'server';
 export class BusNetwork {
   readonly #cut = new Set<BusWay>();
   readonly #open = new OpenConnections<BusWay>();
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  /** Calls `listener` after each `cut` and `mend`. Returns a function that removes the listener. */
+  readonly subscribe = this.#listeners.add;
 
   /** Closes the connections of this kind, and prevents new ones until `mend`. */
   cut(way: BusWay): void {
     this.#cut.add(way);
     this.#open.end((to) => to === way);
-    for (const listener of this.#listeners) listener();
+    this.#listeners.call();
   }
 
   /** Allows connections again. */
   mend(way: BusWay): void {
     this.#cut.delete(way);
-    for (const listener of this.#listeners) listener();
-  }
-
-  /** Calls `listener` after each `cut` and `mend`. Returns a function that removes the listener. */
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    this.#listeners.call();
   }
 
   /** Whether `cut` was called for this way, and `mend` has not been called since then. */

@@ -1,7 +1,7 @@
 import type { Clock } from '@odradek/ports';
 import { expect, it } from 'vitest';
 import { createBrowserClock } from '../host.ts';
-import { holdLock } from '../rooms/tab-protocol.ts';
+import { holdLock } from '../tabs/tab-channel.ts';
 import { whileLeading } from './leading.ts';
 
 /** A tab whose checks are a hundred times as fast. */
@@ -11,7 +11,7 @@ function join(lock: string) {
   const leaving = new AbortController();
   const terms: { readonly aborted: boolean }[] = [];
   const ended = whileLeading({
-    ...{ lock, clock, signal: leaving.signal, watchPageCache: () => () => {} },
+    ...{ lock, clock, signal: leaving.signal },
     work: (signal) =>
       new Promise((resolve) => {
         terms.push(signal);

@@ -9,33 +9,37 @@ import { Cluster } from '@odradek/client/cluster';
 import { BrokerError } from '@odradek/client/errors';
 import type { MetadataResponse } from '@odradek/protocol';
 import { ErrorCode } from '@odradek/protocol/core';
-import { mirrorSelector, newMirrorsChannel } from '../mirror/selection.ts';
+import { isWantedBy, newMirrorsChannel } from '../mirror/selection.ts';
+import type { MirrorSelection } from '../mirror/selection.ts';
 
-/** The topics that any tab wants mirrored. */
-export interface WantedTopics {
-  /** Names and patterns. They may change at any time. */
-  readonly topics: readonly string[];
-  /** Resolves when `topics` is up to date. */
-  refresh?(): Promise<void>;
-}
+/** What this tab, and what all tabs want mirrored. Undefined while the broker is not needed. */
+type Wanted = () =>
+  | {
+      readonly shared: { readonly wanted: readonly MirrorSelection[] };
+      readonly wishes: {
+        readonly selections: readonly MirrorSelection[];
+        refresh(): Promise<void>;
+      };
+    }
+  | undefined;
 
 export class PatientCluster extends Cluster {
   override readonly isMirrored: (topic: string) => boolean;
-  readonly #wanted: WantedTopics;
-  readonly #newMirrors: BroadcastChannel;
+  readonly #wanted: Wanted;
+  readonly #name: string;
 
   /** @param name - the name of the bus */
-  constructor(host: ClientHost, options: ClusterOptions, name: string, wanted: WantedTopics) {
+  constructor(host: ClientHost, options: ClusterOptions, name: string, wanted: Wanted) {
     super(host, options);
     this.#wanted = wanted;
-    this.isMirrored = (topic) => mirrorSelector(wanted)(topic);
-    this.#newMirrors = new BroadcastChannel(newMirrorsChannel(name));
+    this.isMirrored = (topic) => isWantedBy(this.#selections(), topic);
+    this.#name = name;
   }
 
   /** The broker may not know of a wish: it learns of it a moment later, or never if it is of an earlier version. */
   override async metadata(query: MetadataQuery): Promise<MetadataResponse> {
     if (query.mayCreate !== true || query.topics === null) return super.metadata(query);
-    await this.#wanted.refresh?.();
+    await this.#wanted()?.wishes.refresh();
     const copies = query.topics.filter(this.isMirrored);
     if (copies.length === 0) return super.metadata(query);
     const others = query.topics.filter((name) => !copies.includes(name));
@@ -64,28 +68,26 @@ export class PatientCluster extends Cluster {
       } catch (error) {
         const isPending =
           error instanceof BrokerError && error.code === ErrorCode.LEADER_NOT_AVAILABLE;
-        if (!isPending || this.isClosed || this.#wanted.topics.length === 0) throw error;
+        const isMirroring = this.#selections().some(({ topics }) => topics.length > 0);
+        if (!isPending || this.isClosed || !isMirroring) throw error;
       } finally {
         over.abort();
       }
     }
   }
 
-  override close(): void {
-    this.#newMirrors.close();
-    super.close();
+  /** This tab's own wishes count at once, before their lock is granted. */
+  #selections(): MirrorSelection[] {
+    const broker = this.#wanted();
+    return broker ? [...broker.shared.wanted, ...broker.wishes.selections] : [];
   }
 
   /** The broker tells all tabs when it has created a copy. */
   #whenCreated(topic: string, signal: AbortSignal): Promise<void> {
+    const channel = new BroadcastChannel(newMirrorsChannel(this.#name));
+    signal.addEventListener('abort', () => channel.close());
     return new Promise((resolve) =>
-      this.#newMirrors.addEventListener(
-        'message',
-        ({ data }) => {
-          if (data === topic) resolve();
-        },
-        { signal },
-      ),
+      channel.addEventListener('message', ({ data }) => (data === topic ? resolve() : undefined)),
     );
   }
 }

@@ -1,112 +1,92 @@
-/**
- * Defines `TabBus`, the client through which a tab uses the broker that runs in the browser and is shared by all tabs.
- * `TabBus` extends `Bus`, the general client class of packages/client, in two ways: it creates topics on first use, and
- * it adds methods such as `publish` and `flush` for sending records to a remote server.
- */
-import type {
-  Cluster,
-  ConsumeOptions,
-  Consumption,
-  OutgoingMessage,
-  Topic,
-  WaitOptions,
-} from '@odradek/client';
-import { Bus } from '@odradek/client/bus';
+/** Defines `TabBus`, the result of `openBus`: a bus on the broker in this browser, with a server, rooms and a user. */
+import { preloadWorker } from '#worker-maker';
+import type { Cluster, OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/errors';
 import type { Outbox } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
-import { preloadClient } from '@odradek/client/preload';
 import type { AbortSignalLike } from '@odradek/ports';
-import { ErrorCode } from '@odradek/protocol/core';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';
+import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
+import { hasOpfsVolume } from '@odradek/storage/find-opfs';
 import { IdlePreload } from '../idle-preload.ts';
+import { Composed } from '../listeners.ts';
 import { isWantedBy, toSelection } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
-import type { BusRooms } from '../rooms/bus-rooms.ts';
-import type { watchPageCache } from '../tabs/page-cache.ts';
-import { eraseStore, finishSignOuts, roomDatabaseOf } from '../users/erase.ts';
-import { UnsentRecords } from '../users/sign-out.ts';
+import { originStorage } from '../origin-storage.ts';
+import type { PageRooms } from '../rooms/page-rooms.ts';
+import { pause } from '../timing.ts';
+import { roomDatabaseOf } from '../users/erase.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
-import type { UserGuard } from '../users/user-guard.ts';
-import type { SharedBroker } from '../worker/share-broker.ts';
+import { openAsUser } from '../users/user-data.ts';
+import type { Unsent, UserData } from '../users/user-data.ts';
+import { LateBus, loadLocalBus } from './late-bus.ts';
 import { loaded } from './loaded.ts';
-import type { ResumeOptions } from './sender-election.ts';
-import { TabReport } from './tab-report.ts';
-import type { TabBusSnapshot } from './tab-report.ts';
-import { untilOpen } from './until-open.ts';
+import { Mistakes } from './mistakes.ts';
+import type { OpenBusOptions } from './options.ts';
+import type { ResumeOptions } from './shared-sender.ts';
+import { tabSnapshotOf } from './tab-report.ts';
+import type { StorageReport } from './tab-report.ts';
 import type { Published, Uplink } from './uplink.ts';
-import { whenCopied } from './when-copied.ts';
 
-// `openBus` loads these parts together with this module.
-export { storageOfPage } from '../users/page-storage.ts';
-export { UserGuard } from '../users/user-guard.ts';
-export { roomDatabaseOf } from '../users/erase.ts';
-export { connectLocally } from './local-cluster.ts';
-
-export interface TabBusParts {
-  readonly name: string;
-  readonly guard: UserGuard;
-  readonly local: Cluster;
-  readonly shared: SharedBroker;
-  readonly uplink: Uplink | undefined;
-  readonly rooms: BusRooms | undefined;
-  readonly watchPageCache: typeof watchPageCache;
-}
-
-const OUTBOX_TOPIC = 'odradek.outbox';
+/** Browsers have no event for the growth of the storage, so it is checked at this interval. */
+const CHECK_MS = 5_000;
+/** A page with rooms gets this long for its first messages, before the code of the broker is downloaded. */
+const ROOMS_FIRST_MS = 3_000;
 
 /**
  * The bus of one tab. `openBus` creates it. It has all functions of `Bus`. `send` and `consume` use the broker in this
  * browser, so one tab can read what another tab sends. Topics are created on first use, with one partition.
  */
-export class TabBus extends Bus {
+export class TabBus extends LateBus {
   /** The name that was passed to `openBus`. */
   readonly name: string;
   /** The name under which this user's data is stored. For the first user of a browser it is `name`. */
   readonly storageName: string;
-  readonly #guard: UserGuard;
-  readonly #shared: SharedBroker;
-  readonly #uplink: Uplink | undefined;
-  readonly #rooms: BusRooms | undefined;
-  readonly #report: TabReport;
-  readonly #watchPageCache: typeof watchPageCache;
+  readonly #status = new Composed(() => {
+    const own = { storage: this.#storage, rooms: this.#rooms?.getSnapshot() };
+    return tabSnapshotOf({ ...this.status.getSnapshot(), ...own }, this.#data, this.broker);
+  });
+  /** Returns the state of the bus. The result is the same object until something changes, as React and Svelte expect. */
+  readonly getSnapshot = this.#status.getSnapshot;
+  /** Calls `listener` after each change of the snapshot. Returns a function that removes the listener. */
+  readonly subscribe = this.#status.subscribe;
+  readonly #data: UserData;
+  readonly #mistakes: Mistakes;
   /** The calls of `publish` that have not stored their message yet. */
   readonly #publishing = new Set<Promise<unknown>>();
   /** The names and patterns that were passed to `mirror`. */
   readonly #added = new Set<string>();
-  readonly #stopErasing: () => void;
-  readonly #preload: IdlePreload;
-  #isLeaving = false;
-  #stopping: Promise<void> | undefined;
-  #erasing: Promise<SignedOut> | undefined;
+  readonly #checks = setInterval(() => void this.#check(), CHECK_MS);
+  #rooms: PageRooms | undefined;
+  #preload: IdlePreload | undefined;
+  #storage: StorageReport = { usageBytes: undefined, quotaBytes: undefined, isPersisted: false };
+  #leaving: Promise<unknown> | undefined;
 
-  constructor({ name, guard, local, shared, uplink, rooms, watchPageCache }: TabBusParts) {
-    super(local, { mayCreateTopics: true });
-    this.name = name;
-    this.storageName = guard.storageName;
-    this.#guard = guard;
-    this.#shared = shared;
-    this.#uplink = uplink;
-    this.#rooms = rooms;
-    this.#watchPageCache = watchPageCache;
-    this.#report = new TabReport({
-      name: this.storageName,
-      guard,
-      shared,
-      status: this.status,
-      uplink,
-      rooms,
+  /** `openBus` calls this. */
+  static open(options: OpenBusOptions, isLate: boolean, rooms?: typeof PageRooms): Promise<TabBus> {
+    return openAsUser(options, isLate, async (data) => {
+      const bus = new TabBus(options, data);
+      try {
+        const client = isLate ? undefined : bus.open();
+        bus.#rooms = await rooms?.open({ ...options, url: options.rooms! }, data);
+        await client;
+      } catch (error) {
+        await bus.stop();
+        throw error;
+      }
+      bus.#begin(isLate);
+      return bus;
     });
-    guard.subscribe(() => this.#report.userChanged(() => this.#closeIfLockedOut()));
-    // The broker starts again when the storage was cleared or erased.
-    shared.subscribe(() => guard.checkRegister());
-    guard.checkRegister();
-    this.#stopErasing = finishSignOuts((hasLeftovers) => this.#report.setLeftovers(hasLeftovers));
-    this.#preload = new IdlePreload({
-      clock: local.host.clock,
-      load: () => this.preload(),
-      whenQuiet: () => Promise.allSettled([this.producer.flush(), ...this.#publishing]),
-    });
+  }
+
+  private constructor(options: OpenBusOptions, data: UserData) {
+    super(options, data.guard);
+    this.name = options.name;
+    this.storageName = data.guard.storageName;
+    this.#data = data;
+    this.#mistakes = new Mistakes(options, () => this.#rooms?.front.topics);
+    data.parts.push({ unsent: () => this.#unsent(), stop: () => this.stop() });
+    for (const subscribe of [data.subscribe, this.changes.add]) subscribe(this.#status.changed);
   }
 
   /**
@@ -114,7 +94,7 @@ export class TabBus extends Bus {
    * the client. Undefined without `upstream`. It is closed with this bus.
    */
   get server(): Cluster | undefined {
-    return this.#uplink?.server;
+    return this.broker?.uplink?.server;
   }
 
   /**
@@ -122,15 +102,7 @@ export class TabBus extends Bus {
    * without `upstream`.
    */
   get outbox(): Outbox | undefined {
-    return this.#uplink?.outbox;
-  }
-
-  /** Reads a topic of this origin's broker, as `Bus.consume` does. A topic that does not exist is created. */
-  override consume<K, V>(
-    from: Topic<never, never, K, V> | string,
-    options: ConsumeOptions = {},
-  ): Consumption<K, V> {
-    return super.consume(from, { mayCreateTopics: true, ...options });
+    return this.broker?.uplink?.outbox;
   }
 
   /**
@@ -162,28 +134,15 @@ export class TabBus extends Bus {
     message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
     options?: WaitOptions,
   ): Promise<Published> {
-    const publishing = this.#publish(to, message, options);
-    this.#publishing.add(publishing);
-    try {
-      return await publishing;
-    } finally {
-      this.#publishing.delete(publishing);
-    }
-  }
-
-  async #publish<K, V>(
-    to: Topic<K, V, unknown, unknown> | string,
-    message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
-    options: WaitOptions | undefined,
-  ): Promise<Published> {
     const uplink = this.#uplinked();
     const record = toRecord(to, message);
     const { name, keep, partitions } = typeof to === 'string' ? { name: to } : to;
-    return uplink.publish(name, record instanceof Promise ? await record : record, {
-      ...options,
-      keep,
-      partitions,
-    });
+    const publishing = (async () =>
+      uplink.publish(name, record instanceof Promise ? await record : record, {
+        ...{ ...options, keep, partitions },
+      }))();
+    this.#publishing.add(publishing);
+    return publishing.finally(() => this.#publishing.delete(publishing));
   }
 
   /**
@@ -208,8 +167,7 @@ export class TabBus extends Bus {
   /** Resolves when the server has accepted or refused all messages that any tab has published so far, also in rooms. */
   flush(options?: WaitOptions): Promise<void> {
     if (this.#rooms === undefined) return this.#uplinked().outbox.flush(options);
-    const outboxes = [this.#rooms.front, this.outbox];
-    return Promise.all(outboxes.map((outbox) => outbox?.flush(options))).then(() => {});
+    return Promise.all([this.#rooms.flush(options), this.outbox?.flush(options)]).then(() => {});
   }
 
   /**
@@ -217,12 +175,12 @@ export class TabBus extends Bus {
    * `getSnapshot().outbox.stalled` contains the error. Any tab can call this method.
    */
   resume(options?: ResumeOptions): void {
-    const uplink = this.#rooms === undefined ? this.#uplinked() : this.#uplink;
-    if (this.#isLeaving) return;
+    const uplink = this.#rooms === undefined ? this.#uplinked() : this.broker?.uplink;
+    if (this.#leaving !== undefined) return;
     // An application calls this after a login, which may be that of another user.
-    this.#guard.check();
-    uplink?.senderElection.resume(options);
-    this.#rooms?.front.resume();
+    if (this.#rooms === undefined) this.#data.guard.check();
+    uplink?.sender.resume(options);
+    this.#rooms?.resume();
   }
 
   /**
@@ -243,10 +201,10 @@ export class TabBus extends Bus {
    */
   mirror(topics: readonly string[] | MirrorSelection): () => void {
     this.#uplinked();
-    if (this.#isLeaving) throw new ClientClosed('the bus is closed');
+    if (this.#leaving !== undefined) throw new ClientClosed('the bus is closed');
     const selection = toSelection(topics);
     for (const topic of selection.topics) this.#added.add(topic);
-    return this.#shared.want(selection);
+    return this.broker!.shared.want(selection);
   }
 
   /**
@@ -254,7 +212,7 @@ export class TabBus extends Bus {
    * collection goes on sending its changes to the server. `cluster.isMirrored` tells whether any tab wants it now.
    */
   isMirrored(topic: string): boolean {
-    return isWantedBy([...this.#shared.wanted, { topics: [...this.#added] }], topic);
+    return isWantedBy([...(this.broker?.shared.wanted ?? []), { topics: [...this.#added] }], topic);
   }
 
   /**
@@ -262,8 +220,8 @@ export class TabBus extends Bus {
    * copy has caught up with the server. Resolves with false if it cannot catch up now, because the page is offline, or
    * because the server does not have the topic.
    */
-  mirrored(topic: string, signal: AbortSignal): Promise<boolean> {
-    return whenCopied(this, this.cluster.host.clock, topic, signal);
+  async mirrored(topic: string, signal: AbortSignal): Promise<boolean> {
+    return (await loadLocalBus()).whenCopied(this, this.cluster.host.clock, topic, signal);
   }
 
   /**
@@ -275,13 +233,9 @@ export class TabBus extends Bus {
     signal: AbortSignalLike,
     work: (signal: AbortSignalLike) => Promise<void>,
   ): Promise<void> {
-    return (await loaded('tabs', import('./leading.ts'))).whileLeading({
-      lock: `odradek/${this.storageName}/leading/${name}`,
-      clock: this.cluster.host.clock,
-      watchPageCache: this.#watchPageCache,
-      signal,
-      work,
-    });
+    const { whileLeading } = await loaded('tabs', import('./leading.ts'));
+    const lock = `odradek/${this.storageName}/leading/${name}`;
+    return whileLeading({ lock, clock: this.cluster.host.clock, signal, work });
   }
 
   /**
@@ -292,23 +246,15 @@ export class TabBus extends Bus {
    */
   async preload(): Promise<void> {
     const parts = [
-      this.#shared.preload(),
-      preloadClient(),
+      this.broker?.shared.preload() ?? preloadWorker(),
+      import('./local-bus.ts').then(({ preloadClient }) => preloadClient()),
       import('./uplink.ts'),
       import('./leading.ts'),
-      import('../rooms/bus-rooms.ts'),
+      import('../rooms/page-rooms.ts'),
       import('@odradek/compression/portable'),
     ];
     await loaded('working offline', Promise.all(parts));
   }
-
-  /**
-   * Returns the state of the bus. The result is the same object until something changes, as React and Svelte expect.
-   */
-  readonly getSnapshot = (): TabBusSnapshot => this.#report.getSnapshot();
-
-  /** Calls `listener` after each change of the snapshot. Returns a function that removes the listener. */
-  readonly subscribe = (listener: () => void): (() => void) => this.#report.subscribe(listener);
 
   /**
    * Closes the bus in all tabs, and deletes everything that it has stored for this user: local topics, copies, the
@@ -332,101 +278,74 @@ export class TabBus extends Bus {
    * }
    * ```
    */
-  async signOut({ discardUnsent = 0 }: SignOutOptions = {}): Promise<SignedOut> {
-    if (discardUnsent !== true && this.#guard.lockout === undefined)
-      await this.#assertUnsentAtMost(Number(discardUnsent)).catch((error: unknown) => {
-        // Another tab has signed out meanwhile, or another user has come.
-        if (this.#guard.lockout === undefined) throw error;
-      });
-    const { lockout } = this.#guard;
-    if (lockout?.reason === 'otherUser') throw new ClientClosed(lockout.message);
-    await this.#guard.signOut();
-    return this.#erase();
+  signOut(options?: SignOutOptions): Promise<SignedOut> {
+    return this.#data.signOut(options);
   }
 
-  async #assertUnsentAtMost(count: number): Promise<void> {
-    await Promise.allSettled(this.#publishing);
-    // The tab that runs the broker may be changing.
-    const unsent = await untilOpen(this.cluster.host.clock, this.#shared, async () => {
-      if (this.#uplink === undefined) {
-        // Other tabs may have been opened with `upstream`.
-        const { topics } = await this.cluster.metadata({ topics: [OUTBOX_TOPIC] });
-        if (topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
-      }
-      return (await loaded('the outbox', import('./uplink.ts'))).countUnsent(this.cluster);
+  protected usedLocally(topic: string | { readonly name: string }): void {
+    this.#mistakes.usedLocally(topic);
+  }
+
+  protected leave(): Promise<unknown> {
+    this.#preload?.close();
+    clearInterval(this.#checks);
+    return (this.#leaving ??= Promise.resolve(this.#rooms?.stop()));
+  }
+
+  #begin(isLate: boolean): void {
+    const { clock } = this.cluster.host;
+    this.#rooms?.subscribe(() => (this.#mistakes.check(), this.#status.changed()));
+    void this.#check();
+    this.#preload = new IdlePreload({
+      clock,
+      load: () => this.preload(),
+      whenQuiet: () =>
+        isLate
+          ? pause(ROOMS_FIRST_MS).then(() => this.flush())
+          : Promise.allSettled([this.producer.flush(), ...this.#publishing]),
     });
-    const inRooms = await this.#unsentInRooms();
-    const pending = (unsent?.pending ?? 0) + (inRooms?.pending ?? 0);
-    const refused = (unsent?.refused ?? 0) + (inRooms?.refused ?? 0);
-    if (pending + refused > 0 && !(pending + refused <= count))
-      throw new UnsentRecords({ pending, refused });
   }
 
-  async #unsentInRooms(): Promise<{ pending: number; refused: number } | undefined> {
-    if (this.#rooms !== undefined) return this.#rooms.front.unsent();
-    // Other tabs may have been opened with rooms.
-    const database = roomDatabaseOf(this.storageName);
-    if (!(await indexedDB.databases()).some(({ name }) => name === database)) return undefined;
-    return (await loaded('rooms', import('../rooms/bus-rooms.ts'))).countUnsentIn(database);
+  async #check(): Promise<void> {
+    const [{ usage, quota, isPersisted }] = await Promise.all([
+      originStorage(),
+      this.broker?.report.check(),
+    ]);
+    this.#storage = { usageBytes: usage, quotaBytes: quota, isPersisted };
+    this.#status.changed();
   }
 
-  /** Unlike `close`, this waits for nothing: no further record may be read or written. */
-  #closeIfLockedOut(): void {
-    const { lockout } = this.#guard;
-    if (lockout === undefined) return;
-    this.#report.close();
-    this.cluster.close();
-    this.server?.close();
-    void this.#rooms?.close();
-    // The broker would otherwise run until the application's handlers have ended.
-    this.#stopBroker().catch(() => {});
-    this.close({ timeoutMs: 0 }).catch(() => {});
-    if (lockout.reason === 'signedOut') this.#erase().catch(() => {});
-  }
-
-  /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
-  #erase(): Promise<SignedOut> {
-    return (this.#erasing ??= Promise.all([this.#stopBroker(), this.#rooms?.close()])
-      .then(() => eraseStore(this.name, this.storageName))
-      .then((isErased) => {
-        this.#report.setLeftovers(!isErased);
-        return { isErased };
-      })
-      .finally(() => (this.#erasing = undefined)));
-  }
-
-  #stopBroker(): Promise<void> {
-    return (this.#stopping ??= this.#shared.close().finally(() => this.#guard.close()));
-  }
-
-  /**
-   * `close` closes the bus of this tab. Other tabs continue. Published messages that are not sent yet are sent by
-   * another tab, or after the next start.
-   */
-  protected override async closeParts(): Promise<void> {
-    this.#isLeaving = true;
-    this.#preload.close();
-    this.#stopErasing();
-    this.#report.close();
-    await this.#rooms?.close();
-    await this.#uplink?.close();
-    await super.closeParts();
-    await this.#stopBroker();
+  /** What other tabs, which may have been opened with other options, have left in the outboxes. */
+  async #unsent(): Promise<Unsent[]> {
+    const name = this.storageName;
+    await Promise.allSettled(this.#publishing);
+    if (this.#rooms?.getSnapshot().isDurable === false && !this.opening) return [];
+    const database = roomDatabaseOf(name);
+    const hasBroker =
+      this.opening ??
+      ((await hasOpfsVolume(name)) || (await hasIndexedDbVolume(`odradek/${name}`)));
+    const ofTopics = hasBroker
+      ? await this.open().then(() => this.broker!.unsent(this.cluster))
+      : [];
+    if (this.#rooms || !(await indexedDB.databases()).some((it) => it.name === database))
+      return ofTopics;
+    const { countUnsentIn } = await loaded('rooms', import('../rooms/page-rooms.ts'));
+    return [...ofTopics, await countUnsentIn(database)];
   }
 
   #uplinked(): Uplink {
-    if (this.#uplink === undefined)
-      throw new RangeError(
-        this.#rooms === undefined
-          ? 'the bus has no server: open it with `upstream`'
-          : 'the server of this bus has rooms: use `publish`, `timeline` and `rows` of `bus.room(name)`',
-      );
-    return this.#uplink;
+    if (this.broker?.uplink !== undefined) return this.broker.uplink;
+    throw new RangeError(
+      this.#rooms === undefined
+        ? 'the bus has no server: open it with `upstream`'
+        : 'the server of this bus has rooms: use `publish`, `timeline` and `rows` of `bus.room(name)`',
+    );
   }
 
-  #withRooms(): BusRooms['front'] {
-    if (this.#rooms === undefined)
-      throw new RangeError('the bus has no room server: open it with an `upstream` such as "/bus"');
-    return this.#rooms.front;
+  #withRooms(): PageRooms {
+    if (this.#rooms !== undefined) return this.#rooms;
+    throw new RangeError(
+      'the bus has no room server: pass its address, such as "/bus", as `rooms`',
+    );
   }
 }

@@ -1,6 +1,6 @@
 /**
  * When a web page publishes records, this module forwards them to a remote server. Every tab first appends its records
- * to the outbox, a log that is stored in the browser. One elected tab (sender-election.ts) sends them from there to the
+ * to the outbox, a log that is stored in the browser. One elected tab (shared-sender.ts) sends them from there to the
  * server. The module is loaded only if the page passes the `upstream` option to `openBus`.
  */
 import { Cluster } from '@odradek/client';
@@ -9,10 +9,11 @@ import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import type { AppendOptions, Appended, BacklogSnapshot, Fate } from '@odradek/client/outbox';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
+import { Listeners } from '../listeners.ts';
 import type { BusNetwork } from './bus-network.ts';
 import { loaded } from './loaded.ts';
-import { SenderElection } from './sender-election.ts';
-import type { SenderProblems } from './sender-election.ts';
+import { SharedSender } from './shared-sender.ts';
+import type { SenderProblems } from './shared-sender.ts';
 import { parseUpstream } from './upstream-address.ts';
 
 /** The result of `publish`. */
@@ -49,9 +50,10 @@ export async function countUnsent(
 
 export class Uplink {
   readonly outbox: Outbox;
-  readonly senderElection: SenderElection;
+  readonly sender: SharedSender;
   readonly server: Cluster;
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  readonly subscribe = this.#listeners.add;
 
   static async open(options: UplinkOptions): Promise<Uplink> {
     const { name, local, upstream, network, credentials } = options;
@@ -74,19 +76,15 @@ export class Uplink {
   private constructor(name: string, local: Cluster, server: Cluster, outbox: Outbox) {
     this.outbox = outbox;
     this.server = server;
-    this.senderElection = new SenderElection({
+    this.sender = new SharedSender({
       name,
       clock: local.host.clock,
       begin: () =>
         new OutboxSender(local, server, {
           mayCreateTopics: true,
-          onTopicFound: (topic) => this.senderElection.announce(topic),
+          onTopicFound: (topic) => this.sender.announce(topic),
         }),
-      progress() {
-        const { pending, sent, refused } = outbox.getSnapshot();
-        return pending === 0 ? undefined : sent + refused;
-      },
-      changed: () => this.#changed(),
+      changed: this.#listeners.call,
     });
     let clearedAtMs: number | undefined;
     outbox.subscribe(() => {
@@ -94,19 +92,14 @@ export class Uplink {
         .getSnapshot()
         .notices.findLast(({ kind }) => kind === 'storageCleared');
       // The outbox was deleted with the storage. The sender must read the new outbox from its beginning.
-      if (cleared !== undefined && cleared.atMs !== clearedAtMs) this.senderElection.restart();
+      if (cleared !== undefined && cleared.atMs !== clearedAtMs) this.sender.election.resign();
       clearedAtMs = cleared?.atMs;
-      this.#changed();
+      this.#listeners.call();
     });
   }
 
   getSnapshot(): UplinkSnapshot {
-    return { ...this.outbox.getSnapshot(), ...this.senderElection.problems };
-  }
-
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return { ...this.outbox.getSnapshot(), ...this.sender.problems };
   }
 
   async publish(
@@ -119,12 +112,8 @@ export class Uplink {
   }
 
   async close(): Promise<void> {
-    await this.senderElection.close();
+    await this.sender.close();
     await this.outbox.close();
     this.server.close();
-  }
-
-  #changed(): void {
-    for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -2,13 +2,15 @@
  * A browser can keep a local copy of a topic that is stored on a server. `whenCopied` waits until this copy has caught
  * up with the server.
  */
+import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { Cluster } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
-import type { TabBusSnapshot } from './tab-report.ts';
+
+type Mirroring = { readonly mirror: MirrorSnapshot | undefined };
 
 export interface ReportingBus {
-  readonly getSnapshot: () => TabBusSnapshot;
+  readonly getSnapshot: () => Mirroring;
   readonly subscribe: (listener: () => void) => () => void;
   readonly server: Pick<Cluster, 'metadata'> | undefined;
 }
@@ -55,11 +57,11 @@ export function whenCopied(
 }
 
 /** `mirror` reports the state of the local copies (mirrors). */
-const isConnected = ({ mirror }: TabBusSnapshot): boolean =>
+const isConnected = ({ mirror }: Mirroring): boolean =>
   mirror !== undefined && mirror.state !== 'connecting';
 
 /** Undefined while it is not known. */
-function stateOf(snapshot: TabBusSnapshot, topic: string): boolean | undefined {
+function stateOf(snapshot: Mirroring, topic: string): boolean | undefined {
   const { mirror } = snapshot;
   if (!isConnected(snapshot)) return undefined;
   if (mirror!.state !== 'following') return false;

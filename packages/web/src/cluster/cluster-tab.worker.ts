@@ -3,12 +3,10 @@
  * to run the cluster. It starts an additional worker for each broker, and connects clients to the brokers. Tabs that
  * share a single broker use tab.worker.ts instead.
  */
-import { expose } from 'comlink';
 import type { Connection } from '@odradek/ports';
-import { createBrowserClock } from '../host.ts';
-import { AllWishes, unmetWishes } from '../mirror/all-wishes.ts';
-import { Leadership, type LedHost } from '../tabs/leadership.ts';
-import { failureOf, type StartOptions, type TabControl } from '../worker/control.ts';
+import type { LedHost } from '../tabs/leadership.ts';
+import type { StartOptions } from '../worker/control.ts';
+import { exposeTab } from '../worker/tab-control.ts';
 import { joinConnections } from './join-connections.ts';
 import {
   clusterChannel,
@@ -18,8 +16,6 @@ import {
 } from './shared-control.ts';
 import { startCluster, type ClusterBroker, type StartedCluster } from './start-cluster.ts';
 
-let leadership: Leadership | undefined;
-let wishes: AllWishes | undefined;
 let cluster: StartedCluster | undefined;
 
 async function lead(options: StartOptions, epochSeen: number): Promise<LedHost> {
@@ -69,18 +65,11 @@ async function lead(options: StartOptions, epochSeen: number): Promise<LedHost> 
 const withoutEmptyMirror = ({ mirror, ...options }: StartOptions): StartOptions =>
   mirror === undefined || mirror.topics.length === 0 ? options : { ...options, mirror };
 
+const ORDERS: readonly ClusterOrder[] = ['start', 'terminate', 'leaveNetwork', 'joinNetwork'];
+
 /** Carries out a command that a page has sent through `SharedCluster`. */
 function execute(broker: ClusterBroker, order: ClusterOrder): Promise<void> | void {
-  switch (order) {
-    case 'start':
-      return broker.start();
-    case 'terminate':
-      return broker.terminate();
-    case 'leaveNetwork':
-      return broker.leaveNetwork();
-    case 'joinNetwork':
-      return broker.joinNetwork();
-  }
+  return ORDERS.includes(order) ? broker[order]() : undefined;
 }
 
 const statesOf = ({ brokers }: StartedCluster) =>
@@ -113,34 +102,12 @@ async function forward(
   connection.destroy();
 }
 
-const control: TabControl = {
-  ping() {},
-  start(options, epochSeen) {
-    wishes ??= new AllWishes(options.name);
-    void wishes.refresh();
-    leadership ??= new Leadership({
-      name: options.name,
-      clock: createBrowserClock(),
-      epochSeen,
-      start: (_, highest) => lead(options, highest),
-    });
-  },
+exposeTab({
+  candidate: (options) => ({ isMember: true, start: (_, highest) => lead(options, highest) }),
   async status() {
-    const snapshot = leadership?.actor.getSnapshot();
-    const error: unknown = snapshot?.context.error;
     const statuses = await Promise.all((cluster?.brokers ?? []).map((broker) => broker.status()));
-    const broker = statuses.find((status) => 'epoch' in status);
-    return {
-      role: snapshot === undefined ? 'closed' : String(snapshot.value),
-      ...(error !== undefined && { failure: failureOf(error) }),
-      ...(broker !== undefined && {
-        broker: { ...broker, problems: [...broker.problems, ...unmetWishes(wishes!)] },
-      }),
-    };
+    return statuses.find((status) => 'epoch' in status);
   },
   // The brokers run in workers of their own, which load their code when they have started.
   async preload() {},
-  close: async () => leadership?.close(),
-};
-
-expose(control);
+});

@@ -1,5 +1,5 @@
 /** A cluster of brokers that all tabs of an origin share, for demos. */
-import { createBrowserClock } from '../host.ts';
+import { Listeners } from '../listeners.ts';
 import { clusterChannel } from './shared-control.ts';
 import type { ClusterOrder, ClusterMessage, SharedBrokerState } from './shared-control.ts';
 
@@ -29,20 +29,17 @@ const CHECK_MS = 1_000;
  */
 export class SharedCluster {
   readonly #channel: BroadcastChannel;
-  readonly #listeners = new Set<() => void>();
-  readonly #clock = createBrowserClock();
+  readonly #listeners = new Listeners();
+  /** Calls `listener` after each change. Returns a function that removes the listener. */
+  readonly subscribe = this.#listeners.add;
   #brokers: readonly SharedBrokerState[] = [];
-  #timer = this.#clock.setTimeout(() => {}, 0);
+  readonly #checks = setInterval(() => this.#send({ type: 'ask' }), CHECK_MS);
 
   /** @param name - the name of the bus */
   constructor(name: string) {
     this.#channel = clusterChannel(name);
     this.#channel.addEventListener('message', ({ data }) => this.#receive(data as ClusterMessage));
-    const ask = (): void => {
-      this.#send({ type: 'ask' });
-      this.#timer = this.#clock.setTimeout(ask, CHECK_MS);
-    };
-    ask();
+    this.#send({ type: 'ask' });
   }
 
   /**
@@ -51,12 +48,6 @@ export class SharedCluster {
    */
   readonly getSnapshot = (): readonly SharedBrokerState[] => this.#brokers;
 
-  /** Calls `listener` after each change. Returns a function that removes the listener. */
-  readonly subscribe = (listener: () => void): (() => void) => {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
-  };
-
   /** Sends a command to a broker. The effect appears in the snapshot. */
   order(order: ClusterOrder, nodeId: number): void {
     this.#send({ type: 'order', order, nodeId });
@@ -64,7 +55,7 @@ export class SharedCluster {
 
   /** Ends the updates. The cluster continues to run. */
   close(): void {
-    this.#clock.clearTimeout(this.#timer);
+    clearInterval(this.#checks);
     this.#channel.close();
   }
 
@@ -79,6 +70,6 @@ export class SharedCluster {
     )
       return;
     this.#brokers = message.brokers;
-    for (const listener of [...this.#listeners]) listener();
+    this.#listeners.call();
   }
 }

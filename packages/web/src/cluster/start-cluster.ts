@@ -35,26 +35,7 @@ export interface StartedCluster {
 
 const BROKERS_DEFAULT = 3;
 
-/**
- * Starts a cluster of brokers in this page. Resolves when all brokers are running. The data of broker 2 of the cluster
- * `demo` has the name `demo-2`, so a cluster with the same name finds its data again.
- *
- * @throws HostedBrokerError when a broker or its worker cannot start
- * @throws VolumeError of kind `locked` when another page uses the data
- *
- * @example
- * ```js
- * import { connect } from '@odradek/client';
- * import { startCluster } from '@odradek/web/cluster';
- *
- * const cluster = await startCluster({ name: 'demo', brokers: 3 });
- * const bus = await connect({ host: cluster.clientHost, brokers: cluster.bootstrap });
- * await bus.admin.createTopic({ name: 'events', replicationFactor: 3 });
- * await bus.send('events', { value: 'hello' });
- * await bus.close();
- * await cluster.close();
- * ```
- */
+/** As `startCluster` of entries/cluster.ts, which adds the package's worker. */
 export async function startCluster(options: StartClusterOptions): Promise<StartedCluster> {
   const { brokers: count = BROKERS_DEFAULT, worker, ...start } = options;
   const clientHost = createBrowserClientHost();

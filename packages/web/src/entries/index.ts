@@ -2,7 +2,7 @@
  * The entry point of the package `odradek` in web pages and web workers. Exports the client, which connects to brokers
  * over WebSocket.
  */
-import { ConnectionLost, connect as connectWith } from '@odradek/client';
+import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { loaded } from '../bus/loaded.ts';
@@ -116,9 +116,6 @@ const connectToBrokers = async ({
   if (credentials === undefined) return connectWith({ ...environment, brokers: bootstrap });
   if (options.sasl !== undefined)
     throw new TypeError('`credentials` and `sasl` are both set: choose one');
-  const part = await import('../credentials/connect.ts').catch((cause: unknown) => {
-    const message = 'the code for authentication cannot be loaded: check the network';
-    throw new ConnectionLost(message, { cause });
-  });
+  const part = await loaded('authentication', import('../credentials/connect.ts'));
   return part.connectWithCredentials({ ...environment, bootstrap, credentials });
 };

@@ -15,3 +15,6 @@ export const makeWorker = async (
 ): Promise<(() => Worker) | undefined> => undefined;
 
 export const makeClusterWorker = async (): Promise<(() => Worker) | undefined> => undefined;
+
+/** Only a worker that runs can load its code. */
+export const preloadWorker = async (): Promise<unknown> => undefined;

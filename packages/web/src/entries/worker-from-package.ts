@@ -13,7 +13,7 @@ import type { StorageKind } from '../worker/data-place.ts';
 import { PATTERNS_REQUEST, answerWorkers } from './patterns-in-page.ts';
 
 const addresses: { tab?: string; broker?: string; cluster?: string } = {};
-let downloads: PieceDownloads | undefined;
+const downloads = /* @__PURE__ */ new PieceDownloads(program);
 let isInPieces: Promise<boolean> | undefined;
 let comparePatterns: ((port: MessagePort) => void) | undefined;
 
@@ -42,13 +42,15 @@ export const makeClusterWorker = async (): Promise<() => Worker> => {
   return () => startWorker(address, ofBrokers);
 };
 
+/** Downloads all code of a worker, without starting one. */
+export const preloadWorker = (): Promise<unknown> => downloads.all();
+
 const addressOf = async (kind: 'tab' | 'broker', storage?: StorageKind): Promise<string> => {
-  const pieces = (downloads ??= new PieceDownloads(program));
-  const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : pieces.all()));
-  const first = pieces.text(0);
+  const whole = (isInPieces ??= mayAddCode()).then((it) => (it ? undefined : downloads.all()));
+  const first = downloads.text(0);
   // The worker decides about the storage. The guess saves a round trip, and only Chromium has `userAgentData`.
   const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
-  for (const piece of piecesOfStorage[likely] ?? []) pieces.text(piece).catch(() => {});
+  for (const piece of piecesOfStorage[likely] ?? []) downloads.text(piece).catch(() => {});
   const [core, texts = [core]] = await Promise.all([first, whole]);
   return (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
 };
@@ -57,7 +59,7 @@ const startWorker = (address: string, name: string): Worker => {
   const worker = new Worker(address, { name });
   worker.addEventListener('message', ({ data, ports: [port] }) => {
     if (data?.[0] === PIECE_REQUEST)
-      void downloads!.answer((data as PieceRequest)[1]).then((it) => port!.postMessage(it));
+      void downloads.answer((data as PieceRequest)[1]).then((it) => port!.postMessage(it));
     if (data === ZSTD_REQUEST) void answer(port!);
     if (data === PATTERNS_REQUEST) (comparePatterns ??= answerWorkers(loadPatternEngine))(port!);
   });

@@ -1,4 +1,5 @@
 /** Reads which topics the open tabs of a bus want mirrored (wishes.ts), and reports changes. */
+import { Listeners } from '../listeners.ts';
 import { tabNames } from '../tabs/control.ts';
 import type { MirrorSelection } from './selection.ts';
 import { wishLockPrefix } from './wishes.ts';
@@ -17,7 +18,8 @@ export class AllWishes implements Wishes {
   isIncomplete = false;
   readonly #name: string;
   readonly #channel: BroadcastChannel;
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  readonly subscribe = this.#listeners.add;
   readonly #closing = new AbortController();
   /** The names of the locks whose release is awaited. */
   readonly #watched = new Set<string>();
@@ -27,11 +29,6 @@ export class AllWishes implements Wishes {
     this.#name = name;
     this.#channel = new BroadcastChannel(tabNames(name).wishes);
     this.#channel.addEventListener('message', () => void this.refresh());
-  }
-
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
   }
 
   /** Resolves when all wishes that were published before the call are known. */
@@ -54,7 +51,7 @@ export class AllWishes implements Wishes {
     if (isIncomplete === this.isIncomplete && selections.join() === known.join()) return;
     this.selections = selections.map((each) => JSON.parse(each) as MirrorSelection);
     this.isIncomplete = isIncomplete;
-    for (const listener of [...this.#listeners]) listener();
+    this.#listeners.call();
   }
 
   close(): void {

@@ -6,7 +6,7 @@
 import type { Broker } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { Credentials } from '../credentials/token-source.ts';
-import { createBrowserClock } from '../host.ts';
+import { pause } from '../timing.ts';
 import type { Wishes } from './all-wishes.ts';
 import type { MirrorOptions } from './selection.ts';
 import type { StartedMirror } from './start-mirror.ts';
@@ -22,7 +22,6 @@ export interface LateMirrorOptions {
 const RETRY_MS = 5_000;
 
 export class LateMirror {
-  readonly #clock = createBrowserClock();
   #isNeeded = false;
   #started: StartedMirror | undefined;
   #reason: string | undefined;
@@ -65,7 +64,7 @@ export class LateMirror {
         return;
       } catch (error) {
         this.#reason = String(error);
-        await new Promise<void>((resolve) => void this.#clock.setTimeout(resolve, RETRY_MS));
+        await pause(RETRY_MS);
       }
   }
 }

@@ -2,6 +2,7 @@
  * Finds out whether a worker that runs from a blob may run further blobs. A Content-Security-Policy can allow the first
  * with `worker-src` and forbid the second with `script-src`. A page cannot read its policy, so a tiny worker tries it.
  */
+import { within } from '../timing.ts';
 
 const TRIAL = `try{importScripts(URL.createObjectURL(new Blob([""],{type:"text/javascript"})));postMessage(true)}catch{postMessage(false)}`;
 const TRIAL_MS_MAX = 10_000;
@@ -13,14 +14,12 @@ export const addressOfProgram = (texts: readonly string[]): string =>
 export async function mayAddCode(): Promise<boolean> {
   const address = addressOfProgram([TRIAL]);
   let worker: Worker | undefined;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const isAllowed = await new Promise<boolean>((resolve, reject) => {
-    timer = setTimeout(reject, TRIAL_MS_MAX);
+  const trial = new Promise<boolean>((resolve, reject) => {
     worker = new Worker(address);
     worker.onmessage = ({ data }: MessageEvent<boolean>) => resolve(data);
     worker.onerror = reject;
-  }).catch(() => false);
-  clearTimeout(timer);
+  });
+  const isAllowed = await within(TRIAL_MS_MAX, trial, () => false).catch(() => false);
   worker?.terminate();
   URL.revokeObjectURL(address);
   return isAllowed;

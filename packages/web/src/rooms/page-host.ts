@@ -4,6 +4,7 @@ import { SUBPROTOCOL } from '@odradek/rooms/client';
 import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
+import { onPageEvents } from '../tabs/page-cache.ts';
 
 /** Completes a path with the page's origin. Throws RangeError. */
 export function roomsUrlOf(address: unknown): string {
@@ -35,15 +36,8 @@ export function dialerOfRooms(
 }
 
 /** Calls `wake` when the network is back, and when the user returns to the page. Returns a function that stops it. */
-export function watchNetwork(wake: () => void): () => void {
-  const watching = new AbortController();
-  const onEvent = ({ type, target }: Event): void => {
-    if (type !== 'visibilitychange' || !(target as { hidden?: boolean }).hidden) wake();
-  };
-  for (const type of ['online', 'offline', 'visibilitychange'])
-    globalThis.addEventListener(type, onEvent, { capture: true, signal: watching.signal });
-  return () => watching.abort();
-}
+export const watchNetwork = (wake: () => void): (() => void) =>
+  onPageEvents(['online', 'offline', 'visibilitychange'], wake);
 
 // oxlint-disable-next-line no-console -- the application has named no other place
 export const toConsole = (error: unknown): void => console.error(error);

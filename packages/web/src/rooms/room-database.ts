@@ -3,6 +3,7 @@ import { ClientClosed } from '@odradek/client/errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
 import { openDB } from 'idb';
 import type { IDBPDatabase } from 'idb';
+import { within } from '../timing.ts';
 
 const VERSION = 1;
 /** Its keys are [table, key]. */
@@ -12,6 +13,9 @@ const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close t
 
 /** An array sorts behind all numbers and strings. */
 const rangeOf = (table: string): IDBKeyRange => IDBKeyRange.bound([table], [table, []]);
+
+const closeWhenOpen = (opening: Promise<IDBPDatabase> | undefined): void =>
+  void opening?.then((database) => database.close()).catch(() => {});
 
 export class RoomDatabase implements RoomStorage {
   readonly #name: string;
@@ -65,12 +69,17 @@ export class RoomDatabase implements RoomStorage {
     return result.value;
   }
 
+  /** Resolves with the error if the storage is full or forbidden. */
+  tryWrite(): Promise<unknown> {
+    return this.transact('relaxed', async (transaction) => {
+      transaction.put('trial', 0, 0);
+      transaction.clear('trial');
+    }).catch((error: unknown) => error);
+  }
+
   /** Lets the running transactions finish. The next one connects again. */
   disconnect(): void {
-    void this.#opening?.then(
-      (database) => database.close(),
-      () => {},
-    );
+    closeWhenOpen(this.#opening);
     this.#opening = undefined;
   }
 
@@ -98,30 +107,19 @@ export class RoomDatabase implements RoomStorage {
   }
 
   async #open(): Promise<IDBPDatabase> {
-    const lost = (): void => {
-      this.disconnect();
-      this.#onLost();
-    };
+    const lost = (): void => (this.disconnect(), this.#onLost());
     const opening = openDB(this.#name, VERSION, {
       upgrade: (database) => void database.createObjectStore(STORE),
       blocking: lost,
       terminated: lost,
     });
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(NO_ANSWER)), ANSWER_MS);
-    });
+    const late = (): Promise<never> => Promise.reject(new Error(NO_ANSWER));
     try {
-      return await Promise.race([opening, late]);
+      return await within(ANSWER_MS, opening, late);
     } catch (error) {
       this.#opening = undefined;
-      opening.then(
-        (database) => database.close(),
-        () => {},
-      );
+      closeWhenOpen(opening);
       throw error;
-    } finally {
-      clearTimeout(timer);
     }
   }
 }

@@ -6,10 +6,13 @@
 import { TransportError } from '@odradek/ports';
 import type { AbortSignalLike, Clock, Dial, TimerHandle } from '@odradek/ports';
 import { connectPort } from '@odradek/transport/message-port';
+import { Listeners } from '../listeners.ts';
+import { within } from '../timing.ts';
 import { OpenConnections } from '../worker/open-connections.ts';
 import { asPort } from './broadcast-port.ts';
 import { HEARTBEAT_MS, SILENCE_MS_MAX, tabNames } from './control.ts';
 import type { ControlMessage, TabNames } from './control.ts';
+import { holdLock } from './tab-channel.ts';
 
 export interface LeaderDialOptions {
   readonly name: string;
@@ -35,13 +38,18 @@ export class LeaderDial {
   /** Open connections, each with the epoch of the leader at its other end. */
   readonly #open = new OpenConnections<number>();
   readonly #waiting = new Map<string, Waiting>();
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  /**
+   * Calls `listener` when another worker leads, or when there is no leader. Returns a function that removes the
+   * listener.
+   */
+  readonly subscribe = this.#listeners.add;
   #highestEpoch = 0;
   #epoch: number | undefined;
   #lastHeartbeatMs: number;
   #lastStartingMs = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | undefined;
-  #leave: () => void = () => {};
+  #leaving!: AbortController;
 
   constructor({ name, clock }: LeaderDialOptions) {
     this.#names = tabNames(name);
@@ -58,7 +66,7 @@ export class LeaderDial {
    * and a suspended page does not receive all messages.
    */
   rejoin(): void {
-    this.#leave();
+    this.#leaving.abort();
     this.#lost('the browser had suspended this tab');
     this.#join();
   }
@@ -76,15 +84,6 @@ export class LeaderDial {
   /** The highest epoch that this tab has seen, or 0. */
   get highestEpoch(): number {
     return this.#highestEpoch;
-  }
-
-  /**
-   * Calls `listener` when another worker leads, or when there is no leader. Returns a function that removes the
-   * listener.
-   */
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
   }
 
   /** The leader can run one broker or several, so the tab tells it the address of the broker to connect to. */
@@ -124,18 +123,14 @@ export class LeaderDial {
     if (this.#timer !== undefined) this.#clock.clearTimeout(this.#timer);
     this.#end(() => true, 'this tab has closed its bus');
     this.#control.close();
-    this.#leave();
+    this.#leaving.abort();
   }
 
   #join(): void {
     this.#presence = crypto.randomUUID();
-    navigator.locks
-      .request(
-        this.#names.presence(this.#presence),
-        () => new Promise<void>((resolve) => (this.#leave = resolve)),
-      )
-      // WebKit takes the lock from a page that it suspends. `rejoin` follows when the page continues.
-      .catch(() => {});
+    this.#leaving = new AbortController();
+    // WebKit takes the lock from a page that it suspends. `rejoin` follows when the page continues.
+    holdLock(this.#names.presence(this.#presence), this.#leaving.signal).catch(() => {});
     this.#control.postMessage({ type: 'whoLeads' } satisfies ControlMessage);
   }
 
@@ -149,7 +144,7 @@ export class LeaderDial {
         this.#highestEpoch = message.epoch;
         this.#epoch = message.epoch;
         this.#end((epoch) => epoch < message.epoch, 'another tab leads now');
-        return this.#changed();
+        return this.#listeners.call();
       case 'resigned':
         if (message.epoch === this.#epoch) this.#lost('the leading tab has stopped');
         return;
@@ -165,17 +160,13 @@ export class LeaderDial {
   #lost(reason: string): void {
     this.#epoch = undefined;
     this.#end(() => true, reason);
-    this.#changed();
+    this.#listeners.call();
   }
 
   #end(matches: (epoch: number) => boolean, reason: string): void {
     for (const { epoch, failed } of this.#waiting.values())
       if (matches(epoch)) failed(new TransportError(`Not connected: ${reason}.`));
     this.#open.end(matches);
-  }
-
-  #changed(): void {
-    for (const listener of [...this.#listeners]) listener();
   }
 
   /** Timers of a hidden page are late. Silence only counts while this tab could have received a heartbeat. */
@@ -192,31 +183,19 @@ export class LeaderDial {
     this.#timer = this.#clock.setTimeout(look, HEARTBEAT_MS);
   }
 
-  #leader(signal: AbortSignalLike | undefined): Promise<number> {
-    if (this.#epoch !== undefined) return Promise.resolve(this.#epoch);
+  async #leader(signal: AbortSignalLike | undefined): Promise<number> {
+    if (this.#epoch !== undefined) return this.#epoch;
     this.#control.postMessage({ type: 'whoLeads' } satisfies ControlMessage);
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        unsubscribe();
-        this.#clock.clearTimeout(timer);
-        signal?.removeEventListener('abort', abort);
-      };
-      const abort = (): void => {
-        end();
-        reject(new TransportError('Connecting was aborted.', { cause: signal?.reason }));
-      };
-      const timer = this.#clock.setTimeout(() => {
-        end();
-        reject(
-          new TransportError(`No tab leads: no leader has reported within ${LEADER_WAIT_MS} ms.`),
-        );
-      }, LEADER_WAIT_MS);
-      const unsubscribe = this.subscribe(() => {
-        if (this.#epoch === undefined) return;
-        end();
-        resolve(this.#epoch);
-      });
-      signal?.addEventListener('abort', abort);
-    });
+    let settle!: () => void;
+    const found = new Promise<void>((resolve) => (settle = resolve));
+    const unsubscribe = this.subscribe(() => (this.#epoch === undefined ? undefined : settle()));
+    signal?.addEventListener('abort', settle);
+    await within(LEADER_WAIT_MS, found, () => {});
+    unsubscribe();
+    signal?.removeEventListener('abort', settle);
+    if (signal?.aborted)
+      throw new TransportError('Connecting was aborted.', { cause: signal.reason });
+    if (this.#epoch !== undefined) return this.#epoch;
+    throw new TransportError(`No tab leads: no leader has reported within ${LEADER_WAIT_MS} ms.`);
   }
 }

@@ -9,25 +9,29 @@ export interface PageCacheListener {
   readonly restored: () => void;
 }
 
+/** Listens to events of the window or the document, but not to the page's hiding. Returns a function that ends it. */
+export function onPageEvents(
+  types: readonly string[],
+  listener: (event: Event) => void,
+): () => void {
+  const watching = new AbortController();
+  const onEvent = (event: Event): void => {
+    const { hidden } = event.target as { hidden?: boolean };
+    if (event.type !== 'visibilitychange' || !hidden) listener(event);
+  };
+  for (const type of types)
+    globalThis.addEventListener(type, onEvent, { capture: true, signal: watching.signal });
+  return () => watching.abort();
+}
+
 /** Returns a function that removes the listener. In a worker nothing happens, because only pages have these events. */
 export function watchPageCache({ stored, restored }: PageCacheListener): () => void {
-  const watching = new AbortController();
   let isStored = false;
   // A page in Chromium's cache gets both kinds of events.
-  const on = (type: string, isStoring: boolean): void =>
-    globalThis.addEventListener(
-      type,
-      (event) => {
-        // An application may have events of its own with the name `freeze`.
-        const { persisted = event.isTrusted } = event as Event & { readonly persisted?: boolean };
-        if (!persisted || isStored === isStoring) return;
-        isStored = isStoring;
-        (isStoring ? stored : restored)();
-      },
-      // `freeze` and `resume` are events of the document.
-      { capture: true, signal: watching.signal },
-    );
-  for (const type of ['pagehide', 'freeze']) on(type, true);
-  for (const type of ['pageshow', 'resume']) on(type, false);
-  return () => watching.abort();
+  return onPageEvents(['pagehide', 'freeze', 'pageshow', 'resume'], (event) => {
+    // An application may have events of its own with the name `freeze`.
+    const { persisted = event.isTrusted } = event as Event & { readonly persisted?: boolean };
+    if (!persisted || isStored === ['pagehide', 'freeze'].includes(event.type)) return;
+    ((isStored = !isStored) ? stored : restored)();
+  });
 }

@@ -2,8 +2,10 @@
  * Erases the data of users who have signed out. The register lists a store before its data is touched, and marks it as
  * erased afterwards. So any bus of the origin can finish a sign-out that was interrupted.
  */
+import { backoffMs } from '@odradek/ports';
 import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-indexeddb';
 import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
+import { pause } from '../timing.ts';
 import { storageOfPage } from './page-storage.ts';
 import { allRegisters, decideOn } from './register-database.ts';
 import { markErased } from './register.ts';
@@ -11,8 +13,8 @@ import { markErased } from './register.ts';
 /** How long the other tabs get to close the bus, and the browser to release the files of their workers. */
 const WAIT_MS = 2_000;
 const RETRY_MS = 50;
-const PAUSE_MS = 5_000;
-const PAUSE_MS_MAX = 640_000;
+const PAUSES = { firstMs: 5_000, maxMs: Infinity };
+const PAUSES_MAX = 8;
 
 /** The IndexedDB database with the outbox and the copies of a store's rooms. */
 export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
@@ -43,15 +45,15 @@ export async function eraseStore(name: string, storageName: string): Promise<boo
 export function finishSignOuts(report: (hasLeftovers: boolean) => void): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
-  const attempt = async (pauseMs: number): Promise<void> => {
+  const attempt = async (failures: number): Promise<void> => {
     // Without the register nobody can have signed out.
     const isErased = await eraseAll().catch(() => true);
     if (isStopped) return;
     report(!isErased);
-    if (!isErased && pauseMs <= PAUSE_MS_MAX)
-      timer = setTimeout(() => void attempt(2 * pauseMs), pauseMs);
+    if (!isErased && failures < PAUSES_MAX)
+      timer = setTimeout(() => void attempt(failures + 1), backoffMs(PAUSES, failures));
   };
-  void attempt(PAUSE_MS);
+  void attempt(0);
   return () => {
     isStopped = true;
     clearTimeout(timer);
@@ -76,7 +78,7 @@ async function eraseAll(): Promise<boolean> {
 
 /** Every tab and worker that uses a store holds a lock with this prefix (tabs/control.ts). */
 async function isInUse(storageName: string): Promise<boolean> {
-  const { held = [] } = await navigator.locks.query();
+  const { held = [] } = (await navigator.locks?.query()) ?? {};
   return held.some(({ name }) => name?.startsWith(`odradek/${storageName}/`));
 }
 
@@ -84,7 +86,7 @@ async function eventually(attempt: () => Promise<boolean>): Promise<boolean> {
   const endMs = performance.now() + WAIT_MS;
   while (!(await attempt())) {
     if (performance.now() > endMs) return false;
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    await pause(RETRY_MS);
   }
   return true;
 }

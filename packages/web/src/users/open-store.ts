@@ -2,7 +2,9 @@
 import { AuthenticationFailed, ConnectionLost } from '@odradek/client/errors';
 import { subjectOf } from '../credentials/token-claims.ts';
 import type { Credentials } from '../credentials/token-source.ts';
-import { decideOn, hasRegisters } from './register-database.ts';
+import { within } from '../timing.ts';
+import { hasRegisters } from './register-database.ts';
+import type { BusRegister } from './register-database.ts';
 import { chooseStore, hasUsers } from './register.ts';
 import type { Decision, Store } from './register.ts';
 
@@ -10,9 +12,10 @@ import type { Decision, Store } from './register.ts';
 export interface UserOptions {
   /** The name of the bus. */
   readonly name: string;
-  readonly user: string | undefined;
-  readonly credentials: Credentials | undefined;
-  readonly userOfToken: ((token: string) => string | undefined) | undefined;
+  readonly register: BusRegister;
+  readonly user?: string | undefined;
+  readonly credentials?: Credentials | undefined;
+  readonly userOfToken?: ((token: string) => string | undefined) | undefined;
 }
 
 export interface OpenedStore {
@@ -29,11 +32,13 @@ export const TOKEN_WAIT_MS = 3_000;
 const TOKEN_WAIT_MS_MAX = 30_000;
 
 export async function openStore(options: UserOptions): Promise<OpenedStore> {
-  const { name, user: named, credentials } = options;
+  const { name, register: kept, user: named, credentials } = options;
   const visitor = { isNamed: named !== undefined, hasCredentials: credentials !== undefined };
-  const unusedName = `${name}~${crypto.randomUUID()}`;
+  // A page without https has no `randomUUID`.
+  const bytes = crypto.getRandomValues(new Uint8Array(18));
+  const unusedName = `${name}~${Array.from(bytes, (it) => it.toString(16).padStart(2, '0')).join('')}`;
   const choose = async (user: string | undefined): Promise<OpenedStore | undefined> => {
-    const [{ turn }, store] = await decideOn(name, (register) =>
+    const [{ turn }, store] = await kept.decide((register) =>
       chooseStore(register, { ...visitor, user }, unusedName),
     );
     return store && { store, turn, isProven: user !== named };
@@ -41,12 +46,12 @@ export async function openStore(options: UserOptions): Promise<OpenedStore> {
   if (named !== undefined) return (await choose(named))!;
   if (credentials === undefined)
     return (await choose(undefined).catch(async (error: unknown) => {
-      if (await within(TOKEN_WAIT_MS, hasRegisters()).catch(() => true)) throw error;
+      if (await within(TOKEN_WAIT_MS, hasRegisters(), () => true)) throw error;
       // A bus without users may keep its data in OPFS, and then works without IndexedDB.
       return { store: { storageName: name }, turn: 0, isProven: false };
     }))!;
 
-  const [{ turn }, unowned] = await decideOn(name, (register): Decision<Store | undefined> =>
+  const [{ turn }, unowned] = await kept.decide((register): Decision<Store | undefined> =>
     hasUsers(register)
       ? [register, undefined]
       : chooseStore(register, { ...visitor, user: undefined }, unusedName),
@@ -55,8 +60,8 @@ export async function openStore(options: UserOptions): Promise<OpenedStore> {
   if (unowned !== undefined) return { store: unowned, turn, isProven: false };
   const asked = askUser(options);
   const opened =
-    (await choose(await within(TOKEN_WAIT_MS, asked).catch(() => undefined))) ??
-    (await choose(await within(TOKEN_WAIT_MS_MAX, asked)));
+    (await choose(await answerWithin(TOKEN_WAIT_MS, asked).catch(() => undefined))) ??
+    (await choose(await answerWithin(TOKEN_WAIT_MS_MAX, asked)));
   if (opened !== undefined) return opened;
   throw new AuthenticationFailed(
     'the token names no user, so the bus cannot tell whose data to open: pass `user` or `userOfToken`',
@@ -73,10 +78,9 @@ export const askUser = async (options: UserOptions): Promise<string | undefined>
   userOf(await options.credentials?.(), options);
 
 /** Rejects if `credentials` takes longer. */
-export function within<T>(limitMs: number, asked: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const message = `the function \`credentials\` has returned no token for ${limitMs / 1000} s`;
-    const timer = setTimeout(() => reject(new ConnectionLost(message)), limitMs);
-    void asked.then(resolve, reject).finally(() => clearTimeout(timer));
+const answerWithin = <T>(limitMs: number, asked: Promise<T>): Promise<T> =>
+  within(limitMs, asked, (): never => {
+    throw new ConnectionLost(
+      `the function \`credentials\` has returned no token for ${limitMs / 1000} s`,
+    );
   });
-}

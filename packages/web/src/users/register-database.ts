@@ -2,6 +2,9 @@
  * Stores the registers of an origin's buses (register.ts) in IndexedDB. A transaction makes each decision atomic for all
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
+import { openDB } from 'idb';
+import type { IDBPObjectStore } from 'idb';
+import { within } from '../timing.ts';
 import { HostedBrokerError } from '../worker/failure.ts';
 import { markedStores } from './owner-marks.ts';
 import { firstRegister } from './register.ts';
@@ -11,27 +14,54 @@ const DATABASE = 'odradek.users';
 const STORE = 'registers';
 const ANSWER_MS = 10_000;
 
+type Registers = IDBPObjectStore<unknown, [string], string, IDBTransactionMode>;
+
 /** Resolves when a change is on the disk. `decide` may be called twice, so it must have no side effects. */
 export async function decideOn<Result>(
   name: string,
   decide: (register: Register) => Decision<Result>,
 ): Promise<Decision<Result>> {
   // Most decisions change nothing. They neither wait for the disk nor need free space.
-  const stored = await transact('readonly', (store) => {
-    const request = store.get(name);
-    return () => request.result as Register | undefined;
+  const read = (store: Registers): Promise<Register | undefined> => store.get(name);
+  const stored = await transact('readonly', read);
+  const first = stored ?? firstRegister(name, await markedStores(name));
+  const unwritten = decide(first);
+  if (unwritten[0] === first) return unwritten;
+  return transact('readwrite', async (store) => {
+    const decision = decide((await read(store)) ?? (stored ? firstRegister(name) : first));
+    await store.put!(decision[0], name);
+    return decision;
   });
-  const first = firstRegister(name, stored === undefined ? await markedStores(name) : []);
-  let decision = decide(stored ?? first);
-  if (decision[0] === (stored ?? first)) return decision;
-  return transact('readwrite', (store) => {
-    const request = store.get(name);
-    request.onsuccess = () => {
-      decision = decide((request.result as Register | undefined) ?? first);
-      store.put(decision[0], name);
-    };
-    return () => decision;
-  });
+}
+
+/** The register of one bus, as one tab uses it. */
+export class BusRegister {
+  /** Set when the register has failed, and this tab goes on with one in its memory. It must store nothing then. */
+  failure: Error | undefined;
+  /** Whether the tab can do so. */
+  mayBeVolatile: boolean;
+  readonly #name: string;
+  #last: Register;
+
+  constructor(name: string, mayBeVolatile: boolean) {
+    this.#name = name;
+    this.mayBeVolatile = mayBeVolatile;
+    this.#last = firstRegister(name);
+  }
+
+  async decide<Result>(
+    decide: (register: Register) => Decision<Result>,
+  ): Promise<Decision<Result>> {
+    const stored = this.failure
+      ? undefined
+      : await decideOn(this.#name, decide).catch((error: Error) => {
+          if (!this.mayBeVolatile) throw error;
+          this.failure = error;
+        });
+    const decision = stored ?? decide(this.#last);
+    [this.#last] = decision;
+    return decision;
+  }
 }
 
 /** False if the browser does not let this page use IndexedDB. */
@@ -45,40 +75,23 @@ export async function hasRegisters(): Promise<boolean> {
 
 /** Returns the registers by the name of the bus. */
 export const allRegisters = (): Promise<ReadonlyMap<string, Register>> =>
-  transact('readonly', (store) => {
-    const [names, registers] = [store.getAllKeys(), store.getAll()];
-    return () => new Map(names.result.map((name, at) => [String(name), registers.result[at]]));
+  transact('readonly', async (store) => {
+    const [names, registers] = await Promise.all([store.getAllKeys(), store.getAll()]);
+    return new Map(names.map((name, at) => [String(name), registers[at]]));
   });
 
-/** @param work - makes the requests, and returns a function that gives the result after the commit */
-async function transact<T>(
-  mode: IDBTransactionMode,
-  work: (store: IDBObjectStore) => () => T,
-): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      timer = setTimeout(() => reject(new Error(`no answer within ${ANSWER_MS} ms`)), ANSWER_MS);
-      const opening = indexedDB.open(DATABASE, 1);
-      opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
-      opening.onerror = () => reject(opening.error);
-      opening.onsuccess = () => {
-        try {
-          const transaction = opening.result.transaction(STORE, mode, { durability: 'strict' });
-          const result = work(transaction.objectStore(STORE));
-          transaction.oncomplete = () => resolve(result());
-          transaction.onabort = () => reject(transaction.error);
-        } catch (error) {
-          reject(error);
-        }
-        // The transaction still completes.
-        opening.result.close();
-      };
-    });
-  } catch (cause) {
+/** Resolves with the result of `work` after the commit. */
+function transact<T>(mode: IDBTransactionMode, work: (store: Registers) => Promise<T>): Promise<T> {
+  const run = async (): Promise<T> => {
+    const database = await openDB(DATABASE, 1, { upgrade: (it) => it.createObjectStore(STORE) });
+    const { store, done } = database.transaction(STORE, mode, { durability: 'strict' });
+    // The transaction still completes.
+    database.close();
+    return (await Promise.all([work(store as Registers), done]))[0];
+  };
+  const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
+  return within(ANSWER_MS, run(), late).catch((cause: unknown) => {
     const message = `the IndexedDB database ${DATABASE}, which keeps the data of users apart, cannot be used: ${String(cause)}`;
     throw new HostedBrokerError(message, { cause });
-  } finally {
-    clearTimeout(timer);
-  }
+  }) as Promise<T>;
 }

@@ -1,7 +1,7 @@
-/** The options, the result and the error of `TabBus.signOut`. */
+/** The options, the result and the error of `signOut`. */
 import { ClientError } from '@odradek/client/errors';
 
-/** The options of `TabBus.signOut`. */
+/** The options of `signOut`. */
 export interface SignOutOptions {
   /**
    * How many records that the server does not have may be deleted. Pass the number that the user has agreed to, or true
@@ -12,7 +12,7 @@ export interface SignOutOptions {
   readonly discardUnsent?: number | boolean;
 }
 
-/** The result of `TabBus.signOut`. */
+/** The result of `signOut`. */
 export interface SignedOut {
   /**
    * False if the browser has kept some of the data, because a tab that hangs has it open. No bus opens this data again.

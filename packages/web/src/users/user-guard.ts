@@ -5,10 +5,12 @@
  */
 import { AuthenticationFailed } from '@odradek/client/errors';
 import type { Credentials } from '../credentials/token-source.ts';
-import { TOKEN_WAIT_MS, askUser, userOf, within } from './open-store.ts';
+import { Listeners } from '../listeners.ts';
+import { onPageEvents } from '../tabs/page-cache.ts';
+import { within } from '../timing.ts';
+import { TOKEN_WAIT_MS, askUser, userOf } from './open-store.ts';
 import type { OpenedStore, UserOptions } from './open-store.ts';
 import { markOwner } from './owner-marks.ts';
-import { decideOn } from './register-database.ts';
 import { confirmStore, signOut } from './register.ts';
 import type { ClosedReason, Register, Store } from './register.ts';
 
@@ -29,10 +31,14 @@ const SIGNED_OUT: Lockout = { reason: 'signedOut', message: 'the user has signed
 const REPLACED: Lockout = { reason: 'otherUser', message: 'another user has signed in' };
 
 export class UserGuard {
-  readonly #options: UserOptions;
-  readonly #channel = new BroadcastChannel(CHANNEL);
-  readonly #listeners = new Set<() => void>();
+  readonly options: UserOptions;
+  readonly #listeners = new Listeners();
+  /** Calls the listener when `user` or `lockout` has changed. */
+  readonly subscribe = this.#listeners.add;
+  /** Firefox has no channels for a page whose storage is forbidden. */
+  readonly #channel: BroadcastChannel | undefined;
   readonly #closing = new AbortController();
+  readonly closed = this.#closing.signal;
   #store: Store;
   /** The last `turn` of the register in which this tab's user was known to be here. */
   #turn: number;
@@ -41,19 +47,15 @@ export class UserGuard {
   #isCheckDue = false;
 
   constructor(options: UserOptions, { store, turn, isProven }: OpenedStore) {
-    this.#options = options;
+    this.options = options;
     this.#store = store;
     this.#turn = turn;
-    this.#channel.addEventListener('message', ({ data }) => {
+    this.#channel = options.register.failure ? undefined : new BroadcastChannel(CHANNEL);
+    this.#channel?.addEventListener('message', ({ data }) => {
       const { user } = data as UserMessage;
       if (user === undefined || user !== this.user) this.check();
     });
-    const onPageEvent = ({ type, target }: Event): void => {
-      if (type !== 'visibilitychange' || !(target as { hidden?: boolean }).hidden) this.check();
-    };
-    const { signal } = this.#closing;
-    for (const type of PAGE_EVENTS)
-      globalThis.addEventListener(type, onPageEvent, { capture: true, signal });
+    this.closed.onabort = onPageEvents(PAGE_EVENTS, () => this.check());
     if (store.user !== undefined) this.#announce(store.user);
     // The register may have changed before the channel was open.
     if (isProven) this.checkRegister();
@@ -73,16 +75,10 @@ export class UserGuard {
     return this.#lockout;
   }
 
-  /** Calls `listener` when `user` or `lockout` has changed. */
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
-  }
-
   /** The application's `credentials`, but it rejects instead of returning the token of another user. */
   readonly credentials: Credentials = async () => {
-    const token = await this.#options.credentials!();
-    await this.#confirm(userOf(token, this.#options));
+    const token = await this.options.credentials!();
+    await this.#confirm(userOf(token, this.options));
     if (this.#lockout !== undefined) throw new AuthenticationFailed(this.#lockout.message);
     return token;
   };
@@ -113,7 +109,7 @@ export class UserGuard {
 
   /** From the commit on, no tab opens the store again. */
   async signOut(): Promise<void> {
-    await decideOn(this.#options.name, (register) => {
+    await this.options.register.decide((register) => {
       const listed = register.stores.find((each) => each.storageName === this.storageName);
       return [signOut(register, listed ?? this.#store), undefined];
     });
@@ -123,12 +119,12 @@ export class UserGuard {
 
   close(): void {
     this.#closing.abort();
-    this.#channel.close();
+    this.#channel?.close();
   }
 
   async #checkTokens(): Promise<void> {
     this.#isChecking = true;
-    while (this.#isCheckDue && this.#lockout === undefined && !this.#closing.signal.aborted) {
+    while (this.#isCheckDue && this.#lockout === undefined && !this.closed.aborted) {
       this.#isCheckDue = false;
       await this.#checkToken().catch(() => {});
     }
@@ -140,13 +136,11 @@ export class UserGuard {
    * That is so in an application whose tabs have a login each.
    */
   async #checkToken(): Promise<void> {
-    const asked = askUser(this.#options);
+    const asked = askUser(this.options);
     // A late token still counts when it arrives.
     const proof = asked.then((user) => this.#confirm(user)).catch(() => {});
-    await within(TOKEN_WAIT_MS, asked).then(
-      () => proof,
-      () => {},
-    );
+    const isInTime = asked.then(() => true).catch(() => false);
+    if (await within(TOKEN_WAIT_MS, isInTime, () => false)) await proof;
     const register = await this.#confirm(undefined);
     if (register === undefined || this.user === undefined || this.#isCheckDue) return;
     if (register.turn > this.#turn) this.#lockOut(REPLACED);
@@ -155,11 +149,9 @@ export class UserGuard {
   /** Resolves with undefined if the tab is locked out. */
   async #confirm(tokenUser: string | undefined, ifOther?: Lockout): Promise<Register | undefined> {
     if (this.#lockout !== undefined) return undefined;
-    const { name, user: named } = this.#options;
+    const { register: kept, user: named } = this.options;
     const visitor = { user: tokenUser, isNamed: named !== undefined };
-    const [register, verdict] = await decideOn(name, (it) =>
-      confirmStore(it, this.#store, visitor),
-    );
+    const [register, verdict] = await kept.decide((it) => confirmStore(it, this.#store, visitor));
     if (typeof verdict === 'string') {
       if (verdict === 'otherUser' && tokenUser !== undefined) this.#announce(tokenUser);
       const isMismatch = named !== undefined && tokenUser !== undefined && tokenUser !== named;
@@ -172,27 +164,24 @@ export class UserGuard {
     if (this.user === undefined && verdict.user !== undefined) {
       this.#store = verdict;
       if (tokenUser !== undefined) this.#announce(tokenUser);
-      this.#changed();
+      this.#listeners.call();
     }
-    await markOwner(verdict);
+    if (!kept.failure) await markOwner(verdict);
     return register;
   }
 
   #lockOut(lockout: Lockout): void {
     if (this.#lockout !== undefined) return;
     this.#lockout = lockout;
-    this.#changed();
+    this.#listeners.call();
   }
 
   /** A bus that is closed can still sign out. It needs a new channel for that. */
   #announce(user: string | undefined): void {
-    const channel = this.#closing.signal.aborted ? new BroadcastChannel(CHANNEL) : this.#channel;
+    if (this.#channel === undefined) return;
+    const channel = this.closed.aborted ? new BroadcastChannel(CHANNEL) : this.#channel;
     channel.postMessage({ user } satisfies UserMessage);
     if (channel !== this.#channel) channel.close();
-  }
-
-  #changed(): void {
-    for (const listener of [...this.#listeners]) listener();
   }
 }
 

@@ -89,7 +89,7 @@ export interface TabControl {
 }
 
 export interface TabStatus {
-  /** The state of the worker: "leading", "waiting" or another state of docs/internals/machines/leadership.md. */
+  /** The state of the worker: "leading", "waiting" or another state of docs/internals/machines/election.md. */
   readonly role: string;
   /** Why the worker stopped leading, or could not start. */
   readonly failure?: Failure;

@@ -23,6 +23,7 @@ import type { Wishes } from '../mirror/all-wishes.ts';
 import { LateMirror } from '../mirror/late-mirror.ts';
 import { isWantedBy } from '../mirror/selection.ts';
 import type { MirrorOptions } from '../mirror/selection.ts';
+import { within } from '../timing.ts';
 import { placeOfData, type StorageKind } from './data-place.ts';
 import { HOSTED_ENDPOINT } from './endpoint.ts';
 import {
@@ -247,7 +248,7 @@ function hosted(
     giveUp(error) {
       reason = error;
       // A clean stop may be impossible without the storage, so it has a time limit.
-      void Promise.race([broker.stop(), pause(STOP_MS)]).then(giveUp, giveUp);
+      void within(STOP_MS, broker.stop(), () => {}).then(giveUp, giveUp);
     },
   });
   const untilStopped = async (): Promise<void> => {
@@ -289,8 +290,6 @@ function hosted(
     stopped,
   };
 }
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function openVolume({
   name,

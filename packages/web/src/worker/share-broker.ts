@@ -7,7 +7,6 @@ import type { ClientHost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { proxy } from 'comlink';
 import { createBrowserClientHost } from '../client-host.ts';
-import type { Credentials } from '../credentials/token-source.ts';
 import { IdlePreload } from '../idle-preload.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { OwnWishes } from '../mirror/wishes.ts';
@@ -16,16 +15,13 @@ import { watchPageCache } from '../tabs/page-cache.ts';
 import type { StartOptions, TabStatus } from './control.ts';
 import { HOSTED_ENDPOINT, dialHostedOr } from './endpoint.ts';
 import { HostedBrokerError } from './failure.ts';
+import type { HostBrokerOptions } from './host-broker.ts';
 import { runWorker, type RunningWorker } from './running-worker.ts';
 
-export interface ShareBrokerOptions extends Omit<StartOptions, 'lockWaitMs' | 'takeOver'> {
+export interface ShareBrokerOptions
+  extends Omit<StartOptions, 'lockWaitMs' | 'takeOver'>, Pick<HostBrokerOptions, 'credentials'> {
   /** Creates a worker that runs `odradek/tab-worker`, for applications whose bundler does not create it. */
   readonly worker?: () => Worker;
-  /**
-   * Returns a token for the server of `mirror`, if that requires a login, or for the servers of the cluster that this
-   * broker joins over TLS (`controller.quorum.voters`). It is called again when the token ends.
-   */
-  readonly credentials?: Credentials;
 }
 
 /** The result of `shareBroker`. */
@@ -70,23 +66,7 @@ const PING_MS = 500;
 /** After this many checks without an answer the worker is ended, and another one is started. */
 const UNANSWERED_MAX = 5;
 
-/**
- * Starts one broker for all tabs of the origin. Call it in every tab, with the same name. Clients can connect as soon
- * as a tab leads.
- *
- * @throws HostedBrokerError when the page was loaded neither over https nor from localhost
- *
- * @example
- * ```js
- * import { connect } from '@odradek/client';
- * import { shareBroker } from '@odradek/web/shared-broker';
- *
- * const shared = shareBroker({ name: 'my-app' });
- * const bus = await connect({ host: shared.clientHost, brokers: shared.bootstrap });
- * await bus.close();
- * await shared.close();
- * ```
- */
+/** As `shareBroker` of entries/shared-broker.ts, which adds the package's worker. */
 export function shareBroker(options: ShareBrokerOptions): SharedBroker {
   const shared = shareWithoutPreload(options);
   const { close } = shared;

@@ -4,25 +4,20 @@
  */
 import type { ClientHost } from '@odradek/client';
 import { createBrowserClientHost } from '../client-host.ts';
-import type { Credentials } from '../credentials/token-source.ts';
 import { askToKeep } from '../origin-storage.ts';
 import type { StartOptions, WorkerStatus } from './control.ts';
 import { HOSTED_ENDPOINT, dialHostedOr } from './endpoint.ts';
+import type { HostBrokerOptions } from './host-broker.ts';
 import { launchBroker } from './launch-broker.ts';
 
 export { HostedBrokerError } from './failure.ts';
 
-export interface StartBrokerOptions extends StartOptions {
+export interface StartBrokerOptions extends StartOptions, Pick<HostBrokerOptions, 'credentials'> {
   /**
    * Creates a worker that runs `odradek/broker-worker`. Needed if the Content-Security-Policy of the page forbids
    * `blob:`, and for applications whose bundler does not create the worker.
    */
   readonly worker?: () => Worker;
-  /**
-   * Returns a token for the server of `mirror`, if that requires a login, or for the servers of the cluster that this
-   * broker joins over TLS (`controller.quorum.voters`). It is called again when the token ends.
-   */
-  readonly credentials?: Credentials;
   /**
    * Asks the browser not to delete the data when it needs space. Some browsers ask the user.
    *
@@ -48,24 +43,7 @@ export interface StartedBroker {
   readonly ended: Promise<void>;
 }
 
-/**
- * Starts a broker in a worker of this page, on the storage of the page's origin. Resolves when the broker accepts
- * requests.
- *
- * @throws VolumeError of kind `locked` when another page uses the data of this name
- * @throws HostedBrokerError when the broker or its worker cannot start, for example because `config` is invalid
- *
- * @example
- * ```js
- * import { connect } from '@odradek/client';
- * import { startBroker } from '@odradek/web/broker';
- *
- * const broker = await startBroker({ name: 'my-app' });
- * const bus = await connect({ host: broker.clientHost, brokers: broker.bootstrap });
- * await bus.close();
- * await broker.stop();
- * ```
- */
+/** As `startBroker` of entries/broker.ts, which adds the package's worker and `connect`. */
 export async function startBroker(options: StartBrokerOptions): Promise<StartedBroker> {
   const { worker: makeWorker, persist, credentials, ...start } = options;
   const { secure } = start;

@@ -3,20 +3,15 @@
  * leader, which runs the broker. The others stand by to take over.
  */
 import { VolumeError } from '@odradek/ports';
-import { expose } from 'comlink';
 import type { Credentials } from '../credentials/token-source.ts';
-import { createBrowserClock } from '../host.ts';
-import { AllWishes, unmetWishes } from '../mirror/all-wishes.ts';
-import { Leadership } from '../tabs/leadership.ts';
+import type { AllWishes } from '../mirror/all-wishes.ts';
 import type { LedHost } from '../tabs/leadership.ts';
-import { failureOf, statusOf, type StartOptions, type TabControl } from './control.ts';
+import { statusOf, type StartOptions } from './control.ts';
 import { hostBroker, type HostedBroker } from './host-broker.ts';
 import { preloadWorker } from './preload.ts';
+import { exposeTab } from './tab-control.ts';
 
-let leadership: Leadership | undefined;
 let host: HostedBroker | undefined;
-/** Set if the broker is a member of a cluster. */
-let wishesOfMember: AllWishes | undefined;
 
 /**
  * Starts the broker. `takeOver` is safe, because only the holder of the leader's lock calls this function: a previous
@@ -66,39 +61,13 @@ async function lead(
   };
 }
 
-/** A worker can mirror only with the address of the server, and from some servers only with a login. */
-const rankOf = ({ mirror }: StartOptions, credentials: Credentials | undefined): number =>
-  mirror === undefined ? 0 : credentials === undefined ? 1 : 2;
-
-const control: TabControl = {
-  ping() {},
-  start(options, epochSeen, credentials) {
-    if (leadership !== undefined) return;
-    const wishes = new AllWishes(options.name);
-    if (options.config?.['controller.quorum.voters'] !== undefined) wishesOfMember = wishes;
-    void wishes.refresh();
-    leadership = new Leadership({
-      name: options.name,
-      clock: createBrowserClock(),
-      epochSeen,
-      rank: rankOf(options, credentials),
-      isRankNeeded: () => wishes.selections.some(({ topics }) => topics.length > 0),
-      start: (failed, highest, left) => lead(options, failed, highest, credentials, wishes, left),
-    });
-  },
-  async status() {
-    const snapshot = leadership?.actor.getSnapshot();
-    const error: unknown = snapshot?.context.error;
-    const broker = host && (await statusOf(host));
-    const unmet = wishesOfMember === undefined ? [] : unmetWishes(wishesOfMember);
-    return {
-      role: snapshot === undefined ? 'closed' : String(snapshot.value),
-      ...(error !== undefined && { failure: failureOf(error) }),
-      ...(broker && { broker: { ...broker, problems: [...broker.problems, ...unmet] } }),
-    };
-  },
+exposeTab({
+  candidate: (options, wishes, credentials) => ({
+    // A worker can mirror only with the address of the server, and from some servers only with a login.
+    rank: options.mirror === undefined ? 0 : credentials === undefined ? 1 : 2,
+    isMember: options.config?.['controller.quorum.voters'] !== undefined,
+    start: (failed, highest, left) => lead(options, failed, highest, credentials, wishes, left),
+  }),
+  status: async () => host && statusOf(host),
   preload: preloadWorker,
-  close: async () => leadership?.close(),
-};
-
-expose(control);
+});

@@ -24,6 +24,8 @@ export interface FrontOptions extends PublisherOptions {
 }
 
 export class RoomFront implements Store<RoomsSnapshot> {
+  /** The topics of the app, if a server has named them. */
+  topics: readonly string[] | undefined;
   readonly #context: FrontContext;
   readonly #rooms = new Map<string, FrontRoom>();
   readonly #listeners = new Set<() => void>();
@@ -156,6 +158,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #receive(message: ToFront): void {
     switch (message.type) {
       case 'status':
+        this.topics = message.topics ?? this.topics;
         if (this.#closing === undefined) this.#status = message.status;
         return this.#changed();
       case 'writes':

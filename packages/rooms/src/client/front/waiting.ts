@@ -5,10 +5,6 @@ import { ClientClosed } from '@odradek/client/errors';
 export class Waiting {
   readonly #checks = new Set<() => void>();
 
-  get isEmpty(): boolean {
-    return this.#checks.size === 0;
-  }
-
   /** Resolves when `result` returns something other than undefined, and rejects when it throws. */
   until<T>(result: () => T | undefined, { signal }: WaitOptions = {}): Promise<T> {
     return new Promise((resolve, reject) => {

@@ -1,5 +1,5 @@
 import type { Clock, Random } from '@odradek/ports';
-import { Timer, backoffMs } from '../timer.ts';
+import { Timer, retryMs } from '../timer.ts';
 
 export interface ChoreHost {
   readonly clock: Clock;
@@ -50,7 +50,7 @@ export class Chore {
       // A browser's QuotaExceededError may have only its name.
       this.problem = String(error);
       if (!this.#isClosed)
-        this.#timer.set(backoffMs(this.#host.random, this.#failures++), () => this.request());
+        this.#timer.set(retryMs(this.#host.random, this.#failures++), () => this.request());
     }
     this.#running = undefined;
     if (this.problem !== before) this.#host.onProblem();

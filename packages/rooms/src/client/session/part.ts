@@ -4,7 +4,7 @@ import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
 import type { Kind, ToFront, Update, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
-import { Timer, backoffMs } from '../timer.ts';
+import { Timer, retryMs } from '../timer.ts';
 import type { Ledger } from './ledger.ts';
 import type { Sender } from './sender.ts';
 import type { ServerLink } from './server-link.ts';
@@ -72,7 +72,7 @@ export abstract class Part<K extends Kind = Kind> {
   /** Repeats a request that may succeed later, and returns whether it does. */
   protected retries({ errorName }: Failure, again: () => void): boolean {
     if (errorName !== 'Unavailable' && errorName !== 'NotJoined') return false;
-    this.retry.set(backoffMs(this.context.random, this.failures++), again);
+    this.retry.set(retryMs(this.context.random, this.failures++), again);
     return true;
   }
 }

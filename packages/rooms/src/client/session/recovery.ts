@@ -6,7 +6,7 @@ import { messageOf } from '@odradek/client/errors';
 import { VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { KeptLane } from '../storage/format.ts';
-import { Timer, backoffMs } from '../timer.ts';
+import { Timer, retryMs } from '../timer.ts';
 import type { Context } from './part.ts';
 
 const KEPT_MS = 7 * 86_400_000;
@@ -114,7 +114,7 @@ export class Recovery {
       if (round.failures >= FAILURES_BEFORE_REPORT)
         report({ errorName: 'Unavailable', reason }, room);
       if (!this.#resting.isSet)
-        this.#resting.set(backoffMs(random, round.failures++), () => {
+        this.#resting.set(retryMs(random, round.failures++), () => {
           round.resting.clear();
           this.proceed();
         });

@@ -1,5 +1,6 @@
 /** The one connection to a room server: logs in, connects again, and matches answers with requests. */
 import { messageOf } from '@odradek/client/errors';
+import { Lifecycle } from '@odradek/client/lifecycle';
 import type { Clock, Connection, Random } from '@odradek/ports';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
@@ -7,7 +8,9 @@ import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/mes
 import { joined } from '../../wire/records.ts';
 import type { ConnectionStatus } from '../api.ts';
 import { newWriter } from '../storage/format.ts';
-import { Timer, backoffMs } from '../timer.ts';
+import { Timer, retryMs } from '../timer.ts';
+import { connectionMachine } from './connection.machine.ts';
+import type { ConnectionState } from './connection.machine.ts';
 import { Liveness } from './liveness.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
@@ -47,10 +50,17 @@ interface Attempt {
   unsentBytes: number;
   liveness?: Liveness;
   onlineAtMs?: number;
+  /** A problem that has not ended the connection. */
+  lastError?: string;
 }
 
-type Problem = Partial<Pick<ConnectionStatus, 'unauthenticated' | 'stalled'>>;
+type Status = Omit<ConnectionStatus, 'user' | 'storageProblem'>;
+type Problem = Partial<Pick<Status, 'unauthenticated' | 'stalled'>>;
 
+const FIRST_STATUS: Status = {
+  ...{ connection: 'connecting', transport: undefined },
+  ...{ lastError: undefined, unauthenticated: undefined, stalled: undefined },
+};
 const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
 const WELCOME_MS = 30_000;
 /** A connection that ends sooner counts as a failed attempt. */
@@ -63,29 +73,32 @@ const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', '
 const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'failed']);
 
 export class ServerLink {
-  status: Omit<ConnectionStatus, 'user' | 'storageProblem'> = {
-    connection: 'connecting',
-    transport: undefined,
-    lastError: undefined,
-    unauthenticated: undefined,
-    stalled: undefined,
-  };
   /** Set while the link is online. */
   welcome: Welcome | undefined;
   readonly #options: ServerLinkOptions;
   readonly #timer: Timer;
   readonly #requests = new Map<number, (answer: Answer, body: Uint8Array) => void>();
+  readonly #state = new Lifecycle(connectionMachine, FIRST_STATUS, {
+    dial: () => void this.#connect(),
+    serve: () => this.#serve(),
+    pause: () => this.#rest(true),
+    stall: () => this.#rest(false),
+    hangUp: () => this.#end('close'),
+  });
   #attempt: Attempt | undefined;
   #lastId = 0;
   #failures = 0;
   #patience = 1;
-  /** After `OtherUser`, one connection without the outbox's writer asks who the user is. */
-  #isAskingWho = false;
-  #isClosed = false;
 
   constructor(options: ServerLinkOptions) {
     this.#options = options;
     this.#timer = new Timer(options.clock);
+  }
+
+  get status(): Status {
+    const { context } = this.#state.getSnapshot();
+    const { lastError = context.lastError } = this.#attempt ?? {};
+    return { ...context, lastError };
   }
 
   get bufferedBytes(): number {
@@ -94,11 +107,10 @@ export class ServerLink {
 
   /** Connects at once, or checks the connection. */
   wake(): void {
-    if (this.#isClosed) return;
-    if (this.welcome !== undefined) return this.#attempt!.liveness!.probe();
+    if (this.#isIn('online')) return this.#attempt!.liveness!.probe();
     this.#failures = 0;
     const ageMs = this.#options.clock.monotonicMs() - (this.#attempt?.startedAtMs ?? -Infinity);
-    if (ageMs >= FRESH_MS) void this.#connect();
+    if (ageMs >= FRESH_MS) this.#state.send('retry.due');
   }
 
   /** Does nothing while the link is not online. */
@@ -124,8 +136,11 @@ export class ServerLink {
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#end('close');
+    this.#state.send('client.closed');
+  }
+
+  #isIn(state: ConnectionState): boolean {
+    return this.#state.getSnapshot().value === state;
   }
 
   async #connect(): Promise<void> {
@@ -141,7 +156,7 @@ export class ServerLink {
       const connection = await dial();
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
-      const who = this.#isAskingWho
+      const who = this.#isIn('identifying')
         ? { writer: newWriter(random) }
         : { writer, user: attempt.owner };
       this.#send({ type: 'hello', version: PROTOCOL_VERSION, token, ...who });
@@ -201,28 +216,33 @@ export class ServerLink {
   }
 
   async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
-    const { clock, admit, onOtherUser, hasUnanswered, onStatus } = this.#options;
-    const wasAsking = this.#isAskingWho;
-    this.#isAskingWho = false;
+    const { admit, onOtherUser } = this.#options;
     try {
       if (attempt.owner !== undefined && attempt.owner !== welcome.user.id) {
         const stalled = `the data belongs to the user ${JSON.stringify(attempt.owner)}, but another user is signed in (OtherUser)`;
         this.#fail(attempt, stalled, { stalled });
         return onOtherUser(welcome.user);
       }
-      if (wasAsking) return this.#fail(attempt, 'the user has changed');
+      if (this.#isIn('identifying')) return this.#fail(attempt, 'the user has changed');
       await admit(welcome.user);
     } catch (error) {
       return this.#fail(attempt, messageOf(error));
     }
     if (attempt !== this.#attempt) return;
-    this.#timer.clear();
+    const { transport = 'websocket' } = attempt.connection!;
     this.welcome = welcome;
+    this.#state.send('user.welcomed', { ...FIRST_STATUS, connection: 'online', transport });
+  }
+
+  #serve(): void {
+    const { clock, hasUnanswered, onStatus } = this.#options;
+    const attempt = this.#attempt!;
+    this.#timer.clear();
     attempt.onlineAtMs = clock.monotonicMs();
     attempt.liveness = new Liveness({
       clock,
       connection: attempt.connection!,
-      heartbeatMs: welcome.heartbeatMs,
+      heartbeatMs: this.welcome!.heartbeatMs,
       patience: this.#patience,
       isWaiting: hasUnanswered,
       ping: () => {
@@ -234,21 +254,16 @@ export class ServerLink {
         this.#fail(attempt, 'the server does not answer');
       },
     });
-    const problems = { lastError: undefined, unauthenticated: undefined, stalled: undefined };
-    const { transport = 'websocket' } = attempt.connection!;
-    this.status = { connection: 'online', transport, ...problems };
     onStatus();
   }
 
   #dismissed(attempt: Attempt, { errorName, reason }: MessageOf<FromServer, 'bye'>): void {
     const text = `${reason} (${errorName})`;
     const isHopeless =
-      errorName === 'InvalidMessage' || (errorName === 'OtherUser' && this.#isAskingWho);
+      errorName === 'InvalidMessage' || (errorName === 'OtherUser' && this.#isIn('identifying'));
     if (isHopeless) return this.#fail(attempt, text, { stalled: text });
     this.#fail(attempt, text, errorName === 'Unauthenticated' ? { unauthenticated: text } : {});
-    if (errorName !== 'OtherUser' || this.#isClosed) return;
-    this.#isAskingWho = true;
-    void this.#connect();
+    if (errorName === 'OtherUser') this.#state.send('user.doubted');
   }
 
   /** If no token comes, the server ends the connection when the old one expires. */
@@ -261,10 +276,10 @@ export class ServerLink {
         return;
       } catch (error) {
         if (attempt !== this.#attempt) return;
-        this.status = { ...this.status, lastError: `no new token: ${messageOf(error)}` };
+        attempt.lastError = `no new token: ${messageOf(error)}`;
         this.#options.onStatus();
         await new Promise<void>((resolve) => {
-          const delayMs = backoffMs(random, failures);
+          const delayMs = retryMs(random, failures);
           if (this.welcome === undefined) clock.setTimeout(resolve, delayMs);
           else this.#timer.set(delayMs, resolve);
         });
@@ -286,20 +301,19 @@ export class ServerLink {
 
   #fail(attempt: Attempt, lastError: string, { unauthenticated, stalled }: Problem = {}): void {
     if (attempt !== this.#attempt) return;
+    const status = { ...FIRST_STATUS, lastError, unauthenticated, stalled };
+    const event = stalled === undefined ? 'attempt.failed' : 'attempt.hopeless';
+    this.#state.send(event, { ...status, connection: 'offline' });
+  }
+
+  #rest(isRetried: boolean): void {
     const { clock, random, onStatus } = this.#options;
-    const onlineMs = clock.monotonicMs() - (attempt.onlineAtMs ?? Infinity);
+    const onlineMs = clock.monotonicMs() - (this.#attempt?.onlineAtMs ?? Infinity);
     if (onlineMs >= STABLE_MS) this.#failures = 0;
     if (onlineMs >= PATIENCE_MAX * STABLE_MS) this.#patience = 1;
     this.#end('destroy');
-    if (stalled === undefined)
-      this.#timer.set(backoffMs(random, this.#failures++), () => void this.#connect());
-    this.status = {
-      connection: 'offline',
-      transport: undefined,
-      lastError,
-      unauthenticated,
-      stalled,
-    };
+    if (isRetried)
+      this.#timer.set(retryMs(random, this.#failures++), () => this.#state.send('retry.due'));
     onStatus();
   }
 

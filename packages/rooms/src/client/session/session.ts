@@ -121,7 +121,7 @@ export class RoomSession {
     const front: Front = { messages: new Batcher(send), interests: new Map() };
     if (this.#closing === undefined) {
       this.#fronts.add(front);
-      front.messages.add({ type: 'status', status: this.#status() });
+      front.messages.add(this.#status());
       front.messages.add(this.#ledger.all());
       this.#ledger.refresh('any');
     }
@@ -220,7 +220,7 @@ export class RoomSession {
 
   #connectionChanged(): void {
     const { connection } = this.#server.status;
-    this.#broadcast({ type: 'status', status: this.#status() });
+    this.#broadcast(this.#status());
     if (connection === this.#connection) return;
     this.#connection = connection;
     this.#sender.stop();
@@ -235,17 +235,16 @@ export class RoomSession {
 
   #storageChanged(): void {
     if (this.#ledger.problem !== undefined) this.#shelf.makeSpace();
-    this.#broadcast({ type: 'status', status: this.#status() });
+    this.#broadcast(this.#status());
   }
 
-  #status(): ConnectionStatus {
+  #status(): ToFront {
     const { user: id } = this.#options;
     const problem = this.#ledger.problem ?? this.#shelf.problem;
-    return {
-      ...this.#server.status,
-      user: this.#user ?? (id === undefined ? undefined : { id }),
-      storageProblem: problem && `the storage of rooms has failed: ${problem}`,
-    };
+    const user = this.#user ?? (id === undefined ? undefined : { id });
+    const storageProblem = problem && `the storage of rooms has failed: ${problem}`;
+    const { status, welcome } = this.#server;
+    return { type: 'status', status: { ...status, user, storageProblem }, topics: welcome?.topics };
   }
 
   #report({ errorName, reason }: Failure, room: string): void {

@@ -299,6 +299,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       heartbeatMs: HEARTBEAT_MS,
       limits: pageLimits,
       verifies: true,
+      topics: [...app.topics.keys()],
     });
   }
 

@@ -57,5 +57,6 @@ globalThis.addEventListener('message', ({ data }: MessageEvent<Order>) => {
       };
     },
   });
-  leadership.actor.subscribe(({ value }) => globalThis.postMessage({ state: value }));
+  const { status } = leadership.election;
+  status.subscribe(() => globalThis.postMessage({ state: status.getSnapshot().value }));
 });

@@ -1,18 +1,4 @@
-/**
- * How the tabs of one user find the session that serves them. All tabs share the lobby. Each link has a channel of its
- * own. A session and a link each hold a lock with their name, so the other end notices when their tab has gone.
- */
-export type LobbyMessage =
-  | { readonly type: 'whoLeads' }
-  /** Without `session` while the tab with the lock has not opened one. */
-  | { readonly type: 'leads'; readonly session?: string | undefined }
-  | { readonly type: 'attach'; readonly session: string; readonly link: string };
-
-/** Names the lobby and the leader's lock, and begins all other names. Sign-out waits for locks with such names. */
-export const lobbyOf = (storageName: string): string => `odradek/${storageName}/rooms`;
-
-export const uniqueName = (lobby: string): string => `${lobby}/${crypto.randomUUID()}`;
-
+/** What tabs use to talk to each other, and to notice that one of them has gone. */
 export const whenAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) =>
     signal.aborted ? resolve() : signal.addEventListener('abort', () => resolve()),

@@ -1,0 +1,77 @@
+/**
+ * What `odradek/app` exports in every runtime. The functions are those of `odradek/rooms`, with types that refuse what
+ * would throw. The types of `odradek/rooms` cannot, because programs of today would no longer compile.
+ */
+import type { Format, ReceivedAs, SentAs, Topic } from '@odradek/client';
+import { topic as anyTopic } from '@odradek/client/topic';
+import { defineApp as anyApp } from './define-app.ts';
+import type { AnyTopic, App, AppOptions, User } from './rules.ts';
+
+export type * from '../client/api.ts';
+export { RoomError } from '../client/errors.ts';
+export type { PublicUser } from '../wire/messages.ts';
+export { refuse } from './rules.ts';
+export type { AnyTopic, App, AppOptions, Login, Rule, User, Verdict, Write } from './rules.ts';
+
+/** A topic whose records follow each other, such as messages. */
+export interface EventsTopic<In, Out = In> extends Topic<string, In, string, Out> {
+  /** Exists only in the type. */
+  readonly holds?: 'events';
+}
+
+/** A topic that keeps the latest value of each key. Null deletes a row. */
+export interface RowsTopic<In, Out = In> extends Topic<string, In | null, string, Out | null> {
+  /** Exists only in the type. */
+  readonly holds?: 'rows';
+}
+
+/** The options of a topic of events. */
+export interface EventsOptions {
+  /** How long the events are kept. By default the broker decides, and most brokers keep them for a week. */
+  readonly keep?: 'forever' | { readonly ms: number };
+  /** The number of partitions. It cannot be changed later. */
+  readonly partitions?: number;
+}
+
+/** The options of a topic of rows. */
+export interface RowsOptions extends Omit<EventsOptions, 'keep'> {
+  readonly keep: 'latest';
+  /** With 'fields', a collection sends only the fields that were changed, so two people can change one row. */
+  readonly merge?: 'fields';
+}
+
+/**
+ * Describes a topic of rows. `value` is a schema of zod, valibot or arktype, or another format.
+ *
+ * @throws RangeError when `keep` or `partitions` has a value that no broker accepts
+ */
+export function topic<const V extends Format>(
+  name: string,
+  options: RowsOptions & { readonly value: V },
+): RowsTopic<SentAs<V>, ReceivedAs<V>>;
+/** Describes a topic of events. */
+export function topic<const V extends Format>(
+  name: string,
+  options: EventsOptions & { readonly value: V },
+): EventsTopic<SentAs<V>, ReceivedAs<V>>;
+/** Describes a topic of rows in JSON by their type. Nothing checks the values at run time. */
+export function topic<V = unknown>(name: string, options: RowsOptions): RowsTopic<V>;
+/** Describes a topic of events in JSON by their type. Nothing checks the values at run time. */
+export function topic<V = unknown>(name: string, options?: EventsOptions): EventsTopic<V>;
+export function topic(name: string, options?: object): AnyTopic {
+  return anyTopic(name, options);
+}
+
+/**
+ * Describes an app with rooms: its topics, who a user is, and what users may read and write. `topics` is an object, and
+ * the rules in `write` have the names of its properties.
+ *
+ * @throws RangeError when an option is unknown or invalid
+ */
+export function defineApp<
+  U extends User,
+  Patterns extends string,
+  const T extends Readonly<Record<string, AnyTopic>> = Record<never, never>,
+>(options: AppOptions<U, T, Patterns>): App {
+  return anyApp(options);
+}

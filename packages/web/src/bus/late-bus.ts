@@ -1,0 +1,194 @@
+/**
+ * A `Bus` on the broker in this browser that loads its client and starts its worker (local-bus.ts) at the first use.
+ * Only its `cluster` is there from the beginning, because other classes need that at once.
+ */
+import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster } from '@odradek/client';
+import type { Consumer, OutgoingMessage, Producer, Topic } from '@odradek/client';
+import { toRecord } from '@odradek/client/outgoing';
+import { asyncDispose } from '@odradek/ports';
+import type { Dial } from '@odradek/ports';
+import { createBrowserClientHost } from '../client-host.ts';
+import { Listeners } from '../listeners.ts';
+import type { UserGuard } from '../users/user-guard.ts';
+import { HOSTED_ENDPOINT } from '../worker/endpoint.ts';
+import { loadedAtLast } from './loaded.ts';
+import type * as localBus from './local-bus.ts';
+import type { OpenBusOptions } from './options.ts';
+import { PatientCluster } from './patient-cluster.ts';
+import { standIn } from './stand-in.ts';
+
+/** The status of a client that has not been needed yet. Nothing is wrong with its connection. */
+const UNUSED: BusSnapshot = {
+  ...{ connection: 'connected', lastError: undefined },
+  ...{ producer: 'idle', consumers: [] },
+};
+
+const UNUSED_CONSUMER: Partial<Consumer> = {
+  ...{ assignment: [], paused: [], membership: undefined, joined: undefined, memberId: '' },
+  ...{ isAssigned: () => false, position: () => undefined, lag: () => undefined },
+  ...{ take: () => undefined, more: () => undefined },
+};
+
+export const loadLocalBus = (): Promise<typeof localBus> =>
+  loadedAtLast('the broker', () => import('./local-bus.ts'));
+
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class defines each member
+export interface LateBus extends Bus {}
+
+export abstract class LateBus {
+  /** The connection to the broker in this browser. */
+  readonly cluster: Cluster;
+  /** There as soon as the worker is. */
+  protected broker: localBus.LocalBroker | undefined;
+  /** Resolves when the broker has answered. Undefined before the first use, and after a failure. */
+  protected opening: Promise<Bus> | undefined;
+  protected readonly changes = new Listeners();
+  readonly #options: OpenBusOptions;
+  readonly #guard: UserGuard;
+  readonly #unusedStatus = {
+    getSnapshot: () => this.#client?.status.getSnapshot() ?? UNUSED,
+    subscribe: (listener) => {
+      const unsubscribe = this.changes.add(() => listener(this.status.getSnapshot()));
+      return Object.assign(unsubscribe, { unsubscribe });
+    },
+  } as BusStatus;
+  #starting: Promise<localBus.LocalBroker> | undefined;
+  #client: Bus | undefined;
+
+  protected constructor(options: OpenBusOptions, guard: UserGuard) {
+    const { secure, network } = options;
+    this.#options = options;
+    this.#guard = guard;
+    const dial: Dial = async (endpoint, signal) => {
+      void this.open();
+      return (await this.#starting!).shared.clientHost.dial(endpoint, signal);
+    };
+    const host = createBrowserClientHost(secure === undefined ? {} : { secure });
+    this.cluster = new PatientCluster(
+      { ...host, dial: network?.through('tabs', dial) ?? dial },
+      { bootstrap: [HOSTED_ENDPOINT] },
+      guard.storageName,
+      () => this.broker,
+    );
+  }
+
+  /** Closes the subclass's own parts, when the application's handlers have ended. */
+  protected abstract leave(): Promise<unknown>;
+  protected abstract usedLocally(topic: string | { readonly name: string }): void;
+
+  /** Whether the broker in this browser can be reached, and the states of producer and consumers. */
+  get status(): BusStatus {
+    return this.#client?.status ?? this.#unusedStatus;
+  }
+
+  /** Creates topics in this browser, and does everything else that administrators do. */
+  get admin(): Bus['admin'] {
+    return this.#use(({ admin }) => admin);
+  }
+
+  /** The producer behind `send`, for records whose keys and values are bytes. */
+  get producer(): Producer {
+    return this.#use(({ producer }) => producer, { bufferedBytes: 0 });
+  }
+
+  /** Writes to a topic of this origin's broker, as `Bus.send` does. The message does not reach any server. */
+  readonly send: Bus['send'] = async (to, message, options) => {
+    this.usedLocally(to);
+    if (this.#client !== undefined) return this.#client.send(to, message, options);
+    // The caller may change the message while the client is loaded.
+    const encoding = toRecord(to, message);
+    const record = encoding instanceof Promise ? await encoding : encoding;
+    return (await this.open()).send(
+      asBytes(to),
+      record as OutgoingMessage<unknown, unknown>,
+      options,
+    );
+  };
+
+  /** Reads a topic of this origin's broker, as `Bus.consume` does. A topic that does not exist is created. */
+  readonly consume: Bus['consume'] = (from, options) => {
+    this.usedLocally(from);
+    return this.#use((client) => client.consume(from, { mayCreateTopics: true, ...options }));
+  };
+
+  /** Reads a topic of this origin's broker as a queue, as `Bus.queue` does. */
+  readonly queue: Bus['queue'] = (from, options) => this.#use((it) => it.queue(from, options));
+
+  /** As `Bus.newConsumer`. */
+  readonly newConsumer: Bus['newConsumer'] = (options) =>
+    this.#use((client) => client.newConsumer(options), UNUSED_CONSUMER);
+
+  /** As `Bus.coordination`. */
+  readonly coordination: Bus['coordination'] = async (options) =>
+    (await this.open()).coordination(options);
+
+  /**
+   * Closes the bus of this tab, as `Bus.close` does. Other tabs continue. Published messages that are not sent yet are
+   * sent by another tab, or after the next start.
+   */
+  close(options?: CloseOptions): Promise<void> {
+    const closeClient = (client?: Bus): Promise<unknown> => client?.close(options) ?? this.leave();
+    // Calls that wait for the client come first.
+    const opening = this.#client ? undefined : this.opening?.catch(() => undefined);
+    return (opening?.then(closeClient) ?? closeClient(this.#client)).then(() => this.stop());
+  }
+
+  /** For `await using`: the same as `close`. */
+  [asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  protected open(): Promise<Bus> {
+    if (this.opening !== undefined) return this.opening;
+    this.opening = (this.#starting = this.#start()).then((broker) =>
+      broker.open(this.cluster, this.#options, () => this.leave()),
+    );
+    this.opening
+      .then((client) => (this.#client = client))
+      .then(
+        ({ status }) => {
+          for (const each of [status, this.broker!.uplink]) each?.subscribe(this.changes.call);
+          this.changes.call();
+        },
+        () => {
+          void this.broker?.stop();
+          this.broker = this.opening = undefined;
+        },
+      );
+    return this.opening;
+  }
+
+  /** Unlike `close`, this does not wait for the application's handlers: no further record may be read or written. */
+  protected async stop(): Promise<void> {
+    this.cluster.close();
+    this.#client?.close({ timeoutMs: 0 }).catch(() => {});
+    await Promise.all([this.leave(), this.broker?.stop()]);
+    this.#guard.close();
+  }
+
+  #use<T extends object>(partOf: (client: Bus) => T, known?: Partial<T>): T {
+    return this.#client ? partOf(this.#client) : standIn(this.open().then(partOf), known);
+  }
+
+  async #start(): Promise<localBus.LocalBroker> {
+    const { failure } = this.#guard.options.register;
+    if (failure !== undefined) throw failure;
+    const { Bus, LocalBroker } = await loadLocalBus();
+    // For `instanceof`.
+    Object.setPrototypeOf(LateBus.prototype, Bus.prototype);
+    this.broker = await LocalBroker.start(this.#options, this.#guard, () => this.cluster.isClosed);
+    this.broker.report.subscribe(this.changes.call);
+    return this.broker;
+  }
+}
+
+/** The same topic, for a record that is encoded already. */
+function asBytes(to: Topic<never, never, unknown, unknown> | string): Topic {
+  const same = { encode: (bytes: unknown) => bytes as Uint8Array, decode: () => {} };
+  return {
+    ...(typeof to === 'string' ? { name: to } : to),
+    key: same,
+    value: same,
+    tombstones: true,
+  };
+}

@@ -1,0 +1,200 @@
+/** The rooms of one tab, for `openRooms` and for `openBus`. */
+import { asyncDispose } from '@odradek/ports';
+import type { Dial } from '@odradek/ports';
+import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
+import { countUnsent, linkDirectly } from '@odradek/rooms/client';
+import type { SessionOptions } from '@odradek/rooms/client';
+import type { BusNetwork } from '../bus/bus-network.ts';
+import { createBrowserClock, createBrowserRandom } from '../host.ts';
+import { Composed } from '../listeners.ts';
+import { watchPageCache } from '../tabs/page-cache.ts';
+import { within } from '../timing.ts';
+import { roomDatabaseOf } from '../users/erase.ts';
+import { storageOfPage } from '../users/page-storage.ts';
+import type { Unsent, UserData } from '../users/user-data.ts';
+import { LastWrites } from './last-writes.ts';
+import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
+import { dialerOfRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
+import { RoomDatabase } from './room-database.ts';
+import { SharedSession } from './shared-session.ts';
+
+type Options = OpenRoomsOptions & { readonly network?: BusNetwork };
+
+/** The start waits this long for the storage, and again for a session, so that its first snapshot counts the writes. */
+const START_MS = 1_000;
+const LOSSES = ['StorageCleared', 'RecordsLost'];
+const LOSSES_MAX = 20;
+
+const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, () => {});
+
+/** For a bus without rooms, whose user has used them in another tab or on another day. */
+export async function countUnsentIn(name: string): Promise<Unsent> {
+  const database = new RoomDatabase(name);
+  return countUnsent(database).finally(() => database.close());
+}
+
+export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
+  readonly name: string;
+  readonly front: RoomFront;
+  readonly #status = new Composed(() => this.#compose());
+  readonly getSnapshot = this.#status.getSnapshot;
+  readonly subscribe = this.#status.subscribe;
+  readonly #options: Options;
+  readonly #data: UserData;
+  readonly #dial: Dial;
+  readonly #host = { clock: createBrowserClock(), random: createBrowserRandom() };
+  /** With a storage in memory, the tab has a session of its own. */
+  readonly #storage: RoomDatabase | MemoryStorage;
+  readonly #cleanUps: ((() => unknown) | undefined)[];
+  #lastWrites: LastWrites | undefined;
+  #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
+  #storageProblem: string | undefined;
+  #losses: readonly string[] = [];
+  #closing: Promise<void> | undefined;
+
+  /** Throws RangeError for an invalid address or transport. */
+  static async open(options: Options, data: UserData): Promise<PageRooms> {
+    const { register } = data.guard.options;
+    const database = new RoomDatabase(roomDatabaseOf(data.guard.storageName));
+    const lack = navigator.locks
+      ? (register.failure ?? (await soon(database.tryWrite())))
+      : 'tabs can share a storage only over https or on localhost';
+    if (lack !== undefined) database.close();
+    const rooms = new PageRooms(options, data, lack === undefined ? database : new MemoryStorage());
+    if (lack === undefined) await soon(rooms.#share(database));
+    else await rooms.#goAlone(lack);
+    data.parts.push({ unsent: () => rooms.front.unsent(), stop: () => rooms.stop() });
+    return rooms;
+  }
+
+  private constructor(options: Options, data: UserData, storage: RoomDatabase | MemoryStorage) {
+    const { name, url = '/bus', transport, network } = options;
+    const dial = dialerOfRooms(roomsUrlOf(url), this.#host, transport);
+    this.name = name;
+    this.#options = options;
+    this.#data = data;
+    this.#dial = network?.through('server', dial) ?? dial;
+    this.#storage = storage;
+    this.front = new RoomFront({
+      ...this.#host,
+      storage,
+      onError: (error) => this.#report(error),
+      onUnstored: () => this.#lastWrites?.changed(),
+    });
+    this.front.subscribe(this.#status.changed);
+    data.subscribe(this.#status.changed);
+    // The leader may be hidden, with slow timers, when the user returns to this tab.
+    const resume = (): void => this.front.resume();
+    this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume)];
+  }
+
+  readonly room: Rooms['room'] = (name) => this.front.room(name);
+  readonly onRefused: Rooms['onRefused'] = (listener) => this.front.onRefused(listener);
+  readonly flush: Rooms['flush'] = (options) => this.front.flush(options);
+  readonly signOut: Rooms['signOut'] = (options) => this.#data.signOut(options);
+
+  /** An application calls this after a login, which may be that of another user. */
+  readonly resume = (): void => {
+    if (this.#closing === undefined) this.#data.guard.check();
+    this.front.resume();
+  };
+
+  readonly close = (): Promise<void> => this.stop().finally(() => this.#data.guard.close());
+
+  [asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** The stores are empty, and the socket is closed, when this returns. */
+  stop(): Promise<void> {
+    return (this.#closing ??= this.#stop());
+  }
+
+  async #stop(): Promise<void> {
+    for (const cleanUp of this.#cleanUps) cleanUp?.();
+    const left = this.#session?.close(this.#data.guard.lockout !== undefined);
+    await Promise.all([this.front.close(), left]);
+    this.#lastWrites?.close();
+    if (this.#storage instanceof RoomDatabase) this.#storage.close();
+  }
+
+  /** Resolves when the tab has found a session, or has failed to open one. */
+  #share(storage: RoomDatabase): Promise<void> {
+    const { front } = this;
+    const { network } = this.#options;
+    const { storageName } = this.#data.guard;
+    const [database, notes] = [roomDatabaseOf(storageName), storageOfPage()];
+    this.#lastWrites = notes && new LastWrites(notes, database, front, (it) => this.#report(it));
+    return new Promise((started) => {
+      let isSuspended = false;
+      // A page that is about to be frozen gives up its locks and channels, so that no other tab has to wait for it.
+      const takePart = (): void => {
+        if (isSuspended || network?.isCut('tabs')) {
+          void this.#session?.close(true);
+          return void (this.#session = undefined);
+        }
+        this.#session ??= new SharedSession({
+          ...{ clock: this.#host.clock, lobby: `odradek/${storageName}/rooms`, database, front },
+          session: () => this.#sessionOptions(),
+          onSession: (problem) => {
+            this.#storageProblem = problem;
+            this.#status.changed();
+            started();
+          },
+        });
+      };
+      const suspend = (isStored: boolean): void => {
+        isSuspended = isStored;
+        storage.disconnect();
+        takePart();
+      };
+      this.#cleanUps.push(
+        watchPageCache({ stored: () => suspend(true), restored: () => suspend(false) }),
+        network?.subscribe(takePart),
+      );
+      takePart();
+    });
+  }
+
+  async #goAlone(lack: unknown): Promise<void> {
+    this.#data.guard.options.register.mayBeVolatile = true;
+    this.#storageProblem = `writes do not survive a reload: ${String(lack)}`;
+    const session = await RoomSession.open({ ...this.#sessionOptions(), storage: this.#storage });
+    linkDirectly(this.front, (this.#session = session));
+  }
+
+  #sessionOptions(): Omit<SessionOptions, 'storage'> {
+    const { user, credentials } = this.#options;
+    const { guard } = this.#data;
+    // The claim by which the guard knows a token's user need not be the id that the app's `authenticate` returns.
+    const isKnownByTokens = (): boolean => credentials !== undefined && guard.user !== undefined;
+    return {
+      ...this.#host,
+      credentials: credentials && guard.credentials,
+      user: isKnownByTokens() ? user : guard.user,
+      dial: () => this.#dial({ host: 'rooms', port: 0 }),
+      onUser: ({ id }, isOwner) =>
+        guard.admit(isOwner && isKnownByTokens() ? undefined : id, isOwner),
+    };
+  }
+
+  #compose(): PageSnapshot {
+    const snapshot = this.front.getSnapshot();
+    const storageProblem = this.#storageProblem ?? snapshot.storageProblem;
+    return {
+      ...snapshot,
+      storageProblem,
+      isDurable: this.#storage instanceof RoomDatabase,
+      closed: this.#data.guard.lockout?.reason,
+      problems: this.#data.problemsWith([storageProblem ?? [], this.#losses].flat()),
+    };
+  }
+
+  #report(error: unknown): void {
+    if (error instanceof RoomError && LOSSES.includes(error.errorName)) {
+      this.#losses = [...this.#losses, error.message].slice(-LOSSES_MAX);
+      this.#status.changed();
+    }
+    (this.#options.onError ?? toConsole)(error);
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Keeps a tab's front linked to the one session of all tabs, which the elected tab runs. A new session fences the old one
+ * in the storage.
+ *
+ * All tabs share the lobby. Each link has a channel of its own. A session and a link each hold a lock with their name,
+ * so the other end notices when their tab has gone.
+ */
+import type { Clock } from '@odradek/ports';
+import { RoomSession, linkDirectly } from '@odradek/rooms/client';
+import type { LinkEnd, RoomFront, SessionOptions, ToFront, ToSession } from '@odradek/rooms/client';
+import { Election } from '../tabs/election.ts';
+import { TabChannel, holdLock, onRelease, whenAborted } from '../tabs/tab-channel.ts';
+import { RoomDatabase } from './room-database.ts';
+
+export interface SharedSessionOptions {
+  readonly clock: Clock;
+  /** Names the leader's lock too, and begins all other names. Sign-out waits for locks with such names. */
+  readonly lobby: string;
+  readonly database: string;
+  readonly front: RoomFront;
+  readonly session: () => Omit<SessionOptions, 'storage' | 'onFenced'>;
+  /** This tab has found a session, or with a `problem` has failed to open one. */
+  readonly onSession: (problem?: string) => void;
+}
+
+type LobbyMessage =
+  | { readonly type: 'whoLeads' }
+  /** Without `session` while the tab with the lock has not opened one. */
+  | { readonly type: 'leads'; readonly session?: string | undefined }
+  | { readonly type: 'attach'; readonly session: string; readonly link: string };
+
+/** What this tab has while it holds the lock. */
+interface Lead {
+  readonly signal: AbortSignal;
+  readonly storage: RoomDatabase;
+  /** Set when the session is open. */
+  name?: string;
+  session?: RoomSession;
+}
+
+export class SharedSession {
+  readonly #options: SharedSessionOptions;
+  readonly #lobby: TabChannel<LobbyMessage, LobbyMessage>;
+  readonly #election: Election;
+  #lead: Lead | undefined;
+  #link: { readonly session: string; readonly ending: AbortController } | undefined;
+
+  constructor(options: SharedSessionOptions) {
+    this.#options = options;
+    this.#lobby = new TabChannel(options.lobby, (message) => this.#receive(message));
+    this.#election = new Election({
+      clock: options.clock,
+      lock: options.lobby,
+      ask: () => this.#lobby.post({ type: 'whoLeads' }),
+      work: (signal, ready) => this.#run(signal, ready),
+    });
+  }
+
+  /** @param isAbrupt - whether the page is about to be frozen, or may no longer use the data */
+  close(isAbrupt: boolean): Promise<void> {
+    this.#unlink();
+    this.#lobby.close();
+    if (isAbrupt) this.#lead?.storage.close();
+    return this.#election.close(isAbrupt);
+  }
+
+  async #run(signal: AbortSignal, ready: () => void): Promise<void> {
+    const { database, front, session, onSession } = this.#options;
+    const name = this.#uniqueName();
+    const storage = new RoomDatabase(database, () => lead.session?.wake());
+    const lead: Lead = (this.#lead = { signal, storage });
+    this.#unlink();
+    signal.addEventListener('abort', () => {
+      this.#lead = undefined;
+      // Only a tab that closes in order still stores what it knows.
+      if (this.#election.status.getSnapshot().value !== 'closing') storage.close();
+      void lead.session?.close();
+    });
+    try {
+      await holdLock(name, signal);
+      if (signal.aborted) return;
+      const onFenced = (): void => this.#election.resign();
+      lead.session = await RoomSession.open({ ...session(), storage, onFenced });
+      if (signal.aborted) return;
+      lead.name = name;
+      signal.addEventListener('abort', linkDirectly(front, lead.session));
+      ready();
+      this.#lobby.post({ type: 'leads', session: name });
+      onSession();
+      await whenAborted(signal);
+    } catch (error) {
+      if (!signal.aborted) onSession(`the storage of rooms cannot be opened: ${String(error)}`);
+      throw error;
+    } finally {
+      await lead.session?.close();
+      storage.close();
+    }
+  }
+
+  #receive(message: LobbyMessage): void {
+    const lead = this.#lead;
+    if (message.type === 'leads') {
+      this.#election.heard();
+      const { session } = message;
+      if (!lead && session !== undefined && session !== this.#link?.session) this.#linkTo(session);
+    } else if (lead === undefined) return;
+    else if (message.type === 'whoLeads') this.#lobby.post({ type: 'leads', session: lead.name });
+    else if (message.session === lead.name) this.#serve(lead, message.link);
+  }
+
+  /** Serves the front of another tab. */
+  #serve({ signal, session }: Lead, link: string): void {
+    const channel = new TabChannel<ToSession[], ToFront[]>(
+      link,
+      (messages) => end.receive(messages),
+      () => this.#election.resign(),
+    );
+    const end: LinkEnd<ToSession> = session!.attach(channel.post);
+    const detach = (): void => {
+      signal.removeEventListener('abort', detach);
+      end.detach();
+      channel.close();
+    };
+    signal.addEventListener('abort', detach);
+    onRelease(link, signal, detach);
+  }
+
+  #linkTo(session: string): void {
+    const { front, onSession } = this.#options;
+    this.#unlink();
+    const { signal } = (this.#link = { session, ending: new AbortController() }).ending;
+    const link = this.#uniqueName();
+    let end: LinkEnd<ToFront> | undefined;
+    const channel = new TabChannel<ToFront[], ToSession[]>(
+      link,
+      (messages) => {
+        const isFirst = end === undefined;
+        this.#election.heard();
+        // The session's first message shows that it listens on this channel.
+        (end ??= front.attach(channel.post)).receive(messages);
+        if (isFirst) onSession();
+      },
+      () => this.#relink(),
+    );
+    signal.addEventListener('abort', () => {
+      end?.detach();
+      channel.close();
+    });
+    onRelease(session, signal, () => this.#relink());
+    holdLock(link, signal).then(
+      () => (signal.aborted ? undefined : this.#lobby.post({ type: 'attach', session, link })),
+      () => (signal.aborted ? undefined : this.#unlink()),
+    );
+  }
+
+  #relink(): void {
+    this.#unlink();
+    this.#lobby.post({ type: 'whoLeads' });
+  }
+
+  #unlink(): void {
+    this.#link?.ending.abort();
+    this.#link = undefined;
+  }
+
+  #uniqueName(): string {
+    return `${this.#options.lobby}/${crypto.randomUUID()}`;
+  }
+}

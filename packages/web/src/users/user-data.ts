@@ -1,0 +1,129 @@
+/** One user's data in this browser, as one tab has opened it: closes its parts when the user goes, and erases it. */
+import { AuthenticationFailed, ClientClosed } from '@odradek/client/errors';
+import { Listeners } from '../listeners.ts';
+import { askToKeep } from '../origin-storage.ts';
+import { eraseStore, finishSignOuts } from './erase.ts';
+import { openStore } from './open-store.ts';
+import type { UserOptions } from './open-store.ts';
+import { BusRegister, hasRegisters } from './register-database.ts';
+import { UnsentRecords } from './sign-out.ts';
+import type { SignOutOptions, SignedOut } from './sign-out.ts';
+import { UserGuard } from './user-guard.ts';
+
+export interface Unsent {
+  readonly pending: number;
+  readonly refused: number;
+}
+
+/** The rooms, or the broker. */
+export interface DataPart {
+  /** Counts what any tab has stored so far. */
+  unsent(): Promise<Unsent | Unsent[]>;
+  /** Reads and writes nothing from now on. Resolves when the storage is closed. May be called again. */
+  stop(): Promise<unknown>;
+}
+
+/** How often the opening starts again because the user has changed meanwhile. */
+const ATTEMPTS_MAX = 3;
+const NOT_ERASED =
+  'some data of a user who has signed out is not deleted yet, because a tab that hangs has it open: close that tab';
+
+/** @param mayBeVolatile - whether the result can work without storage */
+export async function openAsUser<Opened extends { close(): Promise<void> }>(
+  options: Omit<UserOptions, 'register'> & { readonly persist?: boolean },
+  mayBeVolatile: boolean,
+  open: (data: UserData) => Promise<Opened>,
+): Promise<Opened> {
+  const { name, user } = options;
+  if (user !== undefined && (typeof user !== 'string' || user === ''))
+    throw new RangeError('`user` must be a string that is not empty');
+  for (let attempt = 1; ; attempt++) {
+    const who = { ...options, register: new BusRegister(name, mayBeVolatile) };
+    const data = new UserData(new UserGuard(who, await openStore(who)));
+    who.register.mayBeVolatile = false;
+    const opened = await open(data).catch((error: unknown) => {
+      data.guard.close();
+      if (data.guard.lockout === undefined) throw error;
+    });
+    const { lockout } = data.guard;
+    if (lockout === undefined) {
+      if (options.persist === true) void askToKeep();
+      return opened!;
+    }
+    await opened?.close();
+    if (user !== undefined || attempt === ATTEMPTS_MAX)
+      throw new AuthenticationFailed(lockout.message);
+  }
+}
+
+export class UserData {
+  readonly guard: UserGuard;
+  readonly parts: DataPart[] = [];
+  readonly #listeners = new Listeners();
+  /** Calls the listener when the user, the lockout or `problems` have changed. */
+  readonly subscribe = this.#listeners.add;
+  #hasLeftovers = false;
+  #erasing: Promise<SignedOut> | undefined;
+
+  constructor(guard: UserGuard) {
+    this.guard = guard;
+    const stopErasing = finishSignOuts((hasLeftovers) => this.#setLeftovers(hasLeftovers));
+    guard.closed.addEventListener('abort', stopErasing);
+    guard.subscribe(() => {
+      if (guard.lockout?.reason === 'signedOut') this.#erase().catch(() => {});
+      else if (guard.lockout !== undefined) this.#stop().catch(() => {});
+      this.#listeners.call();
+    });
+  }
+
+  /** Adds its own to the problems of the parts. Those name the user's records, so a lockout hides them. */
+  problemsWith(ofParts: readonly string[]): readonly string[] {
+    const { lockout } = this.guard;
+    return [
+      ...(lockout ? [lockout.message] : ofParts),
+      ...(this.#hasLeftovers ? [NOT_ERASED] : []),
+    ];
+  }
+
+  async signOut({ discardUnsent = 0 }: SignOutOptions = {}): Promise<SignedOut> {
+    const { guard } = this;
+    const { register } = guard.options;
+    if (discardUnsent !== true && guard.lockout === undefined)
+      await this.#assertUnsentAtMost(Number(discardUnsent)).catch((error: unknown) => {
+        // Another tab has signed out meanwhile, or another user has come.
+        if (guard.lockout === undefined) throw error;
+      });
+    if (guard.lockout?.reason === 'otherUser') throw new ClientClosed(guard.lockout.message);
+    // A sign-out that only this tab knows of would leave the data of earlier visits.
+    if (register.failure && (await hasRegisters())) throw register.failure;
+    register.mayBeVolatile = false;
+    await guard.signOut();
+    return this.#erase();
+  }
+
+  async #assertUnsentAtMost(count: number): Promise<void> {
+    const counts = await Promise.all(this.parts.map((part) => part.unsent()));
+    const sum = (field: keyof Unsent): number =>
+      counts.flat().reduce((total, each) => total + each[field], 0);
+    const unsent = new UnsentRecords({ pending: sum('pending'), refused: sum('refused') });
+    if (unsent.count > 0 && !(unsent.count <= count)) throw unsent;
+  }
+
+  async #stop(): Promise<void> {
+    await Promise.all(this.parts.map((part) => part.stop())).finally(() => this.guard.close());
+  }
+
+  /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
+  #erase(): Promise<SignedOut> {
+    const { options, storageName } = this.guard;
+    return (this.#erasing ??= this.#stop()
+      .then(() => options.register.failure !== undefined || eraseStore(options.name, storageName))
+      .then((isErased) => (this.#setLeftovers(!isErased), { isErased }))
+      .finally(() => (this.#erasing = undefined)));
+  }
+
+  #setLeftovers(hasLeftovers: boolean): void {
+    this.#hasLeftovers = hasLeftovers;
+    this.#listeners.call();
+  }
+}
