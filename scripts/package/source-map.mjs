@@ -4,13 +4,19 @@ import { decode, encode } from '@jridgewell/sourcemap-codec';
 
 /**
  * Returns the file with a small source map. The map has no source texts and no names, which are as long as the code. Stack traces
- * need only one position for each source line.
+ * need only one position for each source line, and none for a line that cannot be in a trace.
  */
 export function withMap(name, code, map) {
   const { sourcesContent: _, file: __, mappings, sources, ...rest } = JSON.parse(map);
-  const lines = decode(mappings).map((positions) =>
-    onePositionPerLine(positions.map((each) => each.slice(0, 4))),
-  );
+  const texts = code.split('\n');
+  const lines = decode(mappings).map((all, line) => {
+    const positions = onePositionPerLine(all.map((each) => each.slice(0, 4)));
+    return onePositionPerLine(
+      positions.filter(([column], at) =>
+        canBeInTrace(texts[line].slice(column, positions[at + 1]?.[0])),
+      ),
+    );
+  });
   const contents = { ...rest, ...withRoot(sources), names: [], mappings: encode(lines) };
   return [
     { name: `${name}.map`, contents: JSON.stringify(contents) },
@@ -50,4 +56,18 @@ function onePositionPerLine(positions) {
     if (isNeeded) last = position;
     return isNeeded;
   });
+}
+
+const STRING = /"[^"\\]*"|'[^'\\]*'/g;
+/** Any other character can belong to a call, a function, the access to a property, or arithmetic. */
+const ONLY_NAMES_AND_PUNCTUATION = /^[\w$#\s{})\],;:?!&|=]*$/;
+const ACTIVE_WORD = /\b(new|await|yield|throw|of|in|instanceof|class|extends|function|async)\b/;
+const DESTRUCTURING = /(^|,|const|let|var)\{|[\]}]=(?!=)/;
+
+/** False for minified code such as `name:"a",`, `return e}` and `}else{`. */
+function canBeInTrace(text) {
+  const code = text.replaceAll(STRING, '0');
+  return (
+    !ONLY_NAMES_AND_PUNCTUATION.test(code) || ACTIVE_WORD.test(code) || DESTRUCTURING.test(code)
+  );
 }
