@@ -2,7 +2,7 @@
 // installs the package from a git URL. With the option `--trial`, the script builds the package into
 // .cache/reader/node_modules. The tests use that build like an installed package.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { consoleBundle } from './console-bundle.mjs';
 import { billOfMaterials, librariesIn, noticesOf } from './package/bundled-libraries.mjs';
@@ -29,12 +29,12 @@ for (const { name, contents } of kafkajsReplacements()) put(`lib/kafkajs/${name}
 for (const { name, contents } of types) put(`types/${name}`, contents);
 put('types/package.json', '{ "type": "commonjs" }\n');
 // Versions of Node without built-in zstd need this file. packages/compression/src/zstd.ts loads it from lib/node.
-cpSync(join(root, zstdWasmFile), join(FOLDER, 'lib/node/zstd.wasm'));
+cpSync(join(consoleDistFolder, 'console/zstd.wasm.br'), join(FOLDER, 'lib/node/zstd.wasm.br'));
 // Copies the console only in Brotli's encoding. The broker converts a file for clients that do not accept it.
-cpSync(consoleDistFolder, join(FOLDER, 'console/dist'), {
-  recursive: true,
-  filter: (path) => path.endsWith('.br') || statSync(path).isDirectory(),
-});
+// The folder also has the files of the previous build, for pages that are still open.
+const consoleFiles = await consoleBundle();
+for (const { name } of consoleFiles)
+  cpSync(join(consoleDistFolder, `${name}.br`), join(FOLDER, 'console/dist', `${name}.br`));
 // For `odradek new`.
 cpSync(join(root, 'examples'), join(FOLDER, 'templates'), {
   recursive: true,
@@ -46,7 +46,7 @@ if (isTrial) {
   // sources.
   writeFileSync(join(READER, 'package.json'), '{ "private": true }\n');
 }
-const ofConsole = (await consoleBundle()).flatMap(({ rendered = {} }) => Object.keys(rendered));
+const ofConsole = consoleFiles.flatMap(({ rendered = {} }) => Object.keys(rendered));
 const libraries = librariesIn({
   'dist/lib/node': [...node.inputs, zstdWasmFile],
   'dist/lib/page': [...page.inputs, zstdWasmFile],

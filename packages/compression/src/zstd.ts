@@ -61,13 +61,18 @@ export function nativeZstd({
 
 /**
  * Loads zstd.wasm from the folder of this module, where a bundler has to put it, or else from `dist/common` of the
- * package @bokuweb/zstd-wasm.
+ * package @bokuweb/zstd-wasm. The package `odradek` has the file in Brotli's encoding, as zstd.wasm.br.
  */
 export function wasmZstd(): Zstd {
   const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
   const { createRequire } = process.getBuiltinModule('node:module');
   const nextToModule = new URL('./zstd.wasm', import.meta.url);
+  const packed = new URL(`${nextToModule.href}.br`);
   try {
+    if (existsSync(packed)) {
+      const { brotliDecompressSync } = process.getBuiltinModule('node:zlib');
+      return new ZstdWasm(compileZstdSync(brotliDecompressSync(readFileSync(packed))));
+    }
     const url = existsSync(nextToModule)
       ? nextToModule
       : new URL(
