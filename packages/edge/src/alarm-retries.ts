@@ -2,13 +2,12 @@
  * Keeps the alarm of an object that cannot start. Cloudflare repeats a failed alarm only six times, within about two
  * minutes. After that, timers and retention would wait for the tenant's next visitor.
  */
-import type { Logger } from '@odradek/ports';
+import { backoffMs, type Backoff, type Logger } from '@odradek/ports';
 import type { AlarmInfo, ObjectState } from './runtime.ts';
 
 /** The number of failed alarms in a row. The instance is evicted between them, so it is in the storage. */
 const KEY = 'odradek.failed-alarms';
-const FIRST_DELAY_MS = 2_000;
-const DELAY_MS_MAX = 15 * 60_000;
+const RETRY: Backoff = { firstMs: 2_000, maxMs: 15 * 60_000 };
 /** For an object whose storage cannot even count. */
 const UNCOUNTED_DELAY_MS = 60_000;
 /** An alarm that Cloudflare repeats this often ends the instance, or cannot set the next one. */
@@ -26,7 +25,7 @@ export async function answerAlarm(
   try {
     if ((info?.retryCount ?? 0) >= REPEATS_MAX) {
       // A start that exceeds the memory or the processor time never reaches the `catch`.
-      await storage.setAlarm(Date.now() + DELAY_MS_MAX);
+      await storage.setAlarm(Date.now() + RETRY.maxMs);
       await storage.sync();
     }
     await wake();
@@ -47,7 +46,7 @@ async function nextDelayMs(storage: Storage, logger: Logger): Promise<number> {
     const stored = await storage.get(KEY);
     const failures = typeof stored === 'number' ? stored : 0;
     await storage.put(KEY, failures + 1);
-    return Math.min(FIRST_DELAY_MS * 2 ** failures, DELAY_MS_MAX);
+    return backoffMs(RETRY, failures);
   } catch (error) {
     logger.warn('the object cannot count its failed alarms', { error });
     return UNCOUNTED_DELAY_MS;

@@ -6,6 +6,7 @@
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
 import { BrokerError, LogTruncated, NoOffset } from '@odradek/client/errors';
 import { listOffsets } from '@odradek/client/list-offsets';
+import { backoffMs, type Backoff } from '@odradek/ports';
 import type { StateBus } from './state-bus.ts';
 import { Absence } from './tombstones.ts';
 
@@ -29,8 +30,7 @@ export interface Follower {
 }
 
 /** The pause after a failure. It doubles while the broker refuses the topic. */
-const RETRY_MS = 500;
-const RETRY_MS_MAX = 30_000;
+const RETRY: Backoff = { firstMs: 500, maxMs: 30_000 };
 /** How often to look for new partitions. */
 const CHECK_MS = 30_000;
 /** The end of a log may consist of markers of transactions, for which no records arrive. */
@@ -59,7 +59,7 @@ export class TopicReader {
   #isRunning = false;
   /** Ends the present consumer, because the followers need another one or none. */
   #round: AbortController | undefined;
-  #retryMs = RETRY_MS;
+  #refusals = 0;
   readonly #absence: Absence;
 
   constructor(bus: StateBus, topic: string) {
@@ -121,7 +121,7 @@ export class TopicReader {
         if (!isBehind) this.#absence.caughtUp(numbers);
         const waitMs = isBehind ? SHORT_WAIT_MS : CHECK_MS;
         const batch = await consumer.poll(signal, { waitMs });
-        this.#retryMs = RETRY_MS;
+        this.#refusals = 0;
         const next = batch?.records[0];
         if (
           this.#isOther(topicId, next, from) ||
@@ -213,9 +213,9 @@ export class TopicReader {
   /** Waits before the next attempt. The client has already retried the failed request for a minute. */
   #pause(error: unknown): Promise<void> {
     const { host, isClosed } = this.#bus.cluster;
-    const pauseMs = this.#retryMs;
+    const pauseMs = backoffMs(RETRY, this.#refusals);
     if (!isClosed && isRefusal(error)) {
-      this.#retryMs = Math.min(RETRY_MS_MAX, 2 * pauseMs);
+      this.#refusals += 1;
       for (const follower of this.#followers) follower.failed(error);
     }
     return new Promise((resolve) => {

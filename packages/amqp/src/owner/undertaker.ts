@@ -1,6 +1,6 @@
 /** Moves messages to the dead-letter exchange of their queue, in order. A message is finished only when its copy is stored. */
 import type { ReadRecord } from '@odradek/client';
-import type { Clock, Logger, TimerHandle } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock, type Logger, type TimerHandle } from '@odradek/ports';
 import { asAmqpError } from '../errors.ts';
 import type { DeathReason } from '../queues/dead-letters.ts';
 import type { User } from '../store/clients.ts';
@@ -28,7 +28,7 @@ interface Death {
 }
 
 const BATCH_MAX = 500;
-const PAUSE_MS_MAX = 60_000;
+const RETRY: Backoff = { firstMs: 1_000, maxMs: 60_000 };
 
 export class Undertaker {
   readonly #options: UndertakerOptions;
@@ -105,7 +105,7 @@ export class Undertaker {
         `messages stay in the queue '${queue.name}' until they can be moved to its dead-letter exchange`,
         { error },
       );
-      const pauseMs = Math.min(PAUSE_MS_MAX, 1000 * 2 ** this.#failures++);
+      const pauseMs = backoffMs(RETRY, this.#failures++);
       this.#timer = clock.setTimeout(() => (this.#running = this.#run()), pauseMs);
     } finally {
       this.#running = undefined;

@@ -2,13 +2,12 @@
  * Serves clients that want only the messages that are available now, without waiting for new ones. Such clients use
  * basic.get in AMQP 0-9-1, or a link with `drain` in AMQP 1.0.
  */
-import type { Clock } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock } from '@odradek/ports';
 import type { Receiver, Source } from './delivery.ts';
 
 /** The messages that the brokers count may be held by Kafka clients. So the wait has a limit. */
 const WAIT_MS_MAX = 5_000;
-const FIRST_PAUSE_MS = 2;
-const PAUSE_MS_MAX = 100;
+const PAUSES: Backoff = { firstMs: 2, maxMs: 100 };
 
 /** Resolves when an attached receiver has no credit any more, or when there are no more messages for it. */
 export async function drain(
@@ -21,8 +20,8 @@ export async function drain(
   const goesOn = (): boolean => hasCredit() && !source.isClosed && clock.monotonicMs() < endMs;
   source.wake(receiver);
   await undefined;
-  for (let pauseMs = FIRST_PAUSE_MS; goesOn(); pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+  for (let looks = 0; goesOn(); looks++) {
     if ((await source.readyCount(receiver)) === 0 || !goesOn()) return;
-    await new Promise<void>((resolve) => clock.setTimeout(resolve, pauseMs));
+    await new Promise<void>((resolve) => clock.setTimeout(resolve, backoffMs(PAUSES, looks)));
   }
 }

@@ -4,7 +4,7 @@
  * waits until it expires and goes to the dead-letter exchange.
  */
 import { readRanges } from '@odradek/client';
-import type { Clock, Logger, TimerHandle } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock, type Logger, type TimerHandle } from '@odradek/ports';
 import { unlessGone } from '../errors.ts';
 import { fromRecord } from '../message/from-record.ts';
 import { expiryOf, type Message } from '../message/message.ts';
@@ -34,7 +34,7 @@ const PAUSE_MS = 100;
 const MESSAGES_PER_LOOK_MAX = 1_000;
 /** A client waits for such a deletion, and must be able to get rid of a queue whose dead letters cannot be written. */
 const DELETION_WAIT_MS_MAX = 30_000;
-const FIRST_PAUSE_MS = 5;
+const DELETION_PAUSES: Backoff = { firstMs: 5, maxMs: PAUSE_MS };
 
 const canExpire = ({ settings, declaredBy }: Queue): boolean =>
   declaredBy !== undefined && !settings.isStream;
@@ -82,11 +82,11 @@ export class Expiry {
     const { clock, logger } = this.#parts;
     const [endMs, limitMs] = [clock.wallTimeMs(), clock.monotonicMs() + DELETION_WAIT_MS_MAX];
     try {
-      for (let pauseMs = FIRST_PAUSE_MS; await this.owesDeadLetters(queue, endMs); pauseMs *= 2) {
+      for (let looks = 0; await this.owesDeadLetters(queue, endMs); looks++) {
         if (clock.monotonicMs() >= limitMs)
           throw new Error(`they were not stored within ${DELETION_WAIT_MS_MAX} ms`);
         await new Promise<void>((resolve) =>
-          clock.setTimeout(resolve, Math.min(pauseMs, PAUSE_MS)),
+          clock.setTimeout(resolve, backoffMs(DELETION_PAUSES, looks)),
         );
       }
     } catch (error) {

@@ -1,5 +1,5 @@
 /** The topics of a reader: a single one, or those that match a pattern (jms/topic-pattern.ts). */
-import type { TimerHandle } from '@odradek/ports';
+import { backoffMs, type TimerHandle } from '@odradek/ports';
 import { AmqpError } from '../errors.ts';
 import type { Lease } from '../store/clients.ts';
 
@@ -35,18 +35,19 @@ export function followTopics(
   const { host, retry } = lease.client.cluster;
   const { clock } = host;
   // A pattern must drop a deleted topic before the consumer gives up on it.
-  const pauseMsMax = Math.min(LOOK_INTERVAL_MS, selection.watch ? retry.timeoutMs / 2 : Infinity);
+  const maxMs = Math.min(LOOK_INTERVAL_MS, selection.watch ? retry.timeoutMs / 2 : Infinity);
   let known = first;
-  let pauseMs = pauseMsMax;
+  let [firstMs, looks] = [maxMs, 0];
   /** Undefined during a look. */
   let timer: TimerHandle | undefined;
   let isStopped = false;
   const plan = (): void => {
-    if (!isStopped) timer = clock.setTimeout(() => void look(), pauseMs);
+    if (!isStopped)
+      timer = clock.setTimeout(() => void look(), backoffMs({ firstMs, maxMs }, looks));
   };
   const look = async (): Promise<void> => {
     timer = undefined;
-    pauseMs = Math.min(2 * pauseMs, pauseMsMax);
+    looks += 1;
     try {
       known = await selection.find(lease, known);
       if (!isStopped) await onTopics(known);
@@ -57,14 +58,14 @@ export function followTopics(
     plan();
   };
   const unwatch = selection.watch?.(() => {
-    const isSoon = pauseMs === FIRST_PAUSE_MS;
-    pauseMs = FIRST_PAUSE_MS;
+    const isSoon = firstMs === FIRST_PAUSE_MS && looks === 0;
+    [firstMs, looks] = [FIRST_PAUSE_MS, 0];
     if (timer === undefined || isSoon) return;
     clock.clearTimeout(timer);
     plan();
   });
   // A topic may have been announced between the first look and now.
-  if (unwatch !== undefined) pauseMs = 40 * FIRST_PAUSE_MS;
+  if (unwatch !== undefined) firstMs = 40 * FIRST_PAUSE_MS;
   plan();
   return () => {
     isStopped = true;

@@ -7,7 +7,7 @@
  *
  *   const mirror = broker.attach((services) => new Mirror({ services, source, topics: null, isWanted }));
  */
-import { sharingStates } from '@odradek/ports';
+import { backoffMs, sharingStates, type Backoff } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { createActor, fromPromise, type ActorRefFrom } from 'xstate';
 import type { BrokerPlugin } from '../broker.ts';
@@ -48,9 +48,7 @@ const AWAITED_REFRESH_MS = 1_000;
  */
 const ANNOUNCED_REFRESH_MS = 50;
 const ANNOUNCED_CHECKS_MAX = 10;
-/** Doubles with each failure. */
-const AWAY_BACKOFF_MS = 250;
-const AWAY_BACKOFF_MS_MAX = 15_000;
+const AWAY_BACKOFF: Backoff = { firstMs: 250, maxMs: 15_000, jitter: 0.5 };
 const NOTICES_MAX = 20;
 const LOGIN_ERROR = 'AuthenticationFailed';
 
@@ -224,7 +222,8 @@ export class Mirror implements BrokerPlugin {
     return sharingStates(mirrorMachine).provide({
       delays: {
         refreshInterval: () => this.#refreshMs(),
-        awayBackoff: () => this.#backoffMs(),
+        awayBackoff: () =>
+          backoffMs(AWAY_BACKOFF, this.#failures - 1, this.#options.services.random),
       },
       guards: { isOtherCluster: () => this.#otherClusterId !== undefined },
       actions: {
@@ -338,11 +337,6 @@ export class Mirror implements BrokerPlugin {
       logger.info('the source of the mirrors is unreachable', { reason: messageOf(error) });
     this.#awaySinceMs ??= clock.wallTimeMs();
     this.#changed();
-  }
-
-  #backoffMs(): number {
-    const plain = Math.min(AWAY_BACKOFF_MS_MAX, AWAY_BACKOFF_MS * 2 ** (this.#failures - 1));
-    return plain * (0.5 + this.#options.services.random.uint32() / 2 ** 33);
   }
 
   #noteTruncation({ topic, partition, truncation, logEndOffset }: TruncatedMirror): void {

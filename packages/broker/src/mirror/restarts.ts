@@ -2,18 +2,18 @@
  * Lists the mirrors that must be deleted and copied again. If the new copy of a topic fails as well before it is up to
  * date, the next attempt waits longer. So a faulty source cannot make a device download a topic all the time.
  */
-import type { Clock } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock } from '@odradek/ports';
 import type { MirrorNotice } from './snapshot.ts';
 
-const PAUSE_MS_FIRST = 1_000;
-const PAUSE_MS_MAX = 300_000;
+const PAUSES: Backoff = { firstMs: 1_000, maxMs: 300_000 };
 
 interface Restart {
   /** The id of the mirror that must be replaced, or that was. */
   readonly topicId: string;
   readonly notice: MirrorNotice;
   readonly notBeforeMs: number;
-  readonly nextPauseMs: number;
+  /** How many restarts of the topic have come before this one. */
+  readonly earlier: number;
 }
 
 export class Restarts {
@@ -30,12 +30,13 @@ export class Restarts {
   }
 
   add(topicId: string, notice: MirrorNotice): void {
-    const pauseMs = this.#restarts.get(notice.topic)?.nextPauseMs ?? 0;
+    const last = this.#restarts.get(notice.topic);
+    const pauseMs = last === undefined ? 0 : backoffMs(PAUSES, last.earlier);
     this.#restarts.set(notice.topic, {
       topicId,
       notice,
       notBeforeMs: this.#clock.monotonicMs() + pauseMs,
-      nextPauseMs: Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_FIRST, pauseMs * 2)),
+      earlier: last === undefined ? 0 : last.earlier + 1,
     });
   }
 

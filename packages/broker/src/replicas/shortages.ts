@@ -2,12 +2,19 @@
  * A partition goes offline when the broker runs out of disk space or file descriptors. `Shortages` periodically tries
  * to write a test file, and reopens the affected partitions once that succeeds.
  */
-import type { Clock, Logger, Random, TimerHandle, Volume } from '@odradek/ports';
+import {
+  backoffMs,
+  type Backoff,
+  type Clock,
+  type Logger,
+  type Random,
+  type TimerHandle,
+  type Volume,
+} from '@odradek/ports';
 import type { ReplicaKey } from '@odradek/replication';
 
-const CHECK_MS = 1_000;
-/** If partitions soon fail again, the interval doubles up to this value. */
-const CHECK_MS_MAX = 30_000;
+/** The interval grows if partitions soon fail again. */
+const CHECKS: Backoff = { firstMs: 1_000, maxMs: 30_000 };
 const CALM_MS = 60_000;
 const NAME = 'room';
 /** The size of the test file: about two batches of the default maximum size. */
@@ -27,7 +34,7 @@ export interface ShortagesOptions {
 export class Shortages {
   readonly #options: ShortagesOptions;
   #timer: TimerHandle | undefined;
-  #checkMs = CHECK_MS;
+  #reopenings = 0;
   #reopenedAtMs = -Infinity;
   #isStopped = false;
 
@@ -39,7 +46,8 @@ export class Shortages {
   onShortage(): void {
     if (this.#isStopped || this.#timer !== undefined) return;
     const { clock, logger, waitingReplicas } = this.#options;
-    if (clock.monotonicMs() - this.#reopenedAtMs > CALM_MS) this.#checkMs = CHECK_MS;
+    if (clock.monotonicMs() - this.#reopenedAtMs > CALM_MS) this.#reopenings = 0;
+    const checkMs = backoffMs(CHECKS, this.#reopenings);
     this.#timer = clock.setTimeout(() => {
       void this.#check()
         .catch((error: unknown) => logger.debug('partitions are still offline', { error }))
@@ -47,7 +55,7 @@ export class Shortages {
           this.#timer = undefined;
           if (waitingReplicas().length > 0) this.onShortage();
         });
-    }, this.#checkMs);
+    }, checkMs);
   }
 
   stop(): void {
@@ -71,7 +79,7 @@ export class Shortages {
     }
     if (this.#isStopped) return;
     this.#reopenedAtMs = clock.monotonicMs();
-    this.#checkMs = Math.min(2 * this.#checkMs, CHECK_MS_MAX);
+    this.#reopenings += 1;
     await reopen(waiting);
   }
 }

@@ -2,7 +2,7 @@
  * Retries a call that has failed. The pause between attempts grows with each failure, up to a limit. The caller can
  * use an AbortSignal to cancel further attempts.
  */
-import type { AbortSignalLike } from '@odradek/ports';
+import { backoffMs as plainBackoffMs, type AbortSignalLike } from '@odradek/ports';
 import { ClientClosed, isRetriable } from './errors.ts';
 import type { ClientHost } from '../host.ts';
 
@@ -56,7 +56,7 @@ export async function withRetries<T>(
  * clients do not return at the same moment.
  */
 export function backoffMs({ random }: ClientHost, policy: RetryPolicy, failures: number): number {
-  const plain = Math.min(policy.backoffMaxMs, policy.backoffMs * 2 ** Math.min(failures, 30));
+  const plain = plainBackoffMs({ firstMs: policy.backoffMs, maxMs: policy.backoffMaxMs }, failures);
   return Math.round(plain * (0.8 + (0.4 * random.uint32()) / 2 ** 32));
 }
 

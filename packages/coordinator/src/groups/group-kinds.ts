@@ -1,18 +1,17 @@
 /** The kinds of groups that a coordinator has, and its requests to the host for the missing ones. */
-import type { TimerHandle } from '@odradek/ports';
+import { backoffMs, type Backoff, type TimerHandle } from '@odradek/ports';
 import type { GroupKind } from './group-kind.ts';
 import type { GroupHost } from './host.ts';
 import type { CodecOf, GroupKindName } from './records/codec.ts';
 import type { KindRecord } from './records/records.ts';
 
-const RETRY_MS_MIN = 250;
-const RETRY_MS_MAX = 30_000;
+const RETRY: Backoff = { firstMs: 250, maxMs: 30_000 };
 
 /** One request serves all shards. It lasts until the kind is added, or no shard waits for it any more. */
 interface Request {
   /** Undefined while the host is loading. */
   pause: TimerHandle | undefined;
-  retryMs: number;
+  failures: number;
   /** Why the last attempt failed. */
   problem?: string;
 }
@@ -53,7 +52,7 @@ export class GroupKinds {
     if (this.#host.loadKind === undefined)
       throw new Error(`the log has records of ${name} groups, but the host cannot load their code`);
     if (this.#requests.has(name)) return;
-    const request: Request = { pause: undefined, retryMs: RETRY_MS_MIN };
+    const request: Request = { pause: undefined, failures: 0 };
     this.#requests.set(name, request);
     void this.#attempt(name, request);
   }
@@ -76,11 +75,10 @@ export class GroupKinds {
       if (!this.has(name)) throw new Error('the host did not add the kind to the coordinator');
     } catch (error) {
       if (this.#requests.get(name) !== request) return;
-      const { retryMs } = request;
+      const retryMs = backoffMs(RETRY, request.failures++);
       const message = `could not load the code for ${name} groups; all groups in the same partitions of __consumer_offsets wait for the next attempt`;
       logger.error(message, { retryMs, error });
       request.problem = `${message} (${String(error)})`;
-      request.retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
       request.pause = clock.setTimeout(() => void this.#attempt(name, request), retryMs);
     }
   }

@@ -8,7 +8,7 @@
  * leader completes the transaction.
  */
 import { ErrorCode } from '@odradek/protocol';
-import type { TimerHandle } from '@odradek/ports';
+import { backoffMs, type Backoff, type TimerHandle } from '@odradek/ports';
 import { AppendQueue } from '../shards/append-queue.ts';
 import { completed } from './decisions.ts';
 import type { MarkerOutcome, TransactionHost, TransactionMarker } from './host.ts';
@@ -20,8 +20,7 @@ import type { TransactionRecord } from './records.ts';
 const APPENDS_IN_FLIGHT_MAX = 10_000;
 /** How long a response waits until its record is committed. Kafka uses the timeout of the transaction. */
 const APPEND_TIMEOUT_MS = 5_000;
-const RETRY_MS_MIN = 20;
-const RETRY_MS_MAX = 1_000;
+const RETRY: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
  * With these errors a leader may still accept the marker later. With any other error the partition has no open
@@ -161,21 +160,21 @@ export class TransactionShard {
       version: metadata.version,
     };
     let left = metadata.partitions;
-    for (let pauseMs = RETRY_MS_MIN; left.length > 0; pauseMs = later(pauseMs)) {
+    for (let failures = 0; left.length > 0; failures++) {
       const outcomes = await this.#host.writeMarkers(marker, left);
       if (this.#state !== 'active') return;
       left = this.#withoutMarker(transactionalId, outcomes);
-      if (left.length > 0) await this.#pause(pauseMs);
+      if (left.length > 0) await this.#pause(backoffMs(RETRY, failures));
     }
-    for (let pauseMs = RETRY_MS_MIN; this.#state === 'active'; pauseMs = later(pauseMs)) {
+    for (let failures = 0; this.#state === 'active'; failures++) {
       const next = completed(metadata, this.#host.clock.wallTimeMs());
       const errorCode = await this.append(transactionalId, next);
       if (errorCode === ErrorCode.NONE) return;
       // The record may still be committed.
       while (this.#busy.has(transactionalId) && this.#state === 'active')
-        await this.#pause(pauseMs);
+        await this.#pause(backoffMs(RETRY, failures));
       if (this.#known.get(transactionalId) !== metadata) return;
-      await this.#pause(pauseMs);
+      await this.#pause(backoffMs(RETRY, failures));
     }
   }
 
@@ -214,8 +213,6 @@ export class TransactionShard {
     }
   }
 }
-
-const later = (pauseMs: number): number => Math.min(pauseMs * 2, RETRY_MS_MAX);
 
 /** Maps an append error of the coordinator's own log to the error for the client. */
 function transactionErrorOf(errorCode: ErrorCode): ErrorCode {

@@ -75,7 +75,7 @@ export class FetchResponses {
     });
     switch (outcome.status) {
       case 'appended':
-        partition.currentBackoffMs = 0;
+        partition.failures = 0;
         if (outcome.sizeBytes === 0) return undefined;
         if (isThrottled(partition, this.#options))
           this.#options.throttle!.quota.take(outcome.sizeBytes);

@@ -2,6 +2,7 @@
  * Defines a follower's fetch state for one partition, such as the back-off after an error. `LeaderFetcher` does the
  * actual fetching from the leader.
  */
+import { backoffMs } from '@odradek/ports';
 import type { LeaderEpoch } from '@odradek/protocol';
 import type { ReplicaKey } from '../partition-replica.machine.ts';
 import type { PartitionReplica } from '../partition-replica.ts';
@@ -19,7 +20,7 @@ export interface FetchedPartition {
   readonly leaderEpoch: LeaderEpoch;
   /** The partition backs off until this time. */
   notBeforeMs: number;
-  currentBackoffMs: number;
+  failures: number;
   isFlushAwaited: boolean;
   /** Watches the replica, because its position can also change without a response, for example by retention. */
   readonly watcher: () => void;
@@ -29,11 +30,8 @@ export const backOff = (
   partition: FetchedPartition,
   { clock, config }: LeaderFetcherOptions,
 ): void => {
-  partition.currentBackoffMs = Math.min(
-    config().backoffMs,
-    Math.max(FIRST_BACKOFF_MS, partition.currentBackoffMs * 2),
-  );
-  partition.notBeforeMs = clock.monotonicMs() + partition.currentBackoffMs;
+  const backoff = { firstMs: FIRST_BACKOFF_MS, maxMs: config().backoffMs };
+  partition.notBeforeMs = clock.monotonicMs() + backoffMs(backoff, partition.failures++);
 };
 
 /** In-sync replicas are never throttled: acknowledgements wait for them, and they fetch no more than producers send. */

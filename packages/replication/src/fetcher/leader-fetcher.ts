@@ -68,7 +68,7 @@ export class LeaderFetcher {
       replica,
       leaderEpoch,
       notBeforeMs: -Infinity,
-      currentBackoffMs: 0,
+      failures: 0,
       isFlushAwaited: false,
       watcher,
     });

@@ -1,5 +1,5 @@
 /** Decides when the indexes of a store are stored and merged, and makes their owners wait while memory is used up. */
-import type { Clock, Logger, TimerHandle } from '@odradek/ports';
+import { backoffMs, type Clock, type Logger, type TimerHandle } from '@odradek/ports';
 import { bytesOfRuns } from './memory-table.ts';
 import type { RunTree } from './run-tree.ts';
 
@@ -145,7 +145,10 @@ export class Upkeep {
   #pause(tree: RunTree, retry: Retry, error: unknown): void {
     if (retry.failures === 0) this.#logger.error(retry.failure, { index: tree.folder.name, error });
     if (this.#isClosed || retry.timer !== undefined) return;
-    const pauseMs = Math.min(RETRY_FIRST_MS * 2 ** retry.failures++, retry.pauseMaxMs);
+    const pauseMs = backoffMs(
+      { firstMs: RETRY_FIRST_MS, maxMs: retry.pauseMaxMs },
+      retry.failures++,
+    );
     retry.timer = this.#clock.setTimeout(() => {
       retry.timer = undefined;
       this.#continue();

@@ -20,7 +20,7 @@ import type { RareWarnings } from './rare-warnings.ts';
 import { TrustedRoom, topicOf } from './server-room.ts';
 import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
-import { backoffMs, type Changes } from './waiting.ts';
+import { retryPauseMs, type Changes } from './waiting.ts';
 
 const SERVER_ID_LENGTH = 11;
 const START_RETRY_MS_MAX = 1000;
@@ -123,7 +123,7 @@ async function whenTopicsExist(
       return await createTopics(app, cluster, replicationFactor, logger);
     } catch (error) {
       if (error instanceof RoomsConfigError || error instanceof AuthenticationFailed) throw error;
-      await changes.pause(backoffMs(cluster.host.random, failures, START_RETRY_MS_MAX));
+      await changes.pause(retryPauseMs(cluster.host.random, failures, START_RETRY_MS_MAX));
       if (failures >= FAILURES_BEFORE_WARNING)
         warnings.warn('rooms wait for the cluster', { error });
     }

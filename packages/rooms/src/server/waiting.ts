@@ -1,6 +1,6 @@
 /** Waiting for a change or a time, in a way that leaves no timer behind when the server or a connection ends. */
 import { ClientClosed } from '@odradek/client';
-import type { Clock, Random } from '@odradek/ports';
+import { backoffMs, type Clock, type Random } from '@odradek/ports';
 
 /** Wakes those who wait for some state to change. After `close`, waiting rejects with `ClientClosed`. */
 export class Changes {
@@ -57,8 +57,8 @@ const closed = (): ClientClosed => new ClientClosed('the room server or the conn
 export const fraction = (random: Random): number => random.uint32() / 2 ** 32;
 
 /** The pause after `failures` failures in a row: from about 100 ms up to `maxMs`. */
-export const backoffMs = (random: Random, failures: number, maxMs: number): number =>
-  Math.min(maxMs, 50 * 2 ** Math.min(failures, 20)) * (0.75 + fraction(random) / 4);
+export const retryPauseMs = (random: Random, failures: number, maxMs: number): number =>
+  backoffMs({ firstMs: 50, maxMs, jitter: 0.25 }, failures, random);
 
 export const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function';

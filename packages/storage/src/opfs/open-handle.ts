@@ -2,6 +2,7 @@
  * Opens a file in the browser's origin private file system (OPFS). If another worker still has the file open, the
  * attempt is repeated for a while.
  */
+import { backoffMs, type Backoff } from '@odradek/ports';
 import { explainedHandle } from './explained-handle.ts';
 import { isNamed, type Directory, type HandleOptions, type SyncHandle } from './handles.ts';
 
@@ -10,9 +11,7 @@ import { isNamed, type Directory, type HandleOptions, type SyncHandle } from './
  * So up to this many attempts are made to open a handle.
  */
 export const HANDLE_ATTEMPTS_MAX = 12;
-/** The pause before the second attempt is twice this time. The pause doubles with each attempt, up to the maximum. */
-const HANDLE_WAIT_MS = 2;
-const HANDLE_WAIT_MS_MAX = 250;
+const HANDLE_WAIT: Backoff = { firstMs: 4, maxMs: 250 };
 
 /**
  * Opens a file for reading and writing. Creates it if it does not exist and `create` is true. Rejects with a
@@ -31,7 +30,7 @@ export async function openHandle(
     } catch (error) {
       const locked = lockedError(error);
       if (locked === undefined || attempt === attemptsMax) throw locked ?? error;
-      const waitMs = Math.min(HANDLE_WAIT_MS * 2 ** attempt, HANDLE_WAIT_MS_MAX);
+      const waitMs = backoffMs(HANDLE_WAIT, attempt - 1);
       await new Promise((resolve) => setTimeout(resolve, waitMs));
     }
   }

@@ -3,7 +3,7 @@
  * the leader fails in between, the next leader writes them again. While the topic cannot be written, the records stay
  * unfinished.
  */
-import type { Clock } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock } from '@odradek/ports';
 import { GiveUpReason } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
 import type { GivenUpRecords } from './given-up.ts';
@@ -30,8 +30,7 @@ export interface ArchiverOptions {
 }
 
 const LETTERS_MAX = 500;
-const RETRY_MS_MIN = 250;
-const RETRY_MS_MAX = 15_000;
+const RETRY: Backoff = { firstMs: 250, maxMs: 15_000 };
 
 export class Archiver {
   /** Attempts that have failed in a row. */
@@ -77,7 +76,7 @@ export class Archiver {
           this.#retry = undefined;
           this.proceed();
         },
-        Math.min(RETRY_MS_MIN * 2 ** (this.failures - 1), RETRY_MS_MAX),
+        backoffMs(RETRY, this.failures - 1),
       );
     onChanged();
   }

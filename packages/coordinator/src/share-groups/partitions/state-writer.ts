@@ -4,7 +4,7 @@
  * changes made in the meantime are batched into the next write. If a write fails, its changes are rolled back in
  * memory.
  */
-import type { Clock } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import type { Deliveries } from './deliveries.ts';
 import { withGivenUp, type GivenUp } from './given-up.ts';
@@ -15,8 +15,7 @@ import { changeOf, forEachRange, givenUpBy, type StoredChange } from './stored-s
  * After a failed write, the writer waits before it tries again. The pause gets longer with each failure. A new
  * acknowledgement ends the pause.
  */
-const RETRY_MS_MIN = 1_000;
-const RETRY_MS_MAX = 60_000;
+const RETRY: Backoff = { firstMs: 1_000, maxMs: 60_000 };
 
 export interface StateWriterOptions {
   readonly deliveries: Deliveries;
@@ -128,7 +127,7 @@ export class StateWriter {
           this.#retry = undefined;
           this.#begin();
         },
-        Math.min(RETRY_MS_MIN * 2 ** (this.#failures - 1), RETRY_MS_MAX),
+        backoffMs(RETRY, this.#failures - 1),
       );
   }
 

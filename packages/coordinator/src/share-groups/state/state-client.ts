@@ -11,7 +11,7 @@ import type {
   ReadShareGroupStateSummaryRequest,
   WriteShareGroupStateRequest,
 } from '@odradek/protocol';
-import type { Clock, TimerHandle } from '@odradek/ports';
+import { backoffMs, type Backoff, type Clock, type TimerHandle } from '@odradek/ports';
 import type { GivenUp } from '../partitions/given-up.ts';
 import type {
   ReadStateResult,
@@ -67,8 +67,7 @@ export interface ShareStateSummary {
 const RETRIES_MS_MAX = 20_000;
 /** A coordinator may not know a new topic yet. If the topic was deleted, a longer wait is useless. */
 const UNKNOWN_TOPIC_MS_MAX = 2_000;
-const PAUSE_MS_MIN = 20;
-const PAUSE_MS_MAX = 1_000;
+const RETRY: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 const RETRIABLE: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -168,7 +167,7 @@ export class ShareStateClient implements SharePersister {
     send: (to: ShareStateApi) => Promise<PartitionAnswer<Answer>>,
   ): Promise<PartitionAnswer<Answer>> {
     const startedMs = this.#host.clock.monotonicMs();
-    for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MS_MAX)) {
+    for (let failures = 0; ; failures++) {
       const to = await this.#host.coordinatorOf(key);
       const answer =
         to === undefined ? failure<Answer>(ErrorCode.COORDINATOR_NOT_AVAILABLE) : await send(to);
@@ -178,7 +177,7 @@ export class ShareStateClient implements SharePersister {
           : RETRIES_MS_MAX;
       const passedMs = this.#host.clock.monotonicMs() - startedMs;
       if (!RETRIABLE.has(answer.errorCode) || passedMs >= limitMs || this.#isClosed) return answer;
-      await this.#pause(pauseMs);
+      await this.#pause(backoffMs(RETRY, failures));
     }
   }
 

@@ -8,7 +8,7 @@ import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@od
 import { DamagedIndex, type PartitionIndex } from '../../index-store/partition-index.ts';
 import type { RoomBudgets } from '../api.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
-import { Changes, backoffMs } from '../waiting.ts';
+import { Changes, retryPauseMs } from '../waiting.ts';
 import {
   MarkOfBatch,
   NOTHING_READ,
@@ -204,7 +204,7 @@ export class FollowedPartition {
     for (let failures = 0; !this.changes.isClosed;) {
       try {
         if (failures > 0)
-          await this.changes.pause(backoffMs(cluster.host.random, failures, RETRY_MS_MAX));
+          await this.changes.pause(retryPauseMs(cluster.host.random, failures, RETRY_MS_MAX));
         const isOld = this.#nowMs() - this.#verifiedMs > METADATA_AGE_MS_MAX;
         if (failures > 0 || isOld || this.#isDamaged || !this.client.isStillConnected)
           await this.#verify();

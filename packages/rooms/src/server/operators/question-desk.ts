@@ -12,7 +12,7 @@ import {
 import { isTooLarge } from '../log/log-port.ts';
 import type { Services } from '../pages/page.ts';
 import type { ControlChannel } from '../peers/control-channel.ts';
-import { backoffMs } from '../waiting.ts';
+import { retryPauseMs } from '../waiting.ts';
 
 const QUESTION_BYTES_MAX = 8192;
 const ID_LENGTH_MAX = 64;
@@ -120,7 +120,7 @@ export class QuestionDesk {
         return await this.#channel.append(ANSWER_KEY, value);
       } catch (error) {
         if (attempt === APPEND_ATTEMPTS || isTooLarge(error)) throw error;
-        await this.#channel.changes.pause(backoffMs(this.#random, attempt, RETRY_MS_MAX));
+        await this.#channel.changes.pause(retryPauseMs(this.#random, attempt, RETRY_MS_MAX));
       }
   }
 }

@@ -6,7 +6,7 @@
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
-import { backoffMs, type Soon } from '../waiting.ts';
+import { retryPauseMs, type Soon } from '../waiting.ts';
 import { RuleFailed } from '../writes/write.ts';
 import type { Page } from './page.ts';
 import type { SavedRequest, SavedRight } from './saved-page.ts';
@@ -135,7 +135,7 @@ export class Membership {
         if (error instanceof RuleLate) continue;
         await page.changes.until(
           () => version !== this.#version,
-          backoffMs(page.services.random, failures, RETRY_MS_MAX),
+          retryPauseMs(page.services.random, failures, RETRY_MS_MAX),
         );
       }
     }

@@ -5,7 +5,7 @@ import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Identify, Identity } from '../api.ts';
 import { Asker } from '../users/asker.ts';
-import { Late, backoffMs, type Changes, type Soon } from '../waiting.ts';
+import { Late, retryPauseMs, type Changes, type Soon } from '../waiting.ts';
 import type { Services } from './page.ts';
 import type { SavedLogin } from './saved-page.ts';
 
@@ -115,7 +115,7 @@ export class PageLogin {
             errorName: 'Unavailable',
             reason: 'the server cannot check who you are now',
           });
-        if (!(error instanceof Late)) await changes.pause(backoffMs(random, failures, Infinity));
+        if (!(error instanceof Late)) await changes.pause(retryPauseMs(random, failures, Infinity));
       }
     }
   }

@@ -10,7 +10,7 @@ import { MarkOfBatch, NOTHING_READ, isInLog, type Checkpoint } from '../log/chec
 import { isTooLarge } from '../log/log-port.ts';
 import type { PartitionClient } from '../log/partition-client.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
-import { Changes, backoffMs } from '../waiting.ts';
+import { Changes, retryPauseMs } from '../waiting.ts';
 
 /** The key of the servers' messages. Records with other keys go to `listen`. */
 const KEY = 'server';
@@ -124,7 +124,7 @@ export class ControlChannel {
     for (let failures = 0; !this.changes.isClosed;) {
       try {
         if (failures > 0)
-          await this.changes.pause(backoffMs(cluster.host.random, failures, RETRY_MS_MAX));
+          await this.changes.pause(retryPauseMs(cluster.host.random, failures, RETRY_MS_MAX));
         await step();
         failures = 0;
       } catch (error) {

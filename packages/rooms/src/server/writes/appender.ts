@@ -16,7 +16,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { RightOfWay, Traffic } from '../peers/right-of-way.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { SmallMap } from '../small-map.ts';
-import { Later, backoffMs } from '../waiting.ts';
+import { Later, retryPauseMs } from '../waiting.ts';
 import { BatchSender, READ_BACK_MS } from './batch-sender.ts';
 import { DecidedLanes, type Batch } from './decided-lanes.ts';
 import { Lane, rowOf, type LaneOptions } from './lane.ts';
@@ -236,7 +236,7 @@ export class Appender {
           continue;
         }
         if (++failures >= FAILURES_BEFORE_NOTICE && !changes.isClosed) this.#notice(batch, error);
-        await changes.pause(backoffMs(client.cluster.host.random, failures, RETRY_MS_MAX));
+        await changes.pause(retryPauseMs(client.cluster.host.random, failures, RETRY_MS_MAX));
       }
     }
     this.#isSending = false;

@@ -6,7 +6,7 @@ import type { DelayName } from '../../wire/messages.ts';
 import { assert } from '../invariants.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import { andThen, backoffMs, type Soon } from '../waiting.ts';
+import { andThen, retryPauseMs, type Soon } from '../waiting.ts';
 import { Pending } from './pending.ts';
 import type { RowQueues } from './row-queues.ts';
 import {
@@ -167,7 +167,7 @@ export class Lane {
     if (isVoid()) return this.#goOnAfter(Promise.resolve());
     this.#leaveRow(pending);
     pending.write.onDelay(delayOf(error), error);
-    const pauseMs = backoffMs(client.cluster.host.random, ++pending.failures, RETRY_MS_MAX);
+    const pauseMs = retryPauseMs(client.cluster.host.random, ++pending.failures, RETRY_MS_MAX);
     this.#goOnAfter(
       changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),
     );

@@ -2,7 +2,7 @@
  * Sends requests to another node of the cluster (a peer), connecting on demand. Failed requests are never retried here,
  * because the peer may already have handled them.
  */
-import { sharingStates } from '@odradek/ports';
+import { backoffMs, sharingStates, type Backoff } from '@odradek/ports';
 import type {
   AbortSignalLike,
   Clock,
@@ -23,8 +23,7 @@ import {
   type PeerApi,
 } from '../../../membership/peer-requests.ts';
 
-const PEER_BACKOFF_MS_MIN = 50;
-export const PEER_BACKOFF_MS_MAX = 2_000;
+export const PEER_BACKOFF: Backoff = { firstMs: 50, maxMs: 2_000, jitter: 0.5 };
 /** Requests that may wait for a channel. The next one is refused. */
 const PEER_WAITERS_MAX = 1_024;
 
@@ -81,7 +80,10 @@ export class PeerLink {
           tellLost: () => options.onLost?.(),
           hangUp: () => this.#hangUp(),
         },
-        delays: { backoff: ({ context }) => this.#backoffMs(context.failures) },
+        delays: {
+          backoff: ({ context }) =>
+            backoffMs(PEER_BACKOFF, context.failures - 1, this.#options.random),
+        },
       }),
       { input: { nodeId: options.nodeId }, clock: options.clock },
     );
@@ -225,8 +227,4 @@ export class PeerLink {
   /**
    * Exponential back-off with jitter, so that members that have lost the same peer do not reconnect at the same moment.
    */
-  #backoffMs(failures: number): number {
-    const longestMs = Math.min(PEER_BACKOFF_MS_MAX, PEER_BACKOFF_MS_MIN * 2 ** (failures - 1));
-    return longestMs / 2 + (this.#options.random.uint32() % 1_000) * (longestMs / 2_000);
-  }
 }

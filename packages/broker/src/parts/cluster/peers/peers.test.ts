@@ -22,7 +22,7 @@ import { settle } from '../../../testing/turns.ts';
 import type { Hello } from './hello.ts';
 import { PEER_SILENCE_MS_MAX } from './liveness.ts';
 import { HELLO_TIMEOUT_MS, type AnswerPeer } from './peer-channel.ts';
-import { PEER_BACKOFF_MS_MAX } from './peer-link.ts';
+import { PEER_BACKOFF } from './peer-link.ts';
 import { Peers } from './peers.ts';
 import { PeerError } from '../../../membership/peer-requests.ts';
 
@@ -260,7 +260,7 @@ describe('a connection between members', () => {
     await settle();
     pairs[0]!.ends[1].destroy();
     expect(await first).toContain('not connected');
-    clock.advance(PEER_BACKOFF_MS_MAX);
+    clock.advance(PEER_BACKOFF.maxMs);
     expect((await at(1).ask(nodeId(2), vote, BALLOT, 1_000)).errorCode).toBe(1);
   });
 
@@ -271,7 +271,7 @@ describe('a connection between members', () => {
       expect(await why(at(1).ask(nodeId(2), vote, BALLOT, 1_000))).toContain('nothing listens');
     expect(dials()).toBe(1);
     away.delete(nodeId(2));
-    clock.advance(PEER_BACKOFF_MS_MAX);
+    clock.advance(PEER_BACKOFF.maxMs);
     await settle();
     expect((await at(1).ask(nodeId(2), vote, BALLOT, 1_000)).errorCode).toBe(1);
   });

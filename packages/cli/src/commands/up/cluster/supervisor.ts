@@ -3,6 +3,7 @@
  * a broker exits, and stops all brokers at the end.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '@odradek/ports';
 import { clusterBanner, describeCluster } from './banner.ts';
 import type { StartedBroker } from './banner.ts';
 import { optionsOf } from './layout.ts';
@@ -104,18 +105,17 @@ export class ClusterSupervisor {
     let settle: (outcome: FirstStart) => void = () => {};
     const firstStart = new Promise<FirstStart>((resolve) => (settle = resolve));
     const runWithRestarts = async (): Promise<ChildExit> => {
-      for (let pauseMs = this.#restart.firstMs; ;) {
+      for (let failures = 0; ; failures++) {
         const startedMs = this.#world.monotonicMs();
         const exit = await this.#runOnce(nodeId, (addresses) => settle({ addresses }));
         const isLast = this.#stop.signal.aborted || !this.#options.restart;
-        if (this.#world.monotonicMs() - startedMs >= this.#restart.stableMs)
-          pauseMs = this.#restart.firstMs;
+        if (this.#world.monotonicMs() - startedMs >= this.#restart.stableMs) failures = 0;
+        const pauseMs = backoffMs(this.#restart, failures);
         await this.#reportExit(nodeId, exit, isLast ? undefined : pauseMs);
         settle({ exit });
         if (isLast) return exit;
         await sleep(pauseMs, undefined, { signal: this.#stop.signal }).catch(() => {});
         if (this.#stop.signal.aborted) return exit;
-        pauseMs = Math.min(2 * pauseMs, this.#restart.maxMs);
       }
     };
     return { firstStart, lastExit: runWithRestarts() };

@@ -1,6 +1,6 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
 import type { FollowedPartition } from '../../log/followed-partition.ts';
-import { backoffMs } from '../../waiting.ts';
+import { retryPauseMs } from '../../waiting.ts';
 import type { Membership, Request } from '../membership.ts';
 import type { SavedRequest } from '../saved-page.ts';
 
@@ -97,7 +97,7 @@ export abstract class RoomRead implements Request {
               topic: partition.client.topic,
               error,
             });
-          await changes.until(isOutdated, backoffMs(services.random, failures, RETRY_MS_MAX));
+          await changes.until(isOutdated, retryPauseMs(services.random, failures, RETRY_MS_MAX));
         }
       }
     };
