@@ -5,6 +5,7 @@
  */
 import { CompressionError } from '@odradek/ports';
 import { Gunzip, gzipSync } from 'fflate';
+import { joined } from '@odradek/ports/joined';
 import { corrupt, tooLarge } from './errors.ts';
 
 /** The largest number of bytes that deflate can produce from one input byte. */
@@ -56,14 +57,7 @@ export function fflateGunzip(bytes: Uint8Array, limitBytes: number): Uint8Array 
     throw error instanceof CompressionError ? error : corrupt('not valid gzip', error);
   }
   memberEnded(bytes.length);
-  if (chunks.length === 1) return chunks[0]!;
-  const output = new Uint8Array(lengthBytes);
-  let at = 0;
-  for (const chunk of chunks) {
-    output.set(chunk, at);
-    at += chunk.length;
-  }
-  return output;
+  return joined(chunks);
 }
 
 let table: Int32Array | undefined;

@@ -6,8 +6,9 @@
  * last clean stop. Any other change stores all that is held in one transaction, and from then on nothing is held.
  */
 import type { FileEntry } from '@odradek/ports';
+import { joinedCopy } from '@odradek/ports/joined';
 import { batchesIn, utf8Decode, utf8Encode } from '@odradek/protocol';
-import { HeldTables, joined, type Tables } from '@odradek/storage/durable-object';
+import { HeldTables, type Tables } from '@odradek/storage/durable-object';
 
 /**
  * An append that enters another stretch of this size in its file ends a light waking. So no start reads more of a log
@@ -151,7 +152,7 @@ function isLightAppend(
   if (Math.ceil(endBytes / STRETCH_BYTES) > Math.ceil(sizeBytes / STRETCH_BYTES)) return false;
   const epochs = textOf(stored, name.replace(/[^/]+$/, 'leader-epoch-checkpoint'));
   let at = sizeBytes;
-  for (const batch of batchesIn(joined(chunks))) {
+  for (const batch of batchesIn(joinedCopy(chunks))) {
     if (batch.isTransactional || batch.isControl || !epochs.includes(`\n${batch.leaderEpoch} `))
       return false;
     at += batch.sizeBytes;

@@ -2,6 +2,7 @@
  * Reads a range of bytes from a log segment. The most recently appended bytes are read from memory (tail.ts), and older
  * bytes from disk.
  */
+import { joined } from '@odradek/ports/joined';
 import type { LogContents } from './log-state.ts';
 import type { ReadBytes } from './scan.ts';
 import type { Segment } from './segment.ts';
@@ -29,15 +30,4 @@ function copiesOf(tail: Tail, segment: Segment, from: number, to: number): Uint8
     at = end;
   }
   return copies;
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  if (pieces.length === 1) return pieces[0]!;
-  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    whole.set(piece, at);
-    at += piece.length;
-  }
-  return whole;
 }

@@ -28,7 +28,6 @@ export {
   type NodeAttributes,
 } from './tree/attributes.ts';
 export { deleteAll } from './tree/delete-all.ts';
-export { joined } from './tree/joined.ts';
 export type {
   ImportedStat,
   ReadonlyTree,

@@ -1,5 +1,5 @@
 /** Collects the received bytes of a connection until they contain a whole frame. */
-import { joined } from '../values/bytes.ts';
+import { joined } from '@odradek/ports/joined';
 
 export class Input {
   #chunks: Uint8Array[] = [];

@@ -1,4 +1,5 @@
 /** Decodes an AMQP 1.0 message. */
+import { joined } from '@odradek/ports/joined';
 import { utf8Encode } from '@odradek/protocol';
 import { AmqpError, malformed } from '../errors.ts';
 import { CONVERTED_BYTES_MAX } from '../limits.ts';
@@ -10,7 +11,7 @@ import {
   type Field,
   type Message,
 } from '../message/message.ts';
-import { ByteReader, joined } from '../values/bytes.ts';
+import { ByteReader } from '../values/bytes.ts';
 import { ItemBudget } from '../values/item-budget.ts';
 import { toJson } from '../values/json-form.ts';
 import { readValue } from '../values/read-value.ts';

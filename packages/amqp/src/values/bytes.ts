@@ -132,17 +132,6 @@ export function textOf(bytes: Uint8Array): string | undefined {
 export const areEqual = (a: Uint8Array, b: Uint8Array): boolean =>
   a.length === b.length && a.every((byte, at) => byte === b[at]);
 
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
-}
-
 export function hexOf(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += DIGITS[byte >> 4]! + DIGITS[byte & 15]!;

@@ -3,6 +3,7 @@
  * file decides whether a request is answered in this way, and connects the Fetch handler to the code that streams the
  * parts (fetch/answer-in-parts.ts).
  */
+import { joinedCopy } from '@odradek/ports/joined';
 import {
   encodeResponse,
   fetchResponse,
@@ -159,13 +160,7 @@ const encodeShared = (
 ): SharedAnswer => {
   const encoded = encodeResponse(fetchResponse, apiVersion, 0, { ...response, isPart: true });
   // One chunk for all consumers: each further chunk would cost time for each of them.
-  const bytes = new Uint8Array(encoded.reduce((sum, chunk) => sum + chunk.length, 0));
-  let at = 0;
-  for (const chunk of encoded) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return { read, bytes: bytes.subarray(HEAD_BYTES) };
+  return { read, bytes: joinedCopy(encoded).subarray(HEAD_BYTES) };
 };
 
 const headOf = (correlationId: number, sessionId: number, restBytes: number): Uint8Array => {

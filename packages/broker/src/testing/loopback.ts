@@ -3,6 +3,7 @@
  * of responses to the client.
  */
 import type { Connection, ConnectionHandler } from '@odradek/ports';
+import { joinedCopy } from '@odradek/ports/joined';
 import {
   FrameReader,
   correlationIdOf,
@@ -83,7 +84,9 @@ export const connectTo = (accept: Accept, host = '127.0.0.1'): TestClient => {
         });
         void network.closed.then(() => reject(new Error('the broker closed the connection')));
         const request = api.request as unknown as Message<unknown, unknown>;
-        network.send(join(encodeRequest(request, version, { correlationId: id, clientId }, body)));
+        network.send(
+          joinedCopy(encodeRequest(request, version, { correlationId: id, clientId }, body)),
+        );
       });
     },
   };
@@ -172,13 +175,3 @@ class Network {
     };
   }
 }
-
-export const join = (chunks: readonly Uint8Array[]): Uint8Array => {
-  const bytes = new Uint8Array(chunks.reduce((sum, it) => sum + it.byteLength, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.byteLength;
-  }
-  return bytes;
-};

@@ -20,7 +20,8 @@ import { Broker } from '../broker.ts';
 import { connectTo, type TestClient } from './loopback.ts';
 import { allParts } from '../parts/all.ts';
 
-export { join, type TestClient } from './loopback.ts';
+export { joinedCopy as join } from '@odradek/ports/joined';
+export type { TestClient } from './loopback.ts';
 
 export interface TestBroker {
   readonly broker: Broker;

@@ -1,3 +1,5 @@
+import { joinedCopy } from '@odradek/ports/joined';
+
 /**
  * Splits a byte stream into lines, and removes the line breaks. If the stream does not end with a line break, the
  * remaining bytes are a line, too. The bytes are not decoded.
@@ -29,7 +31,7 @@ export async function* linesOf(
     if (isAfterReturn && chunk[0] === LINE_FEED) start = 1;
     if (chunk.length > 0) isAfterReturn = false;
     for (let end = endOf(start); end >= 0; end = endOf(start)) {
-      lines.push(join([...rest, chunk.subarray(start, end)]));
+      lines.push(joinedCopy([...rest, chunk.subarray(start, end)]));
       rest = [];
       start = end + 1;
       if (chunk[end] !== RETURN) continue;
@@ -40,17 +42,7 @@ export async function* linesOf(
     if (start < chunk.length) rest.push(chunk.slice(start));
     if (lines.length > 0) yield lines;
   }
-  if (rest.length > 0) yield [join(rest)];
-}
-
-function join(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((total, part) => total + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  if (rest.length > 0) yield [joinedCopy(rest)];
 }
 
 /** Returns the index of `part` in `bytes`, or -1. */

@@ -3,9 +3,9 @@
  * member sends its subscription to the group leader, which computes the assignments and sends them back. The
  * coordinator only forwards these messages.
  */
+import { joined } from '@odradek/ports/joined';
 import { MalformedFrame, decode, encode } from '@odradek/protocol';
 import { array, bytes, int16, int32, message, string } from '@odradek/protocol/schema';
-import { joined } from './assignors/sticky.ts';
 import { groupByTopic } from './topic-partition.ts';
 import type { TopicPartition } from './topic-partition.ts';
 

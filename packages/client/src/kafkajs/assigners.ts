@@ -3,10 +3,10 @@
  * built-in round-robin assigner has the same name and encoding as the one in KafkaJS, and computes the same
  * assignments, so Odradek and KafkaJS consumers can be members of the same group.
  */
+import { joined } from '@odradek/ports/joined';
 import { Reader, Writer } from '@odradek/protocol';
 import type { Assignor } from '../consumer/assignors/assignor.ts';
 import { withoutUserData } from '../consumer/assignors/assignor.ts';
-import { joined } from '../consumer/assignors/sticky.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { compareText } from '../consumer/topic-partition.ts';
 import type {

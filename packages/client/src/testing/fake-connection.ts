@@ -4,6 +4,7 @@
  */
 import { TransportError } from '@odradek/ports';
 import type { Connection, ConnectionHandler } from '@odradek/ports';
+import { joinedCopy } from '@odradek/ports/joined';
 import { FrameReader } from '@odradek/protocol';
 
 const FRAME_BYTES_MAX = 1024 * 1024;
@@ -56,7 +57,7 @@ export class FakeConnection implements Connection {
     slot.chunks = chunks;
     for (let next = this.#responses[0]; next?.chunks !== undefined; next = this.#responses[0]) {
       this.#responses.shift();
-      const bytes = concat(next.chunks);
+      const bytes = joinedCopy(next.chunks);
       this.#handler?.onBytes(bytes.subarray(0, 3), false);
       this.#handler?.onBytes(bytes.subarray(3), false);
     }
@@ -79,14 +80,4 @@ export class FakeConnection implements Connection {
   destroy(): void {
     this.close();
   }
-}
-
-export function concat(chunks: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(chunks.reduce((total, chunk) => total + chunk.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
 }

@@ -1,4 +1,5 @@
 /** A partition that stores its batches in an array. The client's tests use it through fake-broker.ts. */
+import { joinedCopy } from '@odradek/ports/joined';
 import {
   BatchView,
   ErrorCode,
@@ -7,7 +8,6 @@ import {
   setBaseOffset,
   setLeaderEpoch,
 } from '@odradek/protocol';
-import { concat } from './fake-connection.ts';
 
 interface KnownBatch {
   readonly epoch: number;
@@ -87,7 +87,7 @@ export class FakePartition {
       errorCode: ErrorCode.NONE,
       highWatermark: this.endOffset,
       abortedTransactions: null,
-      records: concat(upTo(bytesMax, wanted)),
+      records: joinedCopy(upTo(bytesMax, wanted)),
     };
   }
 

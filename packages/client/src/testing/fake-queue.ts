@@ -2,6 +2,7 @@
  * Simulates share groups (KIP-932) in the fake broker that the client's tests use. Each member is assigned all
  * partitions.
  */
+import { joinedCopy } from '@odradek/ports/joined';
 import {
   AcknowledgeType,
   ErrorCode,
@@ -17,7 +18,6 @@ import {
 } from '@odradek/protocol';
 import type { Body, Input } from '@odradek/protocol';
 import type { Register } from './fake-admin-apis.ts';
-import { concat } from './fake-connection.ts';
 import { topicIdOf } from './fake-group.ts';
 import type { FakePartition } from './fake-partition.ts';
 import type { ManualClock } from './manual-clock.ts';
@@ -190,7 +190,7 @@ export class FakeQueue {
         const records =
           acquiredRecords.length === 0
             ? new Uint8Array(0)
-            : concat(partition.batches).subarray(this.isShifted ? 20 : 0);
+            : joinedCopy(partition.batches).subarray(this.isShifted ? 20 : 0);
         return { ...NOTHING, partitionIndex, acknowledgeErrorCode, records, acquiredRecords };
       }),
     }));

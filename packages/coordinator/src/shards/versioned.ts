@@ -2,6 +2,7 @@
  * Encodes keys and values of coordinator records in Kafka's format. Each key begins with an int16 for the kind of the
  * record. Each value begins with an int16 for its version.
  */
+import { joinedCopy } from '@odradek/ports/joined';
 import { write, Writer } from '@odradek/protocol';
 import type { Message } from '@odradek/protocol';
 
@@ -16,13 +17,7 @@ export function versionedBy(version: number, writeBody: (writer: Writer) => void
   const writer = new Writer();
   writer.int16(version);
   writeBody(writer);
-  const whole = new Uint8Array(writer.length);
-  let at = 0;
-  for (const chunk of writer.finish()) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
+  return joinedCopy(writer.finish());
 }
 
 export function isVersionOf({ info }: Message, version: number): boolean {

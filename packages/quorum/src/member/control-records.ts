@@ -5,13 +5,13 @@
  * - LeaderChange is the first record that a new leader writes in its epoch.
  * - Voters lists all voters of the quorum, and replaces the previous list.
  */
+import { joined } from '@odradek/ports/joined';
 import { buildBatch, encode, message } from '@odradek/protocol';
 import { array, int16, int32, uuid } from '@odradek/protocol/schema';
 import type { BatchView, LeaderEpoch, NodeId, Offset, RecordView } from '@odradek/protocol';
 import { offset, recordsIn } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';
 import { QuorumError } from '../errors.ts';
-import { joined } from '../tree/joined.ts';
 import { decodeVoters, encodeVoters } from './voters-record.ts';
 import type { VoterSet } from './voters.ts';
 

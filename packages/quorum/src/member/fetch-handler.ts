@@ -3,6 +3,7 @@
  * log. A Fetch request can also be a probe, which asks only for the leader's id and high watermark (`probeOf` in
  * fetch-messages.ts).
  */
+import { joined } from '@odradek/ports/joined';
 import {
   ErrorCode,
   leaderEpoch,
@@ -15,7 +16,6 @@ import {
   type Offset,
 } from '@odradek/protocol';
 import { FETCH_BYTES_MAX, SNAPSHOT_PART_BYTES } from '../limits.ts';
-import { joined } from '../tree/joined.ts';
 import type { SnapshotId } from '../tree/snapshot.ts';
 import { alignmentOf, type Alignment } from './alignment.ts';
 import type { LogEnd } from './election.ts';

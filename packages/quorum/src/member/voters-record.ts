@@ -2,10 +2,10 @@
  * Encodes and decodes Kafka's VotersRecord (KIP-853). This control record lists all voters of the quorum. Each new list
  * in the log replaces the previous list.
  */
+import { joined } from '@odradek/ports/joined';
 import { decode, encode, message, nodeId, Reader } from '@odradek/protocol';
 import { array, int16, int32, string, struct, uint16, uuid } from '@odradek/protocol/schema';
 import { QuorumError } from '../errors.ts';
-import { joined } from '../tree/joined.ts';
 import type { VoterSet } from './voters.ts';
 
 const votersRecord = /*@__PURE__*/ message(

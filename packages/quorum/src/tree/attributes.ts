@@ -3,9 +3,9 @@
  * is deleted automatically (container and TTL nodes). The tree only stores these attributes. They are enforced by the
  * code that serves ZooKeeper clients.
  */
+import { joined } from '@odradek/ports/joined';
 import { decode, encode, message, Reader } from '@odradek/protocol';
 import { array, boolean, int32, int64, string } from '@odradek/protocol/schema';
-import { joined } from './joined.ts';
 
 /** Gives permissions to an identity, such as the scheme "digest" with the id "alice:HASH". */
 export interface AclEntry {

@@ -3,10 +3,10 @@
  * version, the record type, and the version of that type. The fields of the record follow, encoded like the fields of a
  * request.
  */
+import { joined } from '@odradek/ports/joined';
 import { decode, MalformedFrame, Reader, write, Writer } from '@odradek/protocol';
 import { QuorumError } from '../errors.ts';
 import { decodeAttributes, DEFAULT_ATTRIBUTES, encodeAttributes } from './attributes.ts';
-import { joined } from './joined.ts';
 import { sessionId, type SessionEnd } from './node.ts';
 import {
   aclChanged,

@@ -14,6 +14,7 @@
  * Counts and offsets are varlongs. Older formats are still read. In format 1, a session has no password, and a node
  * ends after its child count. Format 0 also lacks the voters.
  */
+import { joined } from '@odradek/ports/joined';
 import {
   leaderEpoch,
   MalformedFrame,
@@ -25,7 +26,6 @@ import {
 } from '@odradek/protocol';
 import type { Crc32c } from '@odradek/ports';
 import { QuorumError } from '../errors.ts';
-import { joined } from './joined.ts';
 import { sessionId, type ReadonlyTree } from './node.ts';
 import { childPath, nameOf, ROOT } from './path.ts';
 import { readBytes, readNode, writeBytes, writeNode } from './snapshot-node.ts';

@@ -90,14 +90,4 @@ function readText(reader: Reader): string | null {
   return bytes && utf8Decode(bytes);
 }
 
-/** The bytes of all chunks in one array. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const all = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, at);
-    at += chunk.length;
-  }
-  return all;
-}
+export { joined } from '@odradek/ports/joined';

@@ -3,6 +3,7 @@
  * retransmitted after a timeout, and delays all bytes that follow it.
  */
 import { TransportError, type Connection, type ConnectionHandler } from '@odradek/ports';
+import { joinedCopy } from '@odradek/ports/joined';
 import type { PlannedEvent, Process } from '../time/process.ts';
 
 /** The part of the network that the ends use. */
@@ -83,7 +84,8 @@ export class StreamEnd implements Connection {
 
   send(chunks: readonly Uint8Array[]): boolean {
     if (this.#state !== 'open' || !this.process.isAlive) return false;
-    const bytes = joined(chunks);
+    // A copy: the receiver may change its bytes, and the sender may have to send them again.
+    const bytes = joinedCopy(chunks);
     if (bytes.length === 0) return !this.#isCongested;
     this.bufferedBytes += bytes.length;
     this.#network.transmit(this, { bytes, end: undefined });
@@ -208,16 +210,3 @@ export class StreamEnd implements Connection {
     this.#handler?.onClose(this.#cause);
   }
 }
-
-const joined = (chunks: readonly Uint8Array[]): Uint8Array => {
-  let length = 0;
-  for (const chunk of chunks) length += chunk.length;
-  // A copy: the receiver may change its bytes, and the sender may have to send them again.
-  const bytes = new Uint8Array(length);
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
-};

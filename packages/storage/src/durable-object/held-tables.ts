@@ -1,5 +1,6 @@
 /** Holds changes of files in memory, in front of the stored files. They are then stored all at once, or never. */
 import type { FileEntry } from '@odradek/ports';
+import { joinedCopy } from '@odradek/ports/joined';
 import type { Tables } from './file-tables.ts';
 
 /** A file that consists of the first `keptBytes` of the stored one, and of `added`. */
@@ -59,7 +60,7 @@ export class HeldTables implements Tables {
       return this.#stored.read(name, position, length);
     const keptBytes = Math.max(0, held.keptBytes - position);
     const from = Math.max(0, position - held.keptBytes);
-    return joined([
+    return joinedCopy([
       keptBytes === 0 ? NOTHING : this.#stored.read(name, position, keptBytes),
       held.added.subarray(from, from + length - keptBytes),
     ]);
@@ -71,7 +72,7 @@ export class HeldTables implements Tables {
 
   append(name: string, sizeBytes: number, chunks: readonly Uint8Array[]): number {
     const { keptBytes, added } = this.#held.get(name) ?? { keptBytes: sizeBytes, added: NOTHING };
-    this.#held.set(name, { keptBytes, added: joined([added, ...chunks]) });
+    this.#held.set(name, { keptBytes, added: joinedCopy([added, ...chunks]) });
     return this.sizeOf(name)!;
   }
 
@@ -90,15 +91,4 @@ export class HeldTables implements Tables {
   remove(name: string): void {
     this.#held.set(name, null);
   }
-}
-
-/** Returns a copy. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
 }

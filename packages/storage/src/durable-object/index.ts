@@ -4,7 +4,7 @@ import type { DurableObjectStorageLike } from './sql-storage.ts';
 
 export type { DurableObjectVolumeOptions };
 export type { Tables } from './file-tables.ts';
-export { HeldTables, joined } from './held-tables.ts';
+export { HeldTables } from './held-tables.ts';
 export type { DurableObjectStorageLike } from './sql-storage.ts';
 
 /**

@@ -6,10 +6,11 @@ import {
   type ConnectionHandler,
   type TimerHandle,
 } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { Inbox } from '../inbox.ts';
 import { closeCause } from './close-cause.ts';
-import { cutIntoMessages, joined } from './messages.ts';
+import { cutIntoMessages } from './messages.ts';
 
 /**
  * The standard WebSocket interface, so that callers can pass the browser's own class. The interface has three gaps:

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { binaryFrameHeader, cutIntoMessages, joined, sizeOf } from './messages.ts';
+import { joined } from '@odradek/ports/joined';
+import { binaryFrameHeader, cutIntoMessages, sizeOf } from './messages.ts';
 
 describe('cutting chunks into messages', () => {
   it('keeps the order of the bytes, creates no empty or too large message, and copies nothing', () => {

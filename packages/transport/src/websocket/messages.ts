@@ -53,18 +53,6 @@ export function sizeOf(chunks: readonly Uint8Array[]): number {
   return size;
 }
 
-/** Returns the chunks as one piece, for interfaces that accept only one buffer for each message. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const bytes = new Uint8Array(sizeOf(chunks));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
-}
-
 /** The header of a single binary frame from a server to a client, which is not masked (RFC 6455, section 5.2). */
 export function binaryFrameHeader(payloadBytes: number): Uint8Array {
   if (payloadBytes < 126) return Uint8Array.of(finalBinary, payloadBytes);

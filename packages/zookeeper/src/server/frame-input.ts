@@ -1,6 +1,6 @@
 /** Holds the received bytes of a connection, and passes them on one frame at a time. */
+import { joined } from '@odradek/ports/joined';
 import { FrameReader, type FrameReaderOptions } from '@odradek/protocol';
-import { joined } from '@odradek/quorum';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);

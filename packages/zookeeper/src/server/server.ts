@@ -4,8 +4,9 @@
  * open, renew or close a session, are forwarded to the ZooKeeper server of the broker that leads the metadata quorum.
  */
 import { WorkSlices, type Connection, type TimerHandle } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { decode, encode } from '@odradek/protocol';
-import { joined, type TreeChange } from '@odradek/quorum';
+import type { TreeChange } from '@odradek/quorum';
 import { newCaller } from '../access/caller.ts';
 import { leaderRequest, leaderResponse, type Call, type LeaderResponse } from '../leader/calls.ts';
 import { Leader } from '../leader/leader.ts';

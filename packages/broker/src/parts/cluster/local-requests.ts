@@ -2,6 +2,7 @@
  * Lets a node send a request to itself, for example when it needs to call the controller and holds that role itself.
  * The same code handles these local requests and the ones from other nodes.
  */
+import { joinedCopy } from '@odradek/ports/joined';
 import { decode, encode, type Body, type Input, type Message } from '@odradek/protocol';
 import type { Hello } from './peers/hello.ts';
 import type { AnswerPeer } from './peers/peer-channel.ts';
@@ -21,18 +22,8 @@ export const askingHere =
     const asked = {
       apiKey: request.info.key!,
       apiVersion: version,
-      body: joined(encode(request, version, body as never)),
+      body: joinedCopy(encode(request, version, body as never)),
     };
     const answered = await answer(self(), asked);
-    return decode(response, version, joined(answered)) as Body<Response>;
+    return decode(response, version, joinedCopy(answered)) as Body<Response>;
   };
-
-const joined = (chunks: readonly Uint8Array[]): Uint8Array => {
-  const bytes = new Uint8Array(chunks.reduce((sum, it) => sum + it.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
-};

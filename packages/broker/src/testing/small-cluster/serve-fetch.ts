@@ -2,6 +2,7 @@
  * Answers the fetches of followers in a simulated cluster that has only one partition. If there are no new records, the
  * response is sent when records arrive, or when the maximum wait time of the fetch is over.
  */
+import { joinedCopy } from '@odradek/ports/joined';
 import {
   ErrorCode,
   leaderEpoch,
@@ -71,16 +72,6 @@ const untilMore = (replica: PartitionReplica, clock: SimClock, maxWaitMs: number
     replica.watch(done, { ofAppends: true });
   });
 
-const joined = (chunks: readonly Uint8Array[]): Uint8Array => {
-  const bytes = new Uint8Array(chunks.reduce((size, it) => size + it.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
-};
-
 const answerOf = (
   read: PartitionRead,
 ): Body<typeof fetchResponse>['responses'][number]['partitions'][number] => ({
@@ -94,5 +85,5 @@ const answerOf = (
   snapshotId: { endOffset: -1, epoch: -1 },
   abortedTransactions: null,
   preferredReadReplica: -1,
-  records: joined(read.records),
+  records: joinedCopy(read.records),
 });

@@ -3,6 +3,7 @@
  * partitions as possible (KIP-54). With `sticky`, members give back all partitions before each rebalance. With
  * `cooperative-sticky`, they give back only the partitions that move (KIP-429).
  */
+import { joined } from '@odradek/ports/joined';
 import { decode, encode } from '@odradek/protocol';
 import { array, int32, message, string } from '@odradek/protocol/schema';
 import { addTo } from '../../support/add-to.ts';
@@ -172,14 +173,3 @@ function assignSticky(
 
 const leastLoaded = (candidates: readonly string[], load: (memberId: string) => number): string =>
   candidates.reduce((best, each) => (load(each) < load(best) ? each : best));
-
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const whole = new Uint8Array(chunks.reduce((total, { length }) => total + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
-}

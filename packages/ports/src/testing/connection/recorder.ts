@@ -2,6 +2,7 @@
  * Helpers for testing connections. `Recorder` is a connection handler that records the callbacks it receives, and
  * `patternBytes` generates test data to send.
  */
+import { joinedCopy } from '../../joined.ts';
 import type { Connection, ConnectionHandler } from '../../transport.ts';
 
 /** The constructor starts the connection. */
@@ -54,13 +55,7 @@ export class Recorder implements ConnectionHandler {
   }
 
   joined(): Uint8Array {
-    const joined = new Uint8Array(this.sizeBytes);
-    let at = 0;
-    for (const chunk of this.#chunks) {
-      joined.set(chunk, at);
-      at += chunk.length;
-    }
-    return joined;
+    return joinedCopy(this.#chunks);
   }
 
   #assertOpen(call: string): void {

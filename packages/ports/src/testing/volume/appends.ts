@@ -1,9 +1,9 @@
 /** Tests how a volume (a broker's file storage) appends to files and truncates them. */
 import { describe, expect, it } from 'vitest';
+import { joinedCopy } from '../../joined.ts';
 import {
   bytes,
   expectSameBytes,
-  joined,
   pattern,
   refused,
   text,
@@ -32,10 +32,10 @@ export function testAppends(subject: VolumeSubject): void {
           .append(i % 3 === 0 ? [chunk.subarray(0, 1), chunk.subarray(1)] : [chunk])
           .then(() => settled.push(i)),
       );
-      expect(file.sizeBytes).toBe(joined(chunks).length);
+      expect(file.sizeBytes).toBe(joinedCopy(chunks).length);
       await Promise.all(calls);
       expect(settled).toEqual(chunks.map((_, i) => i));
-      expectSameBytes(await whole(file), joined(chunks));
+      expectSameBytes(await whole(file), joinedCopy(chunks));
     });
 
     it('accepts more bytes and chunks in one call than a system call accepts', async () => {
@@ -46,7 +46,7 @@ export function testAppends(subject: VolumeSubject): void {
         file.append([pattern(2_500_000, 7)]),
         file.append([bytes(1)]),
       ]);
-      expectSameBytes(await whole(file), joined([...chunks, pattern(2_500_000, 7), bytes(1)]));
+      expectSameBytes(await whole(file), joinedCopy([...chunks, pattern(2_500_000, 7), bytes(1)]));
     });
 
     it('accepts empty calls and empty chunks', async () => {
@@ -62,7 +62,7 @@ export function testAppends(subject: VolumeSubject): void {
       const file = await subject.volume.open('views');
       const large = pattern(100, 1);
       await file.append([large.subarray(10, 20), large.subarray(50, 51)]);
-      expect(await whole(file)).toEqual(joined([large.slice(10, 20), large.slice(50, 51)]));
+      expect(await whole(file)).toEqual(joinedCopy([large.slice(10, 20), large.slice(50, 51)]));
     });
   });
 

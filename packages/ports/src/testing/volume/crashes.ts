@@ -3,8 +3,9 @@
  * behaviour is described by rules 2 and 3 in the comment on `VolumeTraits` (ports/src/volume.ts).
  */
 import { describe, expect, it } from 'vitest';
+import { joinedCopy } from '../../joined.ts';
 import { seededRandom } from '../seeded-random.ts';
-import { expectSameBytes, joined, pattern, text, whole, type VolumeSubject } from './subject.ts';
+import { expectSameBytes, pattern, text, whole, type VolumeSubject } from './subject.ts';
 
 const CRASH_ROUNDS = 40;
 
@@ -63,7 +64,7 @@ export function testCrashes(subject: VolumeSubject): void {
           const file = await subject.volume.open(`cut-${round}`);
           expectSameBytes(
             await whole(file),
-            joined([pattern(2_000, 1).subarray(0, 500), pattern(100, 2).subarray(0, 50)]),
+            joinedCopy([pattern(2_000, 1).subarray(0, 500), pattern(100, 2).subarray(0, 50)]),
           );
         },
       );

@@ -3,16 +3,9 @@
  * open, and a closed volume must refuse all operations.
  */
 import { describe, expect, it } from 'vitest';
+import { joinedCopy } from '../../joined.ts';
 import type { AppendFile } from '../../volume.ts';
-import {
-  expectSameBytes,
-  joined,
-  pattern,
-  refused,
-  text,
-  whole,
-  type VolumeSubject,
-} from './subject.ts';
+import { expectSameBytes, pattern, refused, text, whole, type VolumeSubject } from './subject.ts';
 
 export function testOwners(subject: VolumeSubject): void {
   describe('an owner', () => {
@@ -27,7 +20,7 @@ export function testOwners(subject: VolumeSubject): void {
       expectSameBytes(await whole(again), pattern(100_000, 1).subarray(0, 90_000));
       await again.append([text('more')]);
       expect(await again.read(89_999, 10)).toEqual(
-        joined([pattern(100_000, 1).subarray(89_999, 90_000), text('more')]),
+        joinedCopy([pattern(100_000, 1).subarray(89_999, 90_000), text('more')]),
       );
       expect(await subject.volume.readSmall('log/checkpoint')).toEqual(text('90000'));
     });
@@ -77,7 +70,7 @@ export function testOwners(subject: VolumeSubject): void {
       await reading;
       await subject.open();
       const again = await subject.volume.open('last/words');
-      expectSameBytes(await whole(again), joined([pattern(200_000, 1), text('end')]));
+      expectSameBytes(await whole(again), joinedCopy([pattern(200_000, 1), text('end')]));
       expect(await subject.volume.readSmall('last/vote')).toEqual(text('7'));
     });
 

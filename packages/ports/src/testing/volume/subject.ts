@@ -76,16 +76,6 @@ export function pattern(length: number, seed: number): Uint8Array {
   return made;
 }
 
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let position = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, position);
-    position += chunk.length;
-  }
-  return all;
-}
-
 /** Compares large arrays. `toEqual` would print a difference of a million lines. */
 export function expectSameBytes(actual: Uint8Array, expected: Uint8Array): void {
   expect(actual.length).toBe(expected.length);

@@ -5,8 +5,8 @@
 import type { Cluster } from '@odradek/client';
 import { prepareCodecs } from '@odradek/client/internals';
 import type { LocalLeader } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { ErrorCode, type RecordWithTexts } from '@odradek/protocol';
-import { joined } from '../../wire/records.ts';
 import { Changes, Later } from '../waiting.ts';
 import {
   APPEND_TIMEOUT_MS,

@@ -1,8 +1,8 @@
+import { joined } from '@odradek/ports/joined';
 import { ManualClock } from '@odradek/ports/testing';
 import { buildBatch, crc32cJs, offset } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
 import { expect, it } from 'vitest';
-import { joined } from '../../wire/records.ts';
 import type { PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
 import { CACHED_BYTES_MAX, STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';

@@ -3,9 +3,9 @@
  * A round is encoded once, and rounds become rarer as the room grows.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { frameHead } from '../../wire/frames.ts';
 import type { MemberState } from '../../wire/messages.ts';
-import { joined } from '../../wire/records.ts';
 import {
   MEMBERS_PER_MESSAGE,
   News,
