@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { TokenBucket } from '../parts/quotas/token-bucket.ts';
 import { WindowedRate } from './windowed-rate.ts';
 
 const WINDOWS = { count: 11, sizeMs: 1000 };
@@ -38,21 +37,5 @@ describe('a windowed rate', () => {
       nowMs += waitMs;
     }
     expect(Math.abs((sent * 1000) / nowMs / limit - 1)).toBeLessThan(0.1);
-  });
-});
-
-describe('a token bucket', () => {
-  it('is full at first, may get into debt once, and fills again', () => {
-    const bucket = new TokenBucket(WINDOWS);
-    expect(bucket.debtMs(2, 5)).toBe(0);
-    bucket.take(32, 2, 5);
-    // The full bucket had 22 tokens: 2 per second for 11 seconds.
-    expect(bucket.debtMs(2, 5)).toBe(5000);
-    expect(bucket.debtMs(2, 2005)).toBe(3000);
-    expect(bucket.debtMs(2, 5005)).toBe(0);
-    bucket.take(22, 2, 60_000);
-    expect(bucket.debtMs(2, 60_000)).toBe(0);
-    bucket.take(1, 1e-9, 60_000);
-    expect(bucket.debtMs(1e-9, 60_000)).toBe(2 ** 31 - 1);
   });
 });

@@ -6,54 +6,35 @@
  * overdraw the bucket. The next fetch then waits until the bucket's level is above zero again.
  */
 import type { Clock } from '@odradek/ports';
+import { TokenBucket } from '@odradek/ports/token-bucket';
 
 const BURST_MS = 1000;
 
 export class ReplicationQuota {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #bucket = new TokenBucket(BURST_MS);
   #bytesPerSecond: number;
-  #level: number;
-  #filledMs: number;
 
   /** `bytesPerSecond` is Infinity without a limit. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: number) {
     this.#clock = clock;
     this.#bytesPerSecond = bytesPerSecond;
-    this.#level = this.#capacity;
-    this.#filledMs = clock.monotonicMs();
   }
 
   set bytesPerSecond(bytesPerSecond: number) {
-    this.#fill();
+    // The time until now counts at the old rate.
+    this.take(0);
     this.#bytesPerSecond = bytesPerSecond;
-    this.#level = Math.min(this.#level, this.#capacity);
   }
 
   take(bytes: number): void {
-    this.#fill();
-    if (this.#bytesPerSecond !== Infinity) this.#level -= bytes;
+    this.#bucket.take(bytes, this.#bytesPerSecond, this.#clock.monotonicMs());
   }
 
   /** 0 if bytes may be sent now. */
   waitMs(): number {
-    this.#fill();
-    if (this.#level > 0) return 0;
-    return this.#bytesPerSecond <= 0
-      ? Infinity
-      : Math.max(1, Math.ceil((-this.#level * 1000) / this.#bytesPerSecond));
-  }
-
-  get #capacity(): number {
-    return (this.#bytesPerSecond * BURST_MS) / 1000;
-  }
-
-  #fill(): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (this.#bytesPerSecond === Infinity) this.#level = Infinity;
-    else {
-      const grown = this.#level + ((nowMs - this.#filledMs) * this.#bytesPerSecond) / 1000;
-      this.#level = Math.min(this.#capacity, grown);
-    }
-    this.#filledMs = nowMs;
+    if (this.#bytesPerSecond <= 0) return Infinity;
+    const waitMs = this.#bucket.waitMs(0, this.#bytesPerSecond, this.#clock.monotonicMs());
+    return waitMs < 0 ? 0 : Math.max(1, Math.ceil(waitMs));
   }
 }

@@ -3,6 +3,7 @@
  * Each broker measures only the requests that it receives itself. Clients without a quota are not measured.
  */
 import type { Clock } from '@odradek/ports';
+import { TokenBucket } from '@odradek/ports/token-bucket';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -10,8 +11,7 @@ import type { ClientQuotaKey } from '../../quotas/quota-keys.ts';
 import type { Limit } from '../../quotas/quota-table.ts';
 import { RecentMap } from '../../quotas/recent-map.ts';
 import { ThrottledTime } from './throttled-time.ts';
-import { TokenBucket } from './token-bucket.ts';
-import { WindowedRate, type Windows } from '../../quotas/windowed-rate.ts';
+import { WAIT_MS_MAX, WindowedRate, type Windows } from '../../quotas/windowed-rate.ts';
 
 /** Clients choose their client ids, so the number of measured clients has a limit. */
 const MEASURED_MAX = 10_000;
@@ -70,15 +70,17 @@ export class ClientQuotas {
     return this.#rates.getOrCreate(`${key} ${sharedBy}`, () => new WindowedRate(this.windows));
   }
 
+  /** Each partition that is created or deleted costs one token (KIP-599). */
   bucketOf({ sharedBy }: Limit): TokenBucket {
     const config = this.#options.settings.broker;
     return this.#buckets.getOrCreate(
       sharedBy,
       () =>
-        new TokenBucket({
-          count: config['controller.quota.window.num'],
-          sizeMs: config['controller.quota.window.size.seconds'] * 1000,
-        }),
+        new TokenBucket(
+          config['controller.quota.window.num'] *
+            config['controller.quota.window.size.seconds'] *
+            1000,
+        ),
     );
   }
 }
@@ -137,10 +139,11 @@ export class ClientQuota {
     if (limit === undefined) return 0;
     const { nowMs } = this.#quotas;
     const bucket = this.#quotas.bucketOf(limit);
-    const debtMs = bucket.debtMs(limit.value, nowMs);
-    if (isStrict && debtMs > 0) return debtMs;
+    const debtMs = (): number =>
+      Math.min(WAIT_MS_MAX, Math.max(0, Math.round(bucket.waitMs(0, limit.value, nowMs))));
+    if (isStrict && debtMs() > 0) return debtMs();
     bucket.take(partitions, limit.value, nowMs);
-    return isStrict ? 0 : bucket.debtMs(limit.value, nowMs);
+    return isStrict ? 0 : debtMs();
   }
 
   /** Counts the time for which the broker does not read the requests of the client. */

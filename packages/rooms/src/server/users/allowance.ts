@@ -1,5 +1,6 @@
 /** What a connection and its user have used of their limits. */
 import type { Clock } from '@odradek/ports';
+import { TokenBucket } from '@odradek/ports/token-bucket';
 import type { Rates } from '../../app/limits.ts';
 
 /** `work` is what judging a write costs beyond its own bytes. It has the rate of records. */
@@ -26,8 +27,8 @@ export class Allowance {
   readonly #rates: Rates;
   readonly #clock: Clock;
   readonly #ofUser: Allowance | undefined;
-  /** When each rate would have paid for everything that was taken, in the order of `RATES`. */
-  readonly #paidMs = [-Infinity, -Infinity, -Infinity, -Infinity];
+  /** Each is made at its first use. */
+  readonly #buckets: Partial<Record<RateName, TokenBucket>> = {};
 
   constructor(rates: Rates, clock: Clock, ofUser?: Allowance) {
     this.#rates = rates;
@@ -50,15 +51,14 @@ export class Allowance {
   }
 
   #waitMs(rate: RateName, nowMs: number): number {
-    const owedMs = this.#paidMs[RATES.indexOf(rate)]! + 1000 / this.#perSecond(rate) - nowMs;
+    const ownMs = this.#buckets[rate]?.waitMs(1, this.#perSecond(rate), nowMs) ?? 0;
     // The tolerance is for rounding, which would otherwise cost the last of a burst.
-    const ownMs = owedMs - 1000 * BURST_SECONDS[rate];
     return Math.max(ownMs < 1e-3 ? 0 : ownMs, this.#ofUser ? this.#ofUser.#waitMs(rate, nowMs) : 0);
   }
 
   /** How long until everything that was taken is paid for. */
   get owedMs(): number {
-    return Math.max(0, Math.max(...this.#paidMs) - this.#clock.monotonicMs());
+    return Math.max(...RATES.map((rate) => this.#owedMs(rate)));
   }
 
   take(rate: RateName, count = 1): void {
@@ -68,23 +68,26 @@ export class Allowance {
   }
 
   save(): Debts {
-    const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallTimeMs()];
-    return Object.fromEntries(
-      this.#paidMs.flatMap((paidMs, at) =>
-        paidMs > nowMs ? [[RATES[at]!, paidMs - nowMs + wallMs] as const] : [],
-      ),
-    );
+    const wallMs = this.#clock.wallTimeMs();
+    const owed = RATES.filter((rate) => this.#owedMs(rate) > 0);
+    return Object.fromEntries(owed.map((rate) => [rate, wallMs + this.#owedMs(rate)]));
   }
 
   resume(debts: Debts): void {
-    const shiftMs = this.#clock.monotonicMs() - this.#clock.wallTimeMs();
-    for (const [at, rate] of RATES.entries())
-      this.#paidMs[at] = Math.max(this.#paidMs[at]!, (debts[rate] ?? -Infinity) + shiftMs);
+    const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallTimeMs()];
+    for (const rate of RATES) {
+      const moreMs = (debts[rate] ?? -Infinity) - wallMs - this.#owedMs(rate);
+      if (moreMs > 0) this.#take(rate, (moreMs * this.#perSecond(rate)) / 1000, nowMs);
+    }
   }
 
   #take(rate: RateName, count: number, nowMs: number): void {
-    const at = RATES.indexOf(rate);
-    this.#paidMs[at] = Math.max(this.#paidMs[at]!, nowMs) + (1000 * count) / this.#perSecond(rate);
+    const bucket = (this.#buckets[rate] ??= new TokenBucket(1000 * BURST_SECONDS[rate]));
+    bucket.take(count, this.#perSecond(rate), nowMs);
+  }
+
+  #owedMs(rate: RateName): number {
+    return this.#buckets[rate]?.untilFullMs(this.#perSecond(rate), this.#clock.monotonicMs()) ?? 0;
   }
 
   #perSecond(rate: RateName): number {
