@@ -89,6 +89,25 @@ describe('a queue that ends', () => {
       expect((await watcher.checkQueue(`${name}-dead`)).messageCount).toBe(2_000);
     },
   );
+
+  it('keeps its dead letters when a client asks for it after its last consumer has left', async () => {
+    const args = {
+      ...deadTo('asked-dead'),
+      'x-dead-letter-strategy': 'at-least-once',
+      'x-overflow': 'reject-publish',
+    };
+    const channel = await withQueue('asked', args, { autoDelete: true });
+    await send(channel, 'asked', ['rejected']);
+    const held = await collect(channel, 'asked', {});
+    await until(() => held.length === 1);
+    // The first attempt to move the message fails, so it is still in the queue when the client asks.
+    channel.nackAll(false);
+    const closed = channel.close();
+    const watcher = await withQueue('asked-dead');
+    await until(async () => !(await exists('asked')));
+    await closed;
+    expect((await watcher.checkQueue('asked-dead')).messageCount).toBe(1);
+  });
 });
 
 describe('a binding that is gone', () => {

@@ -56,7 +56,7 @@ export class Orphans {
     this.#isDue ||= isDue && !isDone;
   }
 
-  /** Call this before a client gets to see a queue. If its server is silent, this takes ten seconds. */
+  /** Call this before a client gets to see a queue. It waits for a silent server, and for an ended queue's dead letters. */
   async meet(name: string): Promise<void> {
     const { definitions } = this.#parts;
     await definitions.barrier()();
@@ -65,8 +65,9 @@ export class Orphans {
   }
 
   async #deleteIfOrphan(queue: Queue): Promise<void> {
-    if (await this.#isOrphan(queue))
-      await this.#turns.deleteIf(queue.name, (it) => this.#isOrphan(it));
+    if (!(await this.#isOrphan(queue))) return;
+    await this.#parts.expiry.awaitDeadLetters(queue);
+    await this.#turns.deleteIf(queue.name, (it) => this.#isOrphan(it));
   }
 
   async #isOrphan(queue: Queue): Promise<boolean> {
