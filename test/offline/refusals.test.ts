@@ -11,8 +11,8 @@ const code = `
   import { openBus } from '@odradek/web/bus';
   import { createCollection } from '@tanstack/db';
 
-  globalThis.visit = async (upstream, token, topic, id) => {
-    const bus = await openBus({ name: 'shop', upstream, user: 'ada', credentials: () => token, mirror: [topic] });
+  globalThis.visit = async (upstream, token, topic, id, mirrored = topic) => {
+    const bus = await openBus({ name: 'shop', upstream, user: 'ada', credentials: () => token, mirror: [mirrored] });
     while (bus.getSnapshot().mirror?.state !== 'following' && bus.getSnapshot().mirror?.state !== 'refused')
       await new Promise((resolve) => bus.subscribe(resolve));
     const rows = createCollection(topicCollection({ bus, topic, getKey: (row) => row.id }));
@@ -45,6 +45,10 @@ it('a collection reports a missing right as an error, and goes on working when t
   expect(await visit(token, topicOf('bob'), 'x')).toMatch(
     /^error: .*orders\.bob.*TOPIC_AUTHORIZATION_FAILED/,
   );
+  for (const topic of [topicOf('bob'), 'orders.nobody'])
+    expect(await visit(token, topic, 'x', 'orders.*')).toMatch(
+      /^error: .*TOPIC_AUTHORIZATION_FAILED/,
+    );
   expect(await visit(token, 'rows', 'b')).toEqual(['a', 'b']);
   const withoutSignature = token.replace(/[^.]+$/, 'AAAA');
   expect(await visit(withoutSignature, 'rows', 'c')).toEqual(expect.arrayContaining(['a', 'c']));

@@ -158,6 +158,20 @@ it('a topic that the broker refuses is an error, and not loading for ever', asyn
   await expect(count.ready).rejects.toThrow('INVALID_TOPIC_EXCEPTION');
 });
 
+it('a topic that the broker refuses to create is an error', async () => {
+  const huge = topic<string, Row>('huge', { partitions: 2_000_000_000 });
+  await expect(rowsOf(huge)).rejects.toThrow(/INVALID_PARTITIONS|POLICY_VIOLATION/);
+});
+
+it('a bus that closes before the topic is read is an error', async () => {
+  const closing = await open();
+  const count = view({ bus: closing, topic: 'late', initial: 0, reduce: (it) => it + 1 });
+  onTestFinished(() => count.close());
+  await closing.close();
+  await expect(count.ready).rejects.toThrow('closed');
+  await expect(rowsOf('late', { bus: closing })).rejects.toThrow('the bus is closed');
+});
+
 it('a collection that slept for longer than tombstones are kept loses the deleted rows', async () => {
   const configs = {
     'cleanup.policy': 'compact',

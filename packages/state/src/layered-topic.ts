@@ -97,9 +97,9 @@ export class LayeredTopic<K, V> {
     // State that was ready stays usable, because a live query never leaves its error state.
     let wasReady = false;
     const failed = (error: unknown): void => {
-      if (signal.aborted || bus.cluster.isClosed) return;
-      if (wasReady) report(`the state of ${topic.name} is not updated`, error);
-      else events.failed(asError(error));
+      if (signal.aborted) return;
+      if (!wasReady) events.failed(asError(error));
+      else if (!bus.cluster.isClosed) report(`the state of ${topic.name} is not updated`, error);
     };
     // An outbox may report its records at once, and the caller needs this object before it gets events.
     const watched = Promise.resolve().then(() => (isOfServer ? this.#watch() : undefined));

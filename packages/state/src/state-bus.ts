@@ -2,7 +2,7 @@
  * A bus is an application's connection to its topics, as returned by `openBus` or `connect`. `StateBus` is the part of
  * a bus that this package's tables and views need to compute their state from a topic's records.
  */
-import type { Admin, Bus, OutgoingMessage, Topic } from '@odradek/client';
+import type { Admin, Bus, Cluster, OutgoingMessage, Topic } from '@odradek/client';
 import type { Appended, Outbox } from '@odradek/client/outbox';
 import type { Room } from '@odradek/rooms/client';
 
@@ -39,6 +39,8 @@ export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> 
   isMirrored?(topic: string): boolean;
   /** Resolves with true when the copy of a topic has all records of the server, and with false if it cannot get them. */
   mirrored?(topic: string, signal: AbortSignal): Promise<boolean>;
+  /** The server, if `cluster` is a broker in the browser. */
+  readonly server?: Pick<Cluster, 'metadata'> | undefined;
   /** The state of the copies, and whether the bus was closed to its user. */
   readonly getSnapshot?: () => StateBusSnapshot;
   /** Reports changes of the snapshot. */
@@ -48,7 +50,7 @@ export interface StateBus extends Pick<Bus, 'cluster' | 'newConsumer' | 'send'> 
 /** The part of a bus's status that views and collections use. */
 export interface StateBusSnapshot {
   readonly closed?: string | undefined;
-  readonly mirror?: { readonly topics: readonly CopyStatus[] } | undefined;
+  readonly mirror?: { readonly state?: string; readonly topics: readonly CopyStatus[] } | undefined;
 }
 
 /** The status of the copy of one topic. */

@@ -24,7 +24,7 @@ export interface FollowerEvents {
   restarted(): void;
   /** Everything was received that the log contained when it was opened. */
   caughtUp(): void;
-  /** The broker refuses to serve the topic. `caughtUp` follows if that changes. */
+  /** The broker refuses to serve the topic, or the bus is closed. `caughtUp` follows if that changes. */
   failed(error: Error): void;
 }
 

@@ -4,9 +4,10 @@
  * of the topic's tables and views.
  */
 import type { Cluster, Consumer, ConsumerRecord, OffsetAndEpoch } from '@odradek/client';
-import { BrokerError, LogTruncated, NoOffset } from '@odradek/client/errors';
+import { BrokerError, ClientError, LogTruncated, NoOffset } from '@odradek/client/errors';
 import { listOffsets } from '@odradek/client/list-offsets';
 import { backoffMs, type Backoff } from '@odradek/ports';
+import { pause } from './pause.ts';
 import type { StateBus } from './state-bus.ts';
 import { Absence } from './tombstones.ts';
 
@@ -25,7 +26,7 @@ export interface Follower {
   caughtUp(): void;
   /** All earlier records are void. All records of the topic follow. */
   restart(): void;
-  /** The broker refuses to serve the topic. The reader tries again later. */
+  /** The broker refuses to serve the topic, and the reader tries again later. Or the bus is closed. */
   failed(error: Error): void;
 }
 
@@ -37,10 +38,14 @@ const CHECK_MS = 30_000;
 const SHORT_WAIT_MS = 50;
 const LATEST = -1;
 
-/** Every other failure may pass, like being offline, so the application goes on with what it has. */
-const isRefusal = (error: unknown): error is BrokerError =>
-  error instanceof BrokerError &&
-  /AUTHORIZATION_FAILED|INVALID_TOPIC_EXCEPTION/.test(error.errorName);
+/**
+ * Every other failure may pass, like being offline, so the application goes on with what it has. A missing topic is
+ * created at the next attempt, or is a copy that has yet to arrive.
+ */
+const isRefusal = (error: unknown): error is ClientError =>
+  error instanceof ClientError &&
+  !error.retriable &&
+  !(error instanceof BrokerError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION');
 
 const readers = new WeakMap<Cluster, Map<string, TopicReader>>();
 
@@ -98,6 +103,7 @@ export class TopicReader {
       }
     this.#isRunning = false;
     this.#absence.forget();
+    for (const follower of this.#followers) follower.failed(new Error('the bus is closed'));
   }
 
   /** Ends when the followers change, when the topic has new partitions, or when it was created again. */
@@ -211,19 +217,13 @@ export class TopicReader {
   }
 
   /** Waits before the next attempt. The client has already retried the failed request for a minute. */
-  #pause(error: unknown): Promise<void> {
-    const { host, isClosed } = this.#bus.cluster;
+  async #pause(error: unknown): Promise<void> {
+    if (this.#bus.cluster.isClosed) return;
     const pauseMs = backoffMs(RETRY, this.#refusals);
-    if (!isClosed && isRefusal(error)) {
+    if (isRefusal(error)) {
       this.#refusals += 1;
       for (const follower of this.#followers) follower.failed(error);
     }
-    return new Promise((resolve) => {
-      const timer = host.clock.setTimeout(resolve, pauseMs);
-      this.#round?.signal.addEventListener('abort', () => {
-        host.clock.clearTimeout(timer);
-        resolve();
-      });
-    });
+    await pause(this.#bus, pauseMs, this.#round!.signal);
   }
 }
