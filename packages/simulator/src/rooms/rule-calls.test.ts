@@ -135,7 +135,8 @@ describe('a late answer', () => {
     await world.wait(59_000);
     expect(database.asked).toHaveLength(1);
     rules.read = () => true;
-    await world.wait(10_000);
+    // The last timeout, and then a pause of up to ten seconds.
+    await world.wait(11_500);
     expect(page.all('joined')).toHaveLength(1);
   });
 });
