@@ -100,12 +100,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   protected save(edits: readonly Edit[]): void {
-    const { position, hasOlder } = this;
-    const usedAtMs = this.context.clock.wallTimeMs();
-    const state = { position, hasOlder, usedAtMs, ownSequence: this.#ownSequence };
-    this.context.shelf.save({ ...this.name, ...state, bytes: this.#bytes }, edits, () =>
-      this.all(),
-    );
+    const { position, hasOlder, context } = this;
+    const head = { ...this.name, position, hasOlder, usedAtMs: context.clock.wallTimeMs() };
+    const counts = { bytes: this.#bytes, ownSequence: this.#ownSequence };
+    context.shelf.save({ ...head, ...counts }, edits, () => this.all());
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {

@@ -28,12 +28,11 @@ export class EventCopy extends Copy<'events'> {
     // Pages that were loaded once stay in the copy, so it never shrinks.
     const kept = this.#isFirstLoad ? Infinity : Math.max(this.records.length, this.#most('keep'));
     this.#isFirstLoad = false;
-    const edits: Edit[] = [];
-    for (const record of records) {
+    const edits = records.map((record): Edit => {
       this.records.push(record);
       this.count(record, 1);
-      edits.push([record.offset, record]);
-    }
+      return [record.offset, record];
+    });
     for (const record of this.records.splice(0, Math.max(0, this.records.length - kept))) {
       this.hasOlder = this.#isTrimmed = true;
       this.count(record, -1);

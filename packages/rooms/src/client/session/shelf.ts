@@ -1,6 +1,7 @@
 /**
- * The stored copies of rooms. Changes are stored in the background, each copy's records together with its
- * position. So a stored copy may be old, but is never torn. Copies that nobody uses stay until their space is needed.
+ * The stored copies of rooms. Changes are stored in the background, in small steps, because a `publish` waits for the
+ * running transaction. Each step has its position, so a stored copy may be old, but is never torn. Copies that nobody
+ * uses stay until their space is needed.
  */
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { COPIES, copyKeyOf, recordsTableOf } from '../storage/format.ts';
@@ -13,28 +14,27 @@ import type { ChoreHost } from './chore.ts';
 export type Edit = readonly [key: StorageKey, record: CopiedRecord | undefined];
 
 interface Unsaved {
-  head: CopyHead;
-  /** Undefined if the whole copy has to be written. */
-  edits: Map<StorageKey, CopiedRecord | undefined> | undefined;
-  all: () => readonly Edit[];
+  readonly steps: { readonly head: CopyHead; readonly edits: Map<StorageKey, Edit[1]> }[];
+  readonly all: () => readonly Edit[];
 }
 
 /** What a copy costs besides its records. It limits the number of copies. */
 const COPY_BYTES = 8 * 1024;
-const EDITS_MAX = 50_000;
+const STEP_EDITS = 500;
+/** So many steps may wait, and as many more as the whole copy needs at most. */
+const STEPS_MAX = 100;
+const STEP_BYTES_MIN = 100 * STEP_EDITS;
 
 export class Shelf {
   /** By key. */
   readonly heads = new Map<string, CopyHead>();
-  readonly #keysByRoom = new Map<string, Set<string>>();
   /** The copies that are not in use, the least recently used first. */
   readonly #spare = new Set<string>();
   readonly #dropped = new Set<string>();
+  readonly #unsaved = new Map<string, Unsaved>();
   readonly #storage: FencedStorage;
   readonly #saving: Chore;
   readonly #budgetBytes: number;
-  #unsaved = new Map<string, Unsaved>();
-  #beingSaved = new Map<string, Unsaved>();
   #bytes = 0;
 
   constructor({ storage, copies }: Opened, host: ChoreHost, budgetBytes: number) {
@@ -69,7 +69,7 @@ export class Shelf {
   /** In any order. */
   async records(key: string): Promise<CopiedRecord[]> {
     if (!this.heads.has(key)) return [];
-    const unsaved = this.#unsaved.get(key) ?? this.#beingSaved.get(key);
+    const unsaved = this.#unsaved.get(key);
     if (unsaved !== undefined) return unsaved.all().map(([, record]) => record!);
     const table = recordsTableOf(key);
     return this.#storage.transact('read', (it) => it.list(table) as Promise<CopiedRecord[]>);
@@ -78,10 +78,16 @@ export class Shelf {
   /** @param all - returns the records that belong to the latest `head` of this copy */
   save(head: CopyHead, edits: readonly Edit[], all: Unsaved['all']): void {
     const key = copyKeyOf(head);
-    const unsaved = this.#unsaved.get(key) ?? { head, all, edits: new Map() };
-    this.#unsaved.set(key, Object.assign(unsaved, { head, all }));
-    for (const [at, record] of edits) unsaved.edits?.set(at, record);
-    if ((unsaved.edits?.size ?? 0) > EDITS_MAX) unsaved.edits = undefined;
+    let steps = this.#unsaved.get(key)?.steps ?? [];
+    // The first step may be on its way.
+    const isOpen = steps.length > 1 && steps.at(-1)!.edits.size < STEP_EDITS;
+    const step = { head, edits: isOpen ? steps.pop()!.edits : new Map() };
+    for (const [at, record] of edits) step.edits.set(at, record);
+    if (steps.push(step) > STEPS_MAX + head.bytes / STEP_BYTES_MIN) {
+      this.drop(key);
+      steps = stepsOf(head, all());
+    }
+    this.#unsaved.set(key, { steps, all });
     this.#list(head);
     this.#evict(this.#budgetBytes);
     this.#saving.request();
@@ -91,16 +97,13 @@ export class Shelf {
     const head = this.heads.get(key);
     if (head === undefined) return;
     this.#bytes -= head.bytes + COPY_BYTES;
-    const keys = this.#keysByRoom.get(head.room)!;
-    for (const all of [this.heads, keys, this.#spare, this.#unsaved, this.#beingSaved])
-      all.delete(key);
-    if (keys.size === 0) this.#keysByRoom.delete(head.room);
+    for (const all of [this.heads, this.#spare, this.#unsaved]) all.delete(key);
     this.#dropped.add(key);
     this.#saving.request();
   }
 
   dropSpareOf(room: string): void {
-    for (const key of this.#keysByRoom.get(room) ?? []) if (this.#spare.has(key)) this.drop(key);
+    for (const key of this.#spare) if (this.heads.get(key)!.room === room) this.drop(key);
   }
 
   /** Frees half of the space, as far as copies that nobody uses can give it. */
@@ -116,10 +119,6 @@ export class Shelf {
     const key = copyKeyOf(head);
     this.#bytes += head.bytes - (this.heads.get(key)?.bytes ?? -COPY_BYTES);
     this.heads.set(key, head);
-    this.#keysByRoom.set(
-      head.room,
-      (this.#keysByRoom.get(head.room) ?? new Set<string>()).add(key),
-    );
   }
 
   #evict(bytesMax: number): void {
@@ -132,32 +131,23 @@ export class Shelf {
   async #save(): Promise<void> {
     // Deletions go alone, so that they succeed when the storage is full.
     while (this.#dropped.size > 0) await this.#erase();
-    if (this.#unsaved.size === 0) return;
-    [this.#beingSaved, this.#unsaved] = [this.#unsaved, new Map()];
-    const changes = Array.from(this.#beingSaved, ([key, { head, edits, all }]) => ({
-      key,
-      head,
-      isWhole: edits === undefined,
-      edits: edits ?? all(),
-    }));
-    try {
-      await this.#storage.transact('relaxed', (transaction) => {
-        for (const { key, head, isWhole, edits } of changes) {
-          const table = recordsTableOf(key);
-          if (isWhole) transaction.clear(table);
-          for (const [at, record] of edits)
+    for (const [key, { steps }] of this.#unsaved) {
+      this.#saving.request();
+      if (this.#dropped.has(key)) return;
+      const [step, table] = [steps[0]!, recordsTableOf(key)];
+      try {
+        await this.#storage.transact('relaxed', (transaction) => {
+          for (const [at, record] of step.edits)
             if (record === undefined) transaction.delete(table, at);
             else transaction.put(table, at, record);
-          transaction.put(COPIES, key, head);
-        }
-      });
-    } catch (error) {
-      for (const [key, failed] of this.#beingSaved)
-        this.#unsaved.set(key, { ...(this.#unsaved.get(key) ?? failed), edits: undefined });
-      if (isFull(error)) this.makeSpace();
-      throw error;
-    } finally {
-      this.#beingSaved.clear();
+          transaction.put(COPIES, key, step.head);
+        });
+      } catch (error) {
+        if ((error as Error | undefined)?.name === 'QuotaExceededError') this.makeSpace();
+        throw error;
+      }
+      steps.shift();
+      if (this.#unsaved.get(key)?.steps.length === 0) this.#unsaved.delete(key);
     }
   }
 
@@ -173,5 +163,14 @@ export class Shelf {
   }
 }
 
-const isFull = (error: unknown): boolean =>
-  (error as Error | undefined)?.name === 'QuotaExceededError';
+/** In the order of the log, as a server sends a copy. So it can go on from each step. */
+function stepsOf(head: CopyHead, all: readonly Edit[]): Unsaved['steps'] {
+  const left = all.toSorted(([, one], [, other]) => one!.offset - other!.offset);
+  const steps: Unsaved['steps'] = [];
+  while (left.length > STEP_EDITS) {
+    const { offset, timestampMs } = left[STEP_EDITS - 1]![1]!;
+    const edits = new Map(left.splice(0, STEP_EDITS));
+    steps.push({ head: { ...head, position: { offset, timestampMs } }, edits });
+  }
+  return [...steps, { head, edits: new Map(left) }];
+}

@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest';
+import { FencedStorage } from '../storage/fenced-storage.ts';
+import { COPIES, copyKeyOf, recordsTableOf } from '../storage/format.ts';
+import type { CopiedRecord, CopyHead } from '../storage/format.ts';
+import { MemoryStorage } from '../storage/memory-storage.ts';
+import type { RoomStorage } from '../storage/storage.ts';
+import type { ChoreHost } from './chore.ts';
+import { Shelf } from './shelf.ts';
+import type { Edit } from './shelf.ts';
+
+const NAME = { kind: 'rows', room: 'team/1', topic: 'tasks' } as const;
+const KEY = copyKeyOf(NAME);
+const HOST = { random: { uint32: () => 1 }, onProblem() {} } as unknown as ChoreHost;
+
+const rowAt = (offset: number, keys: number): CopiedRecord => ({
+  ...{ offset, timestampMs: offset, key: `row${offset % keys}` },
+  ...{ author: null, value: new Uint8Array(), headers: [] },
+});
+
+/** Saves `count` changes of `keys` rows faster than they are stored. Returns what the storage has after each transaction. */
+async function states(count: number, keys: number) {
+  const memory = new MemoryStorage();
+  const seen: { puts: number; position: number; offsets: number[] }[] = [];
+  const storage: RoomStorage = {
+    async transact(mode, work) {
+      let puts = 0;
+      const result = await memory.transact(mode, (it) =>
+        work({ ...it, put: (...row) => (puts++, it.put(...row)) }),
+      );
+      await memory.transact('read', async (it) => {
+        const head = (await it.get(COPIES, KEY)) as CopyHead | undefined;
+        const rows = (await it.list(recordsTableOf(KEY))) as CopiedRecord[];
+        const offsets = rows.map(({ offset }) => offset).sort((one, other) => one - other);
+        seen.push({ puts, position: head?.position?.offset ?? -1, offsets });
+      });
+      return result;
+    },
+  };
+  const shelf = new Shelf(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
+  const rows = new Map<string, CopiedRecord>();
+  for (let first = 0; first < count; first += 250) {
+    const added = Array.from({ length: 250 }, (_, index) => rowAt(first + index, keys));
+    for (const row of added) rows.set(row.key!, row);
+    const head = { ...NAME, position: added.at(-1), bytes: 100 * rows.size, usedAtMs: 0 };
+    const edits = added.map((row): Edit => [row.key!, row]);
+    shelf.save(head, edits, () => [...rows]);
+  }
+  await shelf.close();
+  return seen;
+}
+
+const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, index) => first + index);
+
+it('stores a large copy in small transactions, each of which leaves a whole copy', async () => {
+  const seen = await states(6_000, 4_000);
+  expect(seen.at(-1)!.position).toBe(5_999);
+  for (const { puts, position, offsets } of seen) {
+    expect(puts).toBeLessThan(1_000);
+    expect(offsets).toEqual(range(Math.max(0, position - 3_999), position));
+  }
+});
+
+it('stores the latest rows anew, in the order of the log, when too many changes wait', async () => {
+  const seen = (await states(55_000, 1_200)).filter(({ position }) => position >= 0);
+  expect(seen.length).toBeLessThan(20);
+  expect(seen.at(-1)!.offsets).toEqual(range(53_800, 54_999));
+  for (const { puts, position, offsets } of seen) {
+    expect(puts).toBeLessThan(1_000);
+    expect(offsets).toEqual(range(offsets[0]!, position));
+  }
+});
