@@ -85,13 +85,24 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
   await shows({ messages: ['a', 'b', 'c'], hasOlder: false });
   await page.click('text="Send"');
   await shows({ unsent: 0, messages: ['a', 'b', 'c', 'mine'] });
+
+  const hide = (value: boolean): Promise<unknown> =>
+    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
+      document.dispatchEvent(new Event('visibilitychange'))`);
+  await hide(true);
+  for (const unread of [1, 2]) {
+    await room.publish(messages, { value: unread });
+    await shows({ unread, messages: ['a', 'b', 'c', 'mine', 1, 2].slice(0, 4 + unread) });
+  }
+  await hide(false);
+  await shows({ unread: 0 });
   expect(errors).toEqual([]);
 
   isDown = true;
   for (const socket of sockets) socket.destroy();
   await shows({ connection: 'offline' });
   await page.click('text="Send"');
-  await shows({ unsent: 1, messages: ['a', 'b', 'c', 'mine', 'mine?'] });
+  await shows({ unsent: 1, messages: ['a', 'b', 'c', 'mine', 1, 2, 'mine?'] });
   isDown = false;
   await shows({ unsent: 0, members: ['ann'] });
 

@@ -5,6 +5,7 @@ import type {
   Room,
   RoomStatus,
   RowsSnapshot,
+  Store,
   TimelineSnapshot,
 } from '@odradek/rooms';
 import { useCallback, useEffect, useMemo } from 'react';
@@ -23,11 +24,22 @@ const NO_ROWS: RowsSnapshot<never> = {
   error: undefined,
 };
 const NOBODY: readonly Member[] = [];
+/** React Native has no document. */
+interface Host {
+  readonly document?: EventTarget & { readonly hidden: boolean };
+}
+const HIDDEN: Store<boolean> = {
+  getSnapshot: () => (globalThis as Host).document?.hidden ?? false,
+  subscribe(listener) {
+    (globalThis as Host).document?.addEventListener('visibilitychange', listener);
+    return () => (globalThis as Host).document?.removeEventListener('visibilitychange', listener);
+  },
+};
 
 export interface TimelineOptions {
   /** How many messages to begin with. 50 by default. */
   readonly last?: number;
-  /** Whether to mark the messages as read when they are rendered. */
+  /** Whether to mark the messages as read when they are rendered. A hidden tab does so when it becomes visible. */
   readonly markRead?: boolean;
 }
 
@@ -44,7 +56,8 @@ export function useTimeline<V>(
 ): TimelineView<V> {
   const timeline = room?.timeline(of, { last });
   const snapshot = useStore(timeline, NO_MESSAGES);
-  const unread = markRead ? room?.unread(of) : undefined;
+  const isHidden = useStore(markRead ? HIDDEN : undefined, true);
+  const unread = isHidden ? undefined : room?.unread(of);
   useEffect(() => unread?.markRead(), [unread, snapshot.messages]);
   const loadOlder = useCallback(async (count?: number) => timeline?.loadOlder(count), [timeline]);
   return useMemo(() => ({ ...snapshot, loadOlder }), [snapshot, loadOlder]);
