@@ -2,6 +2,7 @@
 import { topic } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';
 import { buildBatch, crc32cJs, utf8Encode } from '@odradek/protocol';
+import { preloadedTimeline } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import { describe, expect, it, vi } from 'vitest';
 import { LightWaking } from '../../packages/edge/src/light-waking.ts';
@@ -231,4 +232,12 @@ it('reports a watchdog that cannot be set, and starts again', async () => {
     1,
     [expect.stringContaining('the alarm cannot be set')],
   ]);
+});
+
+it('a preload wakes the object', async () => {
+  const object = await asleepWith(0);
+  const room = object.server.rooms.room('a');
+  const preloaded = await object.result(room.preload(messages, { user: { id: 'ann' } }));
+  const { messages: shown } = preloadedTimeline(undefined, messages, preloaded).getSnapshot();
+  expect(shown).toMatchObject([{ value: 'first' }]);
 });

@@ -39,7 +39,7 @@ export interface ObjectContext {
   readonly odradek: EdgeRooms;
 }
 
-/** A room as the app's server code uses it at the edge. No rule applies. */
+/** A room as the app's server code uses it at the edge. No rule applies, except to `preload`. */
 export interface EdgeRoom extends Omit<ServerRoom, 'members'> {
   /** Who shows their presence here. */
   members(): Promise<OnlineMember[]>;

@@ -162,6 +162,7 @@ export class EdgeServer {
       name,
       publish: (to, message) => sleeper.use(({ rooms }) => rooms.room(name).publish(to, message)),
       read: (from, range) => sleeper.use(({ rooms }) => rooms.room(name).read(from, range)),
+      preload: (from, as) => sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
       members: () => sleeper.use(({ rooms }) => rooms.room(name).members()),
       delete: () => sleeper.use(({ rooms }) => rooms.room(name).delete()),
     };

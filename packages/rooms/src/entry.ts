@@ -28,11 +28,14 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export type { Preloaded } from './preload/format.ts';
+export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {
   ListedRoom,
   OnlineMember,
+  PreloadOptions,
   RecheckOptions,
   ServerMessage,
   ServerRecord,

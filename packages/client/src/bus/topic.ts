@@ -108,6 +108,9 @@ export interface Codec<In, Out> {
   decode(bytes: Uint8Array): Promise<Out> | Out;
   /** The built-in serde that makes the bytes, and whether a schema checks them. Undefined for a codec of your own. */
   readonly format?: { readonly serde: SerdeName | undefined; readonly hasSchema: boolean };
+  /** The two steps of `decode`, for a reader that cannot wait for a promise. */
+  readonly serde?: Pick<Serde<never, unknown>, 'deserialize'>;
+  readonly schema?: StandardSchema | undefined;
 }
 
 /** A topic with the types and formats of its keys and values. `topic` creates one. */
@@ -230,6 +233,8 @@ function codecOf(format: Format, subject: string): Codec<unknown, unknown> {
   return {
     encode: validate ? (value) => storedForm(value, { validate, serialize, decode }) : serialize,
     decode,
+    serde,
+    schema,
     format: {
       serde: typeof chosen === 'string' ? chosen : undefined,
       hasSchema: schema !== undefined,

@@ -3,6 +3,7 @@
  * cloned, so a front can be in another tab. A link keeps their order. A front owns all that it wants, and says it
  * again to each new session.
  */
+import type { PreloadedRecord } from '../preload/format.ts';
 import type { Position } from '../records/room-record.ts';
 import type { MemberState, PublicUser } from '../wire/messages.ts';
 import type { ConnectionStatus, RoomStatus } from './api.ts';
@@ -68,6 +69,15 @@ interface CopyWant {
   readonly topic: string;
   /** The view has come this far with an earlier session, which may not have stored it. */
   readonly seenOffset: number;
+  /** The session removes it when it has no more use. A session of an earlier version ignores it. */
+  seed?: Seed | undefined;
+}
+
+/** The records that came with the page. There is at least one. */
+export interface Seed {
+  readonly user: string;
+  readonly records: readonly PreloadedRecord[];
+  readonly hasOlder: boolean;
 }
 
 export interface CopyUpdate {

@@ -3,6 +3,7 @@ import type { Cluster, OutgoingMessage, Topic } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
+import type { Preloaded } from '../preload/format.ts';
 import type { PublicUser } from '../wire/messages.ts';
 import type { SavedPage } from './pages/saved-page.ts';
 import type { RoomStreams } from './streams/api.ts';
@@ -82,7 +83,15 @@ export interface ServerRecord<V> {
   readonly value: V;
 }
 
-/** A room, as the app's server code uses it. No rule applies. */
+/** The options of `preload`. */
+export interface PreloadOptions<U extends User = User> {
+  /** As `authenticate` returns it. The `read` rule gets this object. */
+  readonly user: U;
+  /** How many events. 50 by default, at most 1,000. */
+  readonly last?: number;
+}
+
+/** A room, as the app's server code uses it. No rule applies, except to `preload`. */
 export interface ServerRoom {
   readonly name: string;
   /** Writes a record, once and in the order of the calls. Rejects with `OutcomeUnknown` after two minutes. */
@@ -95,6 +104,14 @@ export interface ServerRoom {
     from: Topic<never, never, unknown, V> | string,
     options?: { readonly last?: number; readonly before?: number },
   ): Promise<ServerRecord<V>[]>;
+  /**
+   * Reads all rows, or the last events, as a user, for that user's page to begin with. Rejects with a `RoomError`:
+   * 'NotAllowed' if the `read` rule refuses, 'RuleFailed', or 'TooLarge' above 5,000 rows or 4 MiB.
+   */
+  preload<U extends User>(
+    from: Topic<never, never, unknown, unknown> | string,
+    options: PreloadOptions<U>,
+  ): Promise<Preloaded>;
   /** Who shows their presence here, on any server. */
   members(): OnlineMember[];
   /**

@@ -2,13 +2,21 @@
 import { Admin, SchemaMismatch, toRecord, type Cluster, type Topic } from '@odradek/client';
 import { isForbiddenSetting } from '@odradek/client/internals';
 import { kindOf } from '../app/actor-rules.ts';
-import type { AnyTopic } from '../app/rules.ts';
+import type { AnyTopic, User } from '../app/rules.ts';
+import type { Preloaded } from '../preload/format.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
-import type { OnlineMember, ServerMessage, ServerRecord, ServerRoom } from './api.ts';
+import type {
+  OnlineMember,
+  PreloadOptions,
+  ServerMessage,
+  ServerRecord,
+  ServerRoom,
+} from './api.ts';
 import type { RoomLog } from './writes/appender.ts';
 import { problemOfContent } from './pages/judge-write.ts';
 import type { Services } from './pages/page.ts';
+import { preload } from './preload.ts';
 import { removeActor } from './remove-actor.ts';
 
 const LAST_DEFAULT = 50;
@@ -22,6 +30,11 @@ export function topicOf({ app }: Services, topic: { readonly name: string } | st
   if (found === undefined)
     throw new RangeError(`the app has no topic ${JSON.stringify(name)}: add it to \`topics\``);
   return found;
+}
+
+function checkLast(last: number): void {
+  if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
+    throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
 }
 
 export class TrustedRoom implements ServerRoom {
@@ -71,8 +84,7 @@ export class TrustedRoom implements ServerRoom {
     }: { readonly last?: number; readonly before?: number } = {},
   ): Promise<ServerRecord<V>[]> {
     const topic = topicOf(this.#services, from);
-    if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
-      throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
+    checkLast(last);
     await this.#ready;
     const { partition } = this.#services.logs.of(topic.name, this.name);
     await partition.sync();
@@ -91,6 +103,19 @@ export class TrustedRoom implements ServerRoom {
         value: (value && (await topic.value.decode(value))) as V,
       })),
     );
+  }
+
+  async preload<U extends User>(
+    from: Topic<never, never, unknown, unknown> | string,
+    options: PreloadOptions<U>,
+  ): Promise<Preloaded> {
+    const { name: topic } = topicOf(this.#services, from);
+    if (typeof options?.user?.id !== 'string' || options.user.id === '')
+      throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
+    const { user, last = LAST_DEFAULT } = options;
+    checkLast(last);
+    await this.#ready;
+    return preload(this.#services, { room: this.name, topic, user, last });
   }
 
   members(): OnlineMember[] {

@@ -2,7 +2,7 @@
 import type { Clock, Connection } from '@odradek/ports';
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import type { FrontOptions, RoomStorage, SessionOptions, Store } from '@odradek/rooms/client';
-import { FrameReader, frameHead, type FromPage } from '@odradek/rooms/wire';
+import { FrameReader, decodeRecords, frameHead, type FromPage } from '@odradek/rooms/wire';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
 import { ROOMS_PORT } from '../rooms/server-node.ts';
 import type { Process } from '../time/process.ts';
@@ -15,6 +15,8 @@ export class ClientPage {
   readonly errors: (Error & { errorName?: string })[] = [];
   /** What all sessions have sent. */
   readonly sent: FromPage[] = [];
+  /** How many records the servers have sent to them. */
+  receivedRecords = 0;
   /** When they have dialed. */
   readonly dialedAtMs: number[] = [];
   readonly storage: RoomStorage;
@@ -114,6 +116,7 @@ export class ClientPage {
       for (let frame; (frame = frames.next());) this.sent.push(frame.message as FromPage);
       return send(chunks);
     };
+    countRecords(connection, (count) => (this.receivedRecords += count));
     if (this.hiddenFields.length > 0) hideFields(connection, this.hiddenFields);
     this.#connections.push(connection);
     return connection;
@@ -125,6 +128,21 @@ const ahead = (clock: Clock, aheadMs: number): Clock =>
     get: (_, name: keyof Clock) =>
       name === 'wallTimeMs' ? () => clock.wallTimeMs() + aheadMs : clock[name]?.bind(clock),
   });
+
+function countRecords(connection: Connection, add: (count: number) => void): void {
+  const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+  const start = connection.start.bind(connection);
+  connection.start = (handler) =>
+    start({
+      onDrain: () => handler.onDrain(),
+      onClose: (...reason) => handler.onClose(...reason),
+      onBytes(bytes, ...rest) {
+        frames.add(bytes, false);
+        for (let frame; (frame = frames.next());) add(decodeRecords(frame.body).length);
+        handler.onBytes(bytes, ...rest);
+      },
+    });
+}
 
 function hideFields(connection: Connection, fields: readonly string[]): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });

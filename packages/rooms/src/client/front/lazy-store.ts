@@ -43,7 +43,7 @@ export function notify<Arguments extends unknown[]>(
 
 /** A store that wants something of the session only while it is held, and for a moment after. */
 export abstract class LazyStore<Snapshot> implements Store<Snapshot>, Activity {
-  protected readonly room: RoomContext;
+  readonly room: RoomContext;
   readonly #listeners = new Set<() => void>();
   readonly #holds = new Set<object>();
   readonly #lingering: Timer;

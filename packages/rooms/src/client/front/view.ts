@@ -1,7 +1,7 @@
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { Loading, RoomMessage } from '../api.ts';
 import { RoomError } from '../errors.ts';
-import type { CopyChange, CopyUpdate, Want } from '../link.ts';
+import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
@@ -18,10 +18,12 @@ const NO_MARKS = { lastOffset: -1, writer: '', ownSequence: 0 };
  * records and writes of one moment, decodes them, which a schema may take time for, and then shows them all together.
  */
 export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements LaneWatcher {
+  wanted: Wanted | undefined;
+  /** Set while the view has only preloaded records. */
+  seed: Seed | undefined;
   protected readonly topic: AnyTopic;
   protected marks: Pick<CopyChange, keyof typeof NO_MARKS> = NO_MARKS;
   protected loading = NOT_READY;
-  protected wanted: Wanted | undefined;
   #unwatch: (() => void) | undefined;
   #current: Promise<void> = Promise.resolve();
   #isQueued = false;
@@ -57,8 +59,8 @@ export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements L
   protected activate(): void {
     const { wants, mirror, name } = this.room;
     this.wanted = wants.add<'events' | 'rows'>({
-      want: () => this.want(),
-      onUpdate: (update) => this.#update(update),
+      want: () => ({ ...this.want(), seed: this.seed }),
+      onUpdate: (update) => this.update(update),
     });
     this.#unwatch = mirror.watch({ room: name, topic: this.topic.name }, this);
     this.invalidate();
@@ -94,7 +96,7 @@ export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements L
     });
   }
 
-  #update(update: CopyUpdate): void {
+  update(update: CopyUpdate): void {
     const { change, failure } = update;
     const isReady = this.loading.isReady || update.isReady;
     const before = this.loading.error as RoomError | undefined;
@@ -105,6 +107,7 @@ export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements L
     if (change !== undefined) {
       const { lastOffset, writer, ownSequence } = change;
       this.marks = { lastOffset, writer, ownSequence };
+      this.seed = undefined;
     }
     this.invalidate();
   }

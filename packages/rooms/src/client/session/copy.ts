@@ -3,7 +3,7 @@ import { messageOf } from '@odradek/client/errors';
 import type { Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
-import type { CopyUpdate } from '../link.ts';
+import type { CopyUpdate, Want } from '../link.ts';
 import { bytesOf } from '../record-bytes.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyName } from '../storage/format.ts';
@@ -138,11 +138,32 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.failure = { errorName: 'InvalidRequest', reason: `${topic} has rows: use \`rows\`` };
       return;
     }
+    for (const { want } of this.interests) this.#adopt(want);
     if (this.position === undefined) this.#beginAnew();
     this.#following = server.request(
       { type: 'follow', room, topic, after: this.position, last: this.last() },
       (answer, body) => this.#receive(answer, body),
     );
+  }
+
+  /** Only just before a `follow`, whose answer tells whether these records still hold. */
+  #adopt(want: Want<K>): void {
+    const { server, ledger } = this.context;
+    const { seed } = want;
+    want.seed = undefined;
+    if (seed?.user !== server.welcome!.user.id) return;
+    const { offset, timestampMs } = this.position ?? { offset: -1, timestampMs: -1 };
+    const last = seed.records.at(-1)!;
+    if (last.offset <= offset || last.timestampMs < timestampMs) return;
+    const records = seed.records.map(({ origin, ...record }) =>
+      origin?.[0] === ledger.writer ? { ...record, sequence: origin[1] } : record,
+    );
+    const overlaps = records.some((it) => it.offset === offset && it.timestampMs === timestampMs);
+    if (overlaps && want.kind === 'events') return this.#append(records);
+    this.#beginAnew();
+    this.#append(records);
+    this.hasOlder = seed.hasOlder;
+    this.save([]);
   }
 
   #beginAnew(): void {
@@ -234,13 +255,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { count, isFilled, first } = this.viewOf(interest);
     const isStale = this.stale.has(interest);
     const isBehindView = !isLive && lastOffset < interest.want.seenOffset;
-    const mayBeDeleted = lastOffset < 0 && (isUnreachable || this.#following !== undefined);
+    const isGivenUp = interest.want.seed ? this.room.denial !== undefined : isUnreachable;
+    const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
     const isWithheld = this.#isReplacing || (isStale && isBehindView && !mayBeDeleted);
     const isReady = isUnreachable || (isLive && isFilled);
     const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
     const state = { isReady, failure, count, fill } as const;
     if (isWithheld) return records.length > 0 ? undefined : interest.tell(state);
     this.stale.delete(interest);
+    interest.want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     const { deletedAt } = this;
     const marks = { lastOffset, writer: ledger.writer, ownSequence: this.#ownSequence, deletedAt };

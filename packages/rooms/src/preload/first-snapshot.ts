@@ -1,0 +1,76 @@
+/** What a store shows of preloaded records before it has a room. A render on a server cannot wait, so nothing here does. */
+import { topic as describeTopic } from '@odradek/client/topic';
+import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
+import type { AnyTopic } from '../client/front/messages.ts';
+import { PRELOADED_VERSION, unpacked } from './format.ts';
+import type { Preloaded, PreloadedRecord } from './format.ts';
+
+/** The preloaded records that a store begins with. */
+export interface Beginning {
+  readonly records: readonly PreloadedRecord[];
+  readonly hasOlder: boolean;
+}
+
+const READY = { isReady: true, error: undefined };
+
+export const topicOf = (of: Readable<unknown>): AnyTopic =>
+  (typeof of === 'string' ? describeTopic(of, { tombstones: true }) : of) as AnyTopic;
+
+export const isOf = (preloaded: Preloaded, kind: Preloaded['kind'], topic: AnyTopic): boolean =>
+  preloaded.version === PRELOADED_VERSION &&
+  preloaded.kind === kind &&
+  preloaded.topic === topic.name;
+
+export const beginningOf = ({ records, hasOlder }: Preloaded, last: number): Beginning => ({
+  records: records.slice(-last).map(unpacked),
+  hasOlder: hasOlder || records.length > last,
+});
+
+/** Undefined if the topic's schema is asynchronous. */
+export function firstTimeline<V>(
+  topic: AnyTopic,
+  { records, hasOlder }: Beginning,
+): TimelineSnapshot<V> | undefined {
+  const messages = messagesOf<V>(topic, records, (it) => `${it.offset}@${it.timestampMs}`);
+  return messages && { ...READY, messages, hasOlder };
+}
+
+/** Undefined if the topic's schema is asynchronous. */
+export function firstRows<V>(topic: AnyTopic, { records }: Beginning): RowsSnapshot<V> | undefined {
+  const rows = messagesOf<V>(topic, records, ({ key }) => key!);
+  return rows && { ...READY, rows: new Map(rows.map((row) => [row.id, row])) };
+}
+
+function messagesOf<V>(
+  topic: AnyTopic,
+  records: readonly PreloadedRecord[],
+  idOf: (record: PreloadedRecord) => string,
+): RoomMessage<V>[] | undefined {
+  const messages: RoomMessage<V>[] = [];
+  for (const record of records) {
+    const result = decoded(topic, record.value);
+    if (result instanceof Promise) return void result.catch(() => {});
+    if (result === undefined) continue;
+    const { offset, timestampMs, author, key, headers } = record;
+    const [id, value] = [idOf(record), result.value as V];
+    messages.push({ id, offset, timestampMs, author, key, value, headers, isPending: false });
+  }
+  return messages;
+}
+
+/** Undefined if the value does not fit. The page's store reports that, when it decodes the record again. */
+function decoded(
+  { value: codec, tombstones }: AnyTopic,
+  bytes: Uint8Array | null,
+): { readonly value: unknown } | Promise<unknown> | undefined {
+  if (bytes === null) return tombstones ? { value: null } : undefined;
+  try {
+    const { serde, schema } = codec;
+    const value = serde && schema ? serde.deserialize(bytes) : codec.decode(bytes);
+    if (value instanceof Promise) return value;
+    const result = schema?.['~standard'].validate(value) ?? { value };
+    return result instanceof Promise || result.issues === undefined ? result : undefined;
+  } catch {
+    return undefined;
+  }
+}

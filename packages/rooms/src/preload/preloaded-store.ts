@@ -1,0 +1,87 @@
+/** A store that begins with preloaded records. It imports only types from the client, so other pages do not load it. */
+import type { Loading, Room, Store } from '../client/api.ts';
+import type { View } from '../client/front/view.ts';
+import type { Beginning } from './first-snapshot.ts';
+import { unescaped } from './format.ts';
+import type { Preloaded } from './format.ts';
+
+const NOTHING: Beginning = { records: [], hasOlder: false };
+
+export interface Start<Snapshot> extends Beginning {
+  readonly preloaded: Preloaded;
+  readonly snapshot: Snapshot | undefined;
+}
+
+export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot> {
+  start: Start<Snapshot>;
+  /** Nobody else has it, so no other store shows records that the server has not confirmed to this page. */
+  readonly view: View<unknown, Snapshot>;
+  readonly #room: Room;
+  /** The view's snapshot before its first render. */
+  #blank: Snapshot | undefined;
+  #begun: Preloaded | undefined;
+  #shown: readonly [ofView: Snapshot, ready: Snapshot] | undefined;
+
+  constructor(room: Room, view: View<unknown, Snapshot>, start: Start<Snapshot>) {
+    this.#room = room;
+    this.view = view;
+    this.start = start;
+  }
+
+  get isActive(): boolean {
+    return this.view.wanted !== undefined;
+  }
+
+  readonly getSnapshot = (): Snapshot => {
+    const snapshot = this.view.getSnapshot();
+    if (this.#isOfOtherUser() || this.#room.getSnapshot().state === 'left') return snapshot;
+    if (!this.isActive || snapshot === this.#blank) return this.start.snapshot ?? snapshot;
+    if (this.#shown?.[0] !== snapshot) this.#shown = [snapshot, { ...snapshot, isReady: true }];
+    return this.#shown[1];
+  };
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    if (!this.isActive) this.#begin();
+    const ends = [this.view.subscribe(listener)];
+    // Without the option `user`, a page learns later who its user is.
+    if (this.view.room.user() === undefined) ends.push(this.#room.subscribe(() => this.#check()));
+    return () => {
+      for (const end of ends) end();
+    };
+  };
+
+  #begin(): void {
+    const { view, start } = this;
+    const wasReplaced = this.#begun === start.preloaded && view.seed === undefined;
+    [this.#begun, this.#blank] = [start.preloaded, view.getSnapshot()];
+    this.#show(this.#isOfOtherUser() ? NOTHING : start);
+    // If the local copy has gone since then, these records must not bring it back.
+    if (wasReplaced) view.seed = undefined;
+  }
+
+  #isOfOtherUser(): boolean {
+    return isOfOtherUser(this.start.preloaded, this.view);
+  }
+
+  #check(): void {
+    if (this.view.seed === undefined || !this.#isOfOtherUser()) return;
+    this.#show(NOTHING);
+    this.view.wanted?.refresh();
+  }
+
+  #show({ records, hasOlder }: Beginning): void {
+    const { view } = this;
+    const { writer = '' } = view.room.mirror;
+    const lastOffset = records.at(-1)?.offset ?? -1;
+    const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
+    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
+    view.update({ change, isReady: false, failure: undefined, count: 0, fill: 'loading' });
+    if (records.length > 0)
+      view.seed = { user: unescaped(this.start.preloaded.user), records, hasOlder };
+  }
+}
+
+export function isOfOtherUser({ user }: Preloaded, view: View<unknown, unknown>): boolean {
+  const id = view.room.user()?.id;
+  return id !== undefined && id !== unescaped(user);
+}
