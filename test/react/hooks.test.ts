@@ -1,9 +1,10 @@
-/** Renders app.jsx with the built package in Node, and hydrates it in Chromium with React's development build. */
+/** Renders apps with the built package in Node, and hydrates them in Chromium with React's development build. */
 import { cpSync } from 'node:fs';
+import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { build, type BuildOptions } from 'esbuild';
-import { chromium } from 'playwright-core';
+import { build, type BuildOptions, type OutputFile } from 'esbuild';
+import { chromium, type Browser, type Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
@@ -14,6 +15,7 @@ import { patientPage } from '../support/patient-context.ts';
 import { run } from '../support/run.ts';
 
 const FOLDER = join(READER, 'hooks');
+const APP = `import { App, counts } from './app.jsx';`;
 const SERVER = `import { renderToString } from 'react-dom/server'; process.stdout.write(renderToString(<App />));`;
 const PAGE = `import { hydrateRoot } from 'react-dom/client'; hydrateRoot(document.querySelector('main'), <App />);
   globalThis.counts = counts;`;
@@ -21,17 +23,35 @@ const PAGE = `import { hydrateRoot } from 'react-dom/client'; hydrateRoot(docume
 const bundle = (code: string, options: BuildOptions): ReturnType<typeof build> =>
   build({
     stdin: {
-      contents: `import { App, counts } from './app.jsx';\n${code}`,
+      contents: code,
       resolveDir: FOLDER,
       loader: 'jsx',
     },
     ...{ bundle: true, format: 'esm', jsx: 'automatic', ...options },
   });
 
+const serving =
+  (files: readonly OutputFile[], html: string): RequestListener =>
+  ({ url }, response) => {
+    const file = files.find(({ path }) => url!.endsWith(path.split(/[\\/]/).at(-1)!));
+    response.setHeader('content-type', file ? 'text/javascript' : 'text/html');
+    response.end(file?.contents ?? `${html}<script type="module" src="/stdin.js"></script>`);
+  };
+
+const launch = (): Promise<Browser> =>
+  chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
+
+function errorsOf(page: Page): string[] {
+  const errors: string[] = [];
+  page.on('pageerror', (error) => errors.push(error.message));
+  page.on('console', (line) => line.type() === 'error' && errors.push(line.text()));
+  return errors;
+}
+
 it('the hooks render on a server, hydrate, and open one bus in StrictMode', async () => {
   cpSync(join(import.meta.dirname, 'app.jsx'), join(FOLDER, 'app.jsx'));
   const outfile = join(FOLDER, 'server.mjs');
-  await bundle(SERVER, { platform: 'node', packages: 'external', outfile });
+  await bundle(APP + SERVER, { platform: 'node', packages: 'external', outfile });
   const rendered = await run(process.execPath, [outfile]);
   const html = rendered.stdout.toString();
   expect([rendered.code, rendered.stderr.toString()]).toEqual([0, '']);
@@ -39,15 +59,9 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
     'connection:connecting,unsent:0,state:joining,messages:[]',
   );
 
-  const { outputFiles } = await bundle(PAGE, { write: false, splitting: true, outdir: '/' });
+  const { outputFiles } = await bundle(APP + PAGE, { write: false, splitting: true, outdir: '/' });
   await using broker = await startBroker({ app: teamApp(), port: 0 });
-  await using site = await siteOf(broker, ({ url }, response) => {
-    const file = outputFiles!.find(({ path }) => url!.endsWith(path.split(/[\\/]/).at(-1)!));
-    response.setHeader('content-type', file ? 'text/javascript' : 'text/html');
-    response.end(
-      file?.contents ?? `<main>${html}</main><script type="module" src="/stdin.js"></script>`,
-    );
-  });
+  await using site = await siteOf(broker, serving(outputFiles!, `<main>${html}</main>`));
   await using other = await siteOf(broker);
   await using bob = await connect({ rooms: other.url, headers: { cookie: 'user=bob' } });
   const room = bob.room('team/ann+bob');
@@ -59,14 +73,9 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
   let isDown = false;
   site.server.on('connection', (socket) => (isDown ? socket.destroy() : sockets.push(socket)));
 
-  await using browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  await using browser = await launch();
   const page = await patientPage(browser);
-  const errors: string[] = [];
-  page.on('pageerror', (error) => errors.push(error.message));
-  page.on('console', (line) => line.type() === 'error' && errors.push(line.text()));
+  const errors = errorsOf(page);
   await page.goto(`http://${site.host}/`);
   const shows = (expected: object): Promise<void> =>
     expect
@@ -109,4 +118,60 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
   await page.click('text="Close"');
   await expect.poll(() => room.presence.getSnapshot()).toEqual([]);
   expect(await page.evaluate('counts')).toEqual({ opened: 1, closed: 1 });
+});
+
+it('a page with preloaded records is never empty, and does not download them again', async () => {
+  await using broker = await startBroker({ app: teamApp(), port: 0 });
+  const room = broker.room('team/ann+bob');
+  for (const value of ['dropped', '</script>', 'early']) await room.publish(messages, { value });
+  await room.publish(tasks, { key: 'deploy', value: { owner: 'bob' } });
+  const user = { id: 'ann' };
+  const data = JSON.stringify({
+    messages: await room.preload(messages, { user, last: 2 }),
+    tasks: await room.preload(tasks, { user }),
+  });
+  await room.publish(messages, { value: 'latest' });
+
+  cpSync(join(import.meta.dirname, 'preloaded.jsx'), join(FOLDER, 'preloaded.jsx'));
+  const app = `import { App, renders } from './preloaded.jsx';`;
+  const outfile = join(FOLDER, 'preloaded-server.mjs');
+  const onServer = SERVER.replace('<App />', `<App data={${data}} />`);
+  await bundle(app + onServer, { platform: 'node', packages: 'external', outfile });
+  const html = (await run(process.execPath, [outfile])).stdout.toString();
+  expect(html).toContain('connecting &lt;/script&gt;,early,deploy');
+
+  const inPage = PAGE.replace('<App />', '<App data={data} />').replaceAll('counts', 'renders');
+  const { outputFiles } = await bundle(app + inPage, {
+    write: false,
+    splitting: true,
+    outdir: '/',
+  });
+  await using site = await siteOf(
+    broker,
+    serving(outputFiles!, `<main>${html}</main><script>data = ${data}</script>`),
+  );
+  await using browser = await launch();
+  const page = await patientPage(browser);
+  const errors = errorsOf(page);
+  let received = '';
+  page.on('websocket', (it) => it.on('framereceived', ({ payload }) => (received += payload)));
+  await page.goto(`http://${site.host}/`);
+  await expect.poll(() => page.textContent('output')).toBe('online early,latest,deploy');
+  await expect.poll(() => received.match(/"live"/g)).toHaveLength(2);
+  expect([received.match(/dropped|early|deploy|latest/g), errors]).toEqual([['latest'], []]);
+
+  await page.click('text="Switch"');
+  await expect
+    .poll(() => page.evaluate('renders.at(-1)'))
+    .toMatchObject({ user: 'eve', isReady: true });
+  const renders =
+    await page.evaluate<{ user: string; shown: string; isReady: boolean }[]>('renders');
+  expect(new Set(renders.map((it) => `${it.user} ${it.isReady} ${it.shown}`))).toEqual(
+    new Set([
+      'ann true </script>,early,deploy',
+      'ann true early,latest,deploy',
+      'eve false ',
+      'eve true ',
+    ]),
+  );
 });

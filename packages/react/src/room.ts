@@ -1,6 +1,8 @@
 /** Each hook takes `undefined` for a room, so that a component can render before its bus is open. */
+import { preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import type {
   Member,
+  Preloaded,
   Readable,
   Room,
   RoomStatus,
@@ -9,7 +11,7 @@ import type {
   TimelineSnapshot,
 } from '@odradek/rooms';
 import { useCallback, useEffect, useMemo } from 'react';
-import { useStore } from './store.ts';
+import { useSelected, useStore } from './store.ts';
 
 const JOINING: RoomStatus = { state: 'joining', reason: undefined };
 const NO_MESSAGES: TimelineSnapshot<never> = {
@@ -36,8 +38,16 @@ const HIDDEN: Store<boolean> = {
   },
 };
 
-export interface TimelineOptions {
-  /** How many messages to begin with. 50 by default. */
+/** These have met a room. If it is undefined again, the next bus may be that of another user. */
+const used = /*@__PURE__*/ new WeakSet<Preloaded>();
+
+export interface RowsOptions {
+  /** What the server's `preload` has read. It is shown from the first render on, also on a server. */
+  readonly preloaded?: Preloaded | undefined;
+}
+
+export interface TimelineOptions extends RowsOptions {
+  /** How many messages to begin with. By default as many as were asked of `preload`, or 50. */
   readonly last?: number;
   /** Whether to mark the messages as read when they are rendered. A hidden tab does so when it becomes visible. */
   readonly markRead?: boolean;
@@ -52,10 +62,17 @@ export interface TimelineView<V> extends TimelineSnapshot<V> {
 export function useTimeline<V>(
   room: Room | undefined,
   of: Readable<V>,
-  { last = 50, markRead = false }: TimelineOptions = {},
+  { preloaded, last = preloaded?.last ?? 50, markRead = false }: TimelineOptions = {},
 ): TimelineView<V> {
-  const timeline = room?.timeline(of, { last });
-  const snapshot = useStore(timeline, NO_MESSAGES);
+  const timeline =
+    room && preloaded
+      ? preloadedTimeline(room, of, preloaded, { last })
+      : room?.timeline(of, { last });
+  const first = useMemo(
+    () => preloaded && preloadedTimeline(undefined, of, preloaded, { last }).getSnapshot(),
+    [of, preloaded, last],
+  );
+  const snapshot = usePreloaded(timeline, preloaded, first, NO_MESSAGES);
   const isHidden = useStore(markRead ? HIDDEN : undefined, true);
   const unread = isHidden ? undefined : room?.unread(of);
   useEffect(() => unread?.markRead(), [unread, snapshot.messages]);
@@ -64,8 +81,33 @@ export function useTimeline<V>(
 }
 
 /** The rows of a topic with `keep: 'latest'` in a room. */
-export function useRows<V>(room: Room | undefined, of: Readable<V>): RowsSnapshot<NonNullable<V>> {
-  return useStore(room?.rows(of), NO_ROWS);
+export function useRows<V>(
+  room: Room | undefined,
+  of: Readable<V>,
+  { preloaded }: RowsOptions = {},
+): RowsSnapshot<NonNullable<V>> {
+  const rows = room && preloaded ? preloadedRows(room, of, preloaded) : room?.rows(of);
+  const first = useMemo(
+    () => preloaded && preloadedRows(undefined, of, preloaded).getSnapshot(),
+    [of, preloaded],
+  );
+  return usePreloaded(rows, preloaded, first, NO_ROWS);
+}
+
+function usePreloaded<Snapshot>(
+  store: Store<Snapshot> | undefined,
+  preloaded: Preloaded | undefined,
+  first: Snapshot | undefined,
+  empty: Snapshot,
+): Snapshot {
+  useEffect(() => void (store && preloaded && used.add(preloaded)), [store, preloaded]);
+  const onServer = first ?? empty;
+  return useSelected(
+    store,
+    (it) => it,
+    preloaded && used.has(preloaded) ? empty : onServer,
+    onServer,
+  );
 }
 
 /** How many messages others have written since the user last read the room. */

@@ -3,16 +3,17 @@ import { useSyncExternalStore } from 'react';
 
 const subscribeToNothing = (): (() => void) => () => {};
 
-/** Returns `initial` without a store, on a server, and while React hydrates. */
+/** Returns `initial` without a store, and `onServer` on a server and while React hydrates. */
 export function useSelected<Snapshot, Value>(
   store: Store<Snapshot> | undefined,
   select: (snapshot: Snapshot) => Value,
   initial: Value,
+  onServer: Value = initial,
 ): Value {
   return useSyncExternalStore(
     store?.subscribe ?? subscribeToNothing,
     () => (store === undefined ? initial : select(store.getSnapshot())),
-    () => initial,
+    () => onServer,
   );
 }
 
