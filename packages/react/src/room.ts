@@ -1,5 +1,4 @@
 /** Each hook takes `undefined` for a room, so that a component can render before its bus is open. */
-import { preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import type {
   Member,
   Preloaded,
@@ -10,6 +9,7 @@ import type {
   Store,
   TimelineSnapshot,
 } from '@odradek/rooms';
+import { preloadedRows, preloadedTimeline } from '@odradek/rooms/preload';
 import { useCallback, useEffect, useMemo } from 'react';
 import { useSelected, useStore } from './store.ts';
 
