@@ -12,7 +12,8 @@ const ANSWER_MS = 20_000;
 const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close the tabs that hang`;
 
 /** An array sorts behind all numbers and strings. */
-const rangeOf = (table: string): IDBKeyRange => IDBKeyRange.bound([table], [table, []]);
+const rangeOf = (table: string, after: IDBValidKey = -1): IDBKeyRange =>
+  IDBKeyRange.bound([table, after], [table, []], true);
 
 const closeWhenOpen = (opening: Promise<IDBPDatabase> | undefined): void =>
   void opening?.then((database) => database.close()).catch(() => {});
@@ -52,7 +53,7 @@ export class RoomDatabase implements RoomStorage {
     const [result, commit] = await Promise.allSettled([
       work({
         get: (table, key) => store.get([table, key]),
-        list: (table) => store.getAll(rangeOf(table)),
+        list: (table, count, after) => store.getAll(rangeOf(table, after), count),
         put: (table, key, value) => change(store.put!(value, [table, key])),
         delete: (table, key) => change(store.delete!([table, key])),
         clear: (table) => change(store.delete!(rangeOf(table))),

@@ -70,3 +70,27 @@ it('stores the latest rows anew, in the order of the log, when too many changes 
     expect(offsets).toEqual(range(offsets[0]!, position));
   }
 });
+
+it.each(['rows', 'events'] as const)(
+  'reads a large copy of %s in small transactions',
+  async (kind) => {
+    const [memory, key, lengths] = [new MemoryStorage(), copyKeyOf({ ...NAME, kind }), [0]];
+    const rows = range(0, 3_999).map((offset) => rowAt(offset, Infinity));
+    await memory.transact('strict', async (it) => {
+      it.put(COPIES, key, { ...NAME, kind, bytes: 0, usedAtMs: 0 });
+      for (const row of rows)
+        it.put(recordsTableOf(key), kind === 'rows' ? row.key! : row.offset, row);
+    });
+    const storage: RoomStorage = {
+      async transact(mode, work) {
+        const result = await memory.transact(mode, work);
+        if (Array.isArray(result)) lengths.push(result.length);
+        return result;
+      },
+    };
+    const shelf = new Shelf(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
+    const offsets = (await shelf.records(key)).map(({ offset }) => offset);
+    expect(offsets.sort((one, other) => one - other)).toEqual(range(0, 3_999));
+    expect(Math.max(...lengths)).toBe(2_000);
+  },
+);

@@ -20,6 +20,7 @@ interface Unsaved {
 
 /** What a copy costs besides its records. It limits the number of copies. */
 const COPY_BYTES = 8 * 1024;
+const READ_RECORDS = 2_000;
 const STEP_EDITS = 500;
 /** So many steps may wait, and as many more as the whole copy needs at most. */
 const STEPS_MAX = 100;
@@ -71,8 +72,16 @@ export class Shelf {
     if (!this.heads.has(key)) return [];
     const unsaved = this.#unsaved.get(key);
     if (unsaved !== undefined) return unsaved.all().map(([, record]) => record!);
-    const table = recordsTableOf(key);
-    return this.#storage.transact('read', (it) => it.list(table) as Promise<CopiedRecord[]>);
+    const [table, records] = [recordsTableOf(key), [] as CopiedRecord[]];
+    const field = this.heads.get(key)!.kind === 'rows' ? 'key' : 'offset';
+    for (;;) {
+      const after = records.at(-1)?.[field] ?? undefined;
+      const page = await this.#storage.transact('read', (it) =>
+        it.list(table, READ_RECORDS, after),
+      );
+      records.push(...(page as CopiedRecord[]));
+      if (page.length < READ_RECORDS) return records;
+    }
   }
 
   /** @param all - returns the records that belong to the latest `head` of this copy */

@@ -14,7 +14,11 @@ export class MemoryStorage implements RoomStorage {
       const changes: (() => unknown)[] = [];
       const value = await work({
         get: async (table, key) => tables.get(table)?.get(key),
-        list: async (table) => [...(tables.get(table)?.values() ?? [])],
+        list: async (table, count, after) => {
+          const rows = [...(tables.get(table) ?? [])].filter(([key]) => !(key <= after!));
+          if (count) rows.sort(([one], [other]) => (one < other ? -1 : 1)).splice(count);
+          return rows.map(([, stored]) => stored);
+        },
         put: (table, key, stored) =>
           changes.push(() => tables.set(table, (tables.get(table) ?? new Map()).set(key, stored))),
         delete: (table, key) => changes.push(() => tables.get(table)?.delete(key)),

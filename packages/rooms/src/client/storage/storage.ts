@@ -12,8 +12,8 @@ export type TransactionMode = 'read' | 'relaxed' | 'strict';
 /** Values can be cloned with the structured clone algorithm, and nobody changes them. Reads come before changes. */
 export interface StorageTransaction {
   get(table: string, key: StorageKey): Promise<unknown>;
-  /** All values of a table, in any order. */
-  list(table: string): Promise<unknown[]>;
+  /** All values of a table, in any order. With `count`, only the first ones behind the key `after`, in the keys' order. */
+  list(table: string, count?: number, after?: StorageKey): Promise<unknown[]>;
   put(table: string, key: StorageKey, value: unknown): void;
   delete(table: string, key: StorageKey): void;
   clear(table: string): void;
