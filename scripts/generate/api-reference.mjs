@@ -52,6 +52,12 @@ const ENTRIES = [
     ],
   },
   {
+    title: 'odradek/app',
+    file: 'app.md',
+    path: PAGE_ENTRIES.app,
+    intro: 'An app with rooms: its topics, its rules, and the rooms of its pages.',
+  },
+  {
     title: 'odradek/rooms',
     file: 'rooms.md',
     path: NODE_ENTRIES.rooms,

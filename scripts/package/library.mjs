@@ -34,9 +34,23 @@ export async function library({ entries, platform, conditions = [], external, pl
   const maps = new Map(
     outputFiles.filter(isMap).map(({ path, text }) => [basename(path, '.map'), text]),
   );
+  // Every file imports esbuild's helpers, also if it uses none. A page would download them as a file of their own.
+  const [helpers] = Object.entries(metafile.outputs)
+    .filter(
+      ([path, { inputs, imports }]) =>
+        !isMap({ path }) && imports.length + Object.keys(inputs).length === 0,
+    )
+    .map(([path]) => basename(path));
+  const unused = `import"./${helpers}";`;
   const modules = outputFiles
     .filter((file) => !isMap(file))
-    .flatMap(({ path, text }) => withMap(basename(path), text, maps.get(basename(path))));
+    .flatMap(({ path, text }) =>
+      withMap(
+        basename(path),
+        text.replace(unused, ' '.repeat(unused.length)),
+        maps.get(basename(path)),
+      ),
+    );
   return { modules, inputs: Object.keys(metafile.inputs) };
 }
 

@@ -9,6 +9,7 @@ import { clusterProgram } from './cluster-program.mjs';
 import { dependenciesInPages } from './dependencies.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { library } from './library.mjs';
+import { pageGroups } from './page-groups.mjs';
 import { workerPieces } from './worker-pieces.mjs';
 
 const WORKER_OF_BUNDLERS =
@@ -29,6 +30,7 @@ export async function pageLibrary() {
       withoutBundlersWorkers(),
       smallProtocolCore(),
       dependenciesInPages(),
+      pageGroups(),
     ],
   });
   return { modules, inputs: [...inputs, ...program.inputs, ...cluster.inputs] };

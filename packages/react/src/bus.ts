@@ -2,7 +2,7 @@ import type { RoomsSnapshot, Store } from '@odradek/rooms';
 import { useEffect, useState } from 'react';
 import { useSelected } from './store.ts';
 
-/** A result of `openBus`, or of `connect` for a room server. */
+/** A result of `openRooms` or `openBus`, or of `connect` for a room server. */
 export type RoomsBus = Store<RoomsSnapshot | { readonly rooms: RoomsSnapshot | undefined }>;
 
 /** Both are undefined while the bus opens. */

@@ -1,5 +1,6 @@
 /** Each hook takes `undefined` for a room, so that a component can render before its bus is open. */
 import type {
+  Holding,
   Member,
   Preloaded,
   Readable,
@@ -61,7 +62,7 @@ export interface TimelineView<V> extends TimelineSnapshot<V> {
 /** The last messages of a topic in a room, with this browser's pending ones. */
 export function useTimeline<V>(
   room: Room | undefined,
-  of: Readable<V>,
+  of: Holding<'events', Readable<V>>,
   { preloaded, last = preloaded?.last ?? 50, markRead = false }: TimelineOptions = {},
 ): TimelineView<V> {
   const timeline =
@@ -83,7 +84,7 @@ export function useTimeline<V>(
 /** The rows of a topic with `keep: 'latest'` in a room. */
 export function useRows<V>(
   room: Room | undefined,
-  of: Readable<V>,
+  of: Holding<'rows', Readable<V>>,
   { preloaded }: RowsOptions = {},
 ): RowsSnapshot<NonNullable<V>> {
   const rows = room && preloaded ? preloadedRows(room, of, preloaded) : room?.rows(of);
@@ -111,7 +112,10 @@ function usePreloaded<Snapshot>(
 }
 
 /** How many messages others have written since the user last read the room. */
-export function useUnread(room: Room | undefined, of: Readable<unknown>): number {
+export function useUnread(
+  room: Room | undefined,
+  of: Holding<'events', Readable<unknown>>,
+): number {
   return useStore(room?.unread(of), 0);
 }
 

@@ -3,8 +3,8 @@
  * puts them in the outbox, a local store that keeps them until a remote broker has accepted them.
  */
 import type { HeaderInput } from '@odradek/protocol';
-import { utf8Encode } from '@odradek/protocol/core';
-import { SchemaMismatch } from '../errors/errors.ts';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import { SchemaMismatch } from '../errors/client-errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { topic as describeTopic } from './topic.ts';
 import type { Topic } from './topic.ts';

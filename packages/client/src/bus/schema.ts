@@ -2,7 +2,7 @@
  * Validates values through Standard Schema (https://standardschema.dev), the common interface of validation libraries
  * such as zod, valibot and arktype. Only the parts of the interface that the client uses are declared here.
  */
-import { SchemaMismatch } from '../errors/errors.ts';
+import { SchemaMismatch } from '../errors/client-errors.ts';
 
 /** A schema of zod, valibot, arktype or any other library with Standard Schema. */
 export interface StandardSchema<In = unknown, Out = In> {

@@ -2,7 +2,7 @@
  * Defines serdes, which serialize and deserialize record keys and values. A null key or value is never passed to a
  * serde, because null has its own meaning in Kafka: a record without a key, or a tombstone.
  */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 
 /** Converts values of a type to bytes and back. Write your own for other formats, such as Avro or Protocol Buffers. */
 export interface Serde<In, Out = In> {

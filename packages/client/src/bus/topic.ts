@@ -2,7 +2,7 @@
  * Lets an application declare a topic: the TypeScript types of its keys and values, and their formats (such as JSON). A
  * declaration can also contain topic settings, which apply if the client creates the topic.
  */
-import { SchemaMismatch, asError } from '../errors/errors.ts';
+import { SchemaMismatch, asError } from '../errors/client-errors.ts';
 import { isSchema, validated } from './schema.ts';
 import type { StandardSchema } from './schema.ts';
 import { serdes } from './serde.ts';

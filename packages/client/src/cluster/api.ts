@@ -3,9 +3,6 @@
  * version that the client uses.
  */
 import {
-  ODRADEK_VERSION,
-  apiVersionsRequest,
-  apiVersionsResponse,
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
   fetchRequest,
@@ -14,34 +11,13 @@ import {
   initProducerIdResponse,
   listOffsetsRequest,
   listOffsetsResponse,
-  metadataRequest,
-  metadataResponse,
   produceRequest,
   produceResponse,
 } from '@odradek/protocol/core';
-import type { Message } from '@odradek/protocol';
+import { api } from './first-apis.ts';
 
-export interface Api<In, Out> {
-  readonly request: Message<unknown, In>;
-  readonly response: Message<Out>;
-  /** The highest version for which the client sets all fields. */
-  readonly maxVersion: number;
-}
+export * from './first-apis.ts';
 
-export const api = <In, Out>(
-  request: Message<unknown, In>,
-  response: Message<Out>,
-  maxVersion = request.info.versions[1],
-): Api<In, Out> => ({ request, response, maxVersion });
-
-/** How the client names itself in ApiVersions. */
-export const CLIENT_SOFTWARE = {
-  clientSoftwareName: 'odradek',
-  clientSoftwareVersion: ODRADEK_VERSION,
-};
-
-export const apiVersionsApi = /*@__PURE__*/ api(apiVersionsRequest, apiVersionsResponse, 3);
-export const metadataApi = /*@__PURE__*/ api(metadataRequest, metadataResponse, 12);
 // The client identifies topics by name, but Produce 13 and Fetch 13 use topic ids. Produce 12 differs only for
 // transactions.
 export const produceApi = /*@__PURE__*/ api(produceRequest, produceResponse, 11);

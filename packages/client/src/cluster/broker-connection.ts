@@ -11,10 +11,10 @@ import {
   correlationIdOf,
   decodeResponse,
   encodeRequest,
-} from '@odradek/protocol/core';
+} from '@odradek/protocol/requests';
 import type { ApiVersionsResponse, Message } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, apiVersionsApi } from './api.ts';
-import type { Api } from './api.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi } from './first-apis.ts';
+import type { Api } from './first-apis.ts';
 import {
   ClientClosed,
   ConnectionLost,

@@ -3,10 +3,10 @@
  * request to the right broker.
  */
 import type { Endpoint } from '@odradek/ports';
-import { ErrorCode } from '@odradek/protocol/core';
+import { ErrorCode } from '@odradek/protocol/requests';
 import type { MetadataResponse } from '@odradek/protocol';
-import { metadataApi } from './api.ts';
-import type { Api } from './api.ts';
+import { metadataApi } from './first-apis.ts';
+import type { Api } from './first-apis.ts';
 import type { BrokerConnection, Throttle } from './broker-connection.ts';
 import type { TopicCreator } from '../bus/topic-settings.ts';
 import { ConnectionPool } from './connection-pool.ts';

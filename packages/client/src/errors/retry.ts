@@ -3,7 +3,7 @@
  * use an AbortSignal to cancel further attempts.
  */
 import { backoffMs as plainBackoffMs, type AbortSignalLike } from '@odradek/ports';
-import { ClientClosed, isRetriable } from './errors.ts';
+import { ClientClosed, isRetriable } from './client-errors.ts';
 import type { ClientHost } from '../host.ts';
 
 /** Options of calls that wait. */

@@ -1,4 +1,4 @@
-import { ClientError } from '../errors/errors.ts';
+import { ClientError } from '../errors/client-errors.ts';
 
 /** Too many records wait to be sent. Append again when some of them were sent. */
 export class OutboxFull extends ClientError {

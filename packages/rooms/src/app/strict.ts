@@ -9,6 +9,8 @@ import type { AnyTopic, App, AppOptions, User } from './rules.ts';
 
 export type * from '../client/api.ts';
 export { RoomError } from '../client/errors.ts';
+export type { Preloaded } from '../preload/format.ts';
+export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export { refuse } from './rules.ts';
 export type { AnyTopic, App, AppOptions, Login, Rule, User, Verdict, Write } from './rules.ts';

@@ -3,7 +3,8 @@ import type { ConnectionHandler } from '@odradek/ports';
 import { ManualClock, seededRandom } from '@odradek/ports/testing';
 import { utf8Encode } from '@odradek/protocol/core';
 import { expect, it } from 'vitest';
-import { FrameReader, encodeRecord, frameHead, joined } from '../wire/index.ts';
+import { FrameReader, encodeRecord, frameHead } from '../wire/index.ts';
+import { joined } from '@odradek/ports/joined';
 import type { FromPage, FromServer, MessageOf } from '../wire/index.ts';
 import { connectToRooms } from './connect.ts';
 

@@ -4,7 +4,7 @@ import {
   ClientClosed,
   NoBrokerReachable,
   OutcomeUnknown,
-} from '@odradek/client/errors';
+} from '@odradek/client/client-errors';
 import type { AbortSignalLike } from '@odradek/ports';
 import type { RoomClient } from './api.ts';
 import { RoomFront } from './front/front.ts';
@@ -68,7 +68,7 @@ export async function connectToRooms(options: RoomConnectOptions): Promise<RoomC
     timer.clear();
     unwatch?.();
     await end();
-    const { pending } = await front.unsent();
+    const { pending } = await front.outbox.unsent();
     if (pending > 0)
       onError(new OutcomeUnknown(`the client has closed, and ${pending} writes may not be sent`));
   };

@@ -1,4 +1,4 @@
-import { ClientError } from '@odradek/client/errors';
+import { ClientError } from '@odradek/client/client-errors';
 
 /** An error as it travels between tabs. */
 export interface Failure {

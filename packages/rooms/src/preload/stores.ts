@@ -1,4 +1,5 @@
 import type {
+  Holding,
   Loading,
   Readable,
   Room,
@@ -33,7 +34,7 @@ const reported = /*@__PURE__*/ new WeakSet<Preloaded>();
  */
 export function preloadedTimeline<V>(
   room: Room | undefined,
-  of: Readable<V>,
+  of: Holding<'events', Readable<V>>,
   preloaded: Preloaded,
   { last = preloaded.last }: { readonly last?: number | undefined } = {},
 ): Timeline<V> {
@@ -59,7 +60,7 @@ export function preloadedTimeline<V>(
  */
 export function preloadedRows<V>(
   room: Room | undefined,
-  of: Readable<V>,
+  of: Holding<'rows', Readable<V>>,
   preloaded: Preloaded,
 ): Store<RowsSnapshot<NonNullable<V>>> {
   const store = storeFor<RowsSnapshot<NonNullable<V>>>(room, of, preloaded, {

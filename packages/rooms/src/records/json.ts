@@ -1,5 +1,5 @@
 /** Measures JSON without parsing it, so that what is too deep or too costly need not be parsed. */
-import { isUtf8 } from '@odradek/protocol/core';
+import { isUtf8 } from '@odradek/protocol/utf8';
 
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];

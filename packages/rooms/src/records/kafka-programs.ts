@@ -1,5 +1,5 @@
 /** For programs that read and write the topics of an app with a Kafka client. */
-import { utf8Encode } from '@odradek/protocol/core';
+import { utf8Encode } from '@odradek/protocol/utf8';
 import { SEPARATOR, parseRecordKey, problemOfKey, problemOfRoom } from './keys.ts';
 import { partitionOfRoom as partitionOfValidRoom } from './partition.ts';
 

@@ -1,5 +1,5 @@
 /** How a Kafka record names its room, its author and its origin. Kafka programs rely on this format. */
-import { utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/utf8';
 
 /** Stands between the name of the room and the key within the room. */
 export const SEPARATOR = '|';

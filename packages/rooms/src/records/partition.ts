@@ -1,5 +1,5 @@
 import { partitionOfKey } from '@odradek/client';
-import { utf8Encode } from '@odradek/protocol/core';
+import { utf8Encode } from '@odradek/protocol/utf8';
 
 /** The partition that Kafka's producer chooses for a record whose key is the name of the room. */
 export const partitionOfRoom = (room: string, partitionCount: number): number =>

@@ -1,5 +1,5 @@
 /** Merges changed fields into a row's JSON. The other fields keep their text, also numbers that JavaScript would round. */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 
 /**
  * @param changed - a JSON object with the fields that replace or extend those of the row

@@ -2,7 +2,7 @@
  * A frame has two lengths of four bytes each, a message in JSON, and a body of bytes. Frames do not depend on the
  * boundaries of WebSocket messages.
  */
-import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/core';
+import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import type { FromPage, FromServer } from './messages.ts';
 
 const LENGTHS_BYTES = 8;

@@ -1,13 +1,8 @@
 /** The body of a frame is a series of records. Each is encoded by itself, so all its readers get the same bytes. */
 import type { HeaderInput } from '@odradek/protocol';
-import {
-  Reader,
-  utf8Decode,
-  utf8Length,
-  utf8Write,
-  varlongBytes,
-  writeVarlong,
-} from '@odradek/protocol/core';
+import { Reader } from '@odradek/protocol/reader';
+import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
+import { varlongBytes, writeVarlong } from '@odradek/protocol/varint';
 import type { Content, RoomRecord } from '../records/room-record.ts';
 
 type Field = Uint8Array | string | null;
@@ -89,5 +84,3 @@ function readText(reader: Reader): string | null {
   const bytes = reader.compactNullableBytes();
   return bytes && utf8Decode(bytes);
 }
-
-export { joined } from '@odradek/ports/joined';

@@ -133,7 +133,7 @@ describe('after a restore', () => {
       await world.result(front.flush());
       expect(await events()).toEqual(numbers(6 + round));
     }
-    expect(await front.unsent()).toEqual({ pending: 0, refused: 0 });
+    expect(await front.outbox.unsent()).toEqual({ pending: 0, refused: 0 });
     expect(page.errors).toEqual([]);
   });
 
@@ -366,16 +366,16 @@ describe('the last writes of a page', () => {
       });
       const writes = ['a', 'b'].map((value) => ending.room(name).publish(messages, { value }));
       await world.wait(1);
-      const left = ending.unstored();
+      const left = ending.outbox.unstored();
       expect(left.writes).toHaveLength(2);
       const finish = (): Promise<unknown> => (release(), world.result(Promise.all(writes)));
       if (when === 'before') await finish();
-      const adopted = [front.adopt(left), page.front().adopt(left)];
+      const adopted = [front.outbox.adopt(left), page.front().outbox.adopt(left)];
       await world.result(Promise.all([...adopted, room.publish(messages, { value: 'c' })]));
       if (when === 'after') await finish();
       await world.result(front.flush());
       expect(await events()).toEqual(['a', 'b', 'c']);
-      expect(ending.unstored().writes).toHaveLength(when === 'never' ? 2 : 0);
+      expect(ending.outbox.unstored().writes).toHaveLength(when === 'never' ? 2 : 0);
     },
   );
 });

@@ -79,7 +79,7 @@ describe('a write', () => {
     await expect(world.result(refused[1]!.resend())).rejects.toThrow(RangeError);
     expect(await onServer()).toEqual(['b']);
     expect(front.getSnapshot()).toMatchObject({ pending: 0, refused: 0 });
-    expect(await front.unsent()).toEqual({ pending: 0, refused: 0 });
+    expect(await front.outbox.unsent()).toEqual({ pending: 0, refused: 0 });
     expect([shownThen.length, page.errors]).toEqual([2, []]);
   });
 

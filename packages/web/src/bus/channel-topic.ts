@@ -1,4 +1,4 @@
-import { utf8Encode } from '@odradek/protocol/core';
+import { utf8Encode } from '@odradek/protocol/utf8';
 
 /**
  * Returns the topic for a channel name. A channel name can be any text, but a topic name cannot. Each byte of an

@@ -2,9 +2,8 @@
  * A replacement for the browser's BroadcastChannel. It stores its messages in a topic, on a broker that all tabs share.
  */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
-import { listOffsets } from '@odradek/client/list-offsets';
 import { serdes } from '@odradek/client/serdes';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { channelTopic } from './channel-topic.ts';
 import { assertPlain } from './plain.ts';
 
@@ -19,7 +18,6 @@ export interface ChannelOptions {
 
 /** There is one partition, so that all channels receive the messages in the same order. */
 const PARTITION = 0;
-const LATEST = -1;
 const POSTER_HEADER = 'odradek.channel';
 
 /**
@@ -106,8 +104,8 @@ export class DurableChannel extends EventTarget {
     const partition = { topic: this.topic, partition: PARTITION };
     await this.#consumer.assign([partition]);
     if (from === 'earliest') return;
-    const ends = await listOffsets(this.#bus.cluster, this.topic, [PARTITION], LATEST);
-    this.#consumer.seek(partition, ends.get(PARTITION)!);
+    const [end] = await this.#bus.admin.listPartitionOffsets([partition], 'latest');
+    this.#consumer.seek(partition, end!.offset);
   }
 
   /** An error that a retry cannot fix is reported as an unhandled rejection. */

@@ -12,7 +12,7 @@ import { Listeners } from '../listeners.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { HOSTED_ENDPOINT } from '../worker/endpoint.ts';
 import { loadedAtLast } from './loaded.ts';
-import type * as localBus from './local-bus.ts';
+import type { LocalBroker } from './local-bus.ts';
 import type { OpenBusOptions } from './options.ts';
 import { PatientCluster } from './patient-cluster.ts';
 import { standIn } from './stand-in.ts';
@@ -29,19 +29,17 @@ const UNUSED_CONSUMER: Partial<Consumer> = {
   ...{ take: () => undefined, more: () => undefined },
 };
 
-export const loadLocalBus = (): Promise<typeof localBus> =>
-  loadedAtLast('the broker', () => import('./local-bus.ts'));
-
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class defines each member
 export interface LateBus extends Bus {}
 
 export abstract class LateBus {
   /** The connection to the broker in this browser. */
   readonly cluster: Cluster;
-  /** There as soon as the worker is. */
-  protected broker: localBus.LocalBroker | undefined;
+  /** @internal There as soon as the worker is. */
+  protected broker: LocalBroker | undefined;
   /** Resolves when the broker has answered. Undefined before the first use, and after a failure. */
   protected opening: Promise<Bus> | undefined;
+  protected onLocalTopic: ((topic: string) => void) | undefined;
   protected readonly changes = new Listeners();
   readonly #options: OpenBusOptions;
   readonly #guard: UserGuard;
@@ -52,9 +50,10 @@ export abstract class LateBus {
       return Object.assign(unsubscribe, { unsubscribe });
     },
   } as BusStatus;
-  #starting: Promise<localBus.LocalBroker> | undefined;
+  #starting: Promise<LocalBroker> | undefined;
   #client: Bus | undefined;
 
+  /** @internal */
   protected constructor(options: OpenBusOptions, guard: UserGuard) {
     const { secure, network } = options;
     this.#options = options;
@@ -72,9 +71,8 @@ export abstract class LateBus {
     );
   }
 
-  /** Closes the subclass's own parts, when the application's handlers have ended. */
+  /** @internal Closes the subclass's own parts, when the application's handlers have ended. */
   protected abstract leave(): Promise<unknown>;
-  protected abstract usedLocally(topic: string | { readonly name: string }): void;
 
   /** Whether the broker in this browser can be reached, and the states of producer and consumers. */
   get status(): BusStatus {
@@ -93,7 +91,7 @@ export abstract class LateBus {
 
   /** Writes to a topic of this origin's broker, as `Bus.send` does. The message does not reach any server. */
   readonly send: Bus['send'] = async (to, message, options) => {
-    this.usedLocally(to);
+    this.onLocalTopic?.(typeof to === 'string' ? to : to.name);
     if (this.#client !== undefined) return this.#client.send(to, message, options);
     // The caller may change the message while the client is loaded.
     const encoding = toRecord(to, message);
@@ -107,7 +105,7 @@ export abstract class LateBus {
 
   /** Reads a topic of this origin's broker, as `Bus.consume` does. A topic that does not exist is created. */
   readonly consume: Bus['consume'] = (from, options) => {
-    this.usedLocally(from);
+    this.onLocalTopic?.(typeof from === 'string' ? from : from.name);
     return this.#use((client) => client.consume(from, { mayCreateTopics: true, ...options }));
   };
 
@@ -127,10 +125,12 @@ export abstract class LateBus {
    * sent by another tab, or after the next start.
    */
   close(options?: CloseOptions): Promise<void> {
-    const closeClient = (client?: Bus): Promise<unknown> => client?.close(options) ?? this.leave();
+    // The client's own result tells whether a handler awaits it.
+    const close = (client?: Bus): Promise<void> => client?.close(options) ?? this.stop();
     // Calls that wait for the client come first.
-    const opening = this.#client ? undefined : this.opening?.catch(() => undefined);
-    return (opening?.then(closeClient) ?? closeClient(this.#client)).then(() => this.stop());
+    return this.#client || !this.opening
+      ? close(this.#client)
+      : this.opening.then(close, () => close());
   }
 
   /** For `await using`: the same as `close`. */
@@ -141,7 +141,10 @@ export abstract class LateBus {
   protected open(): Promise<Bus> {
     if (this.opening !== undefined) return this.opening;
     this.opening = (this.#starting = this.#start()).then((broker) =>
-      broker.open(this.cluster, this.#options, () => this.leave()),
+      broker.open(this.cluster, this.#options, {
+        before: () => this.leave(),
+        after: () => this.stop(),
+      }),
     );
     this.opening
       .then((client) => (this.#client = client))
@@ -170,10 +173,10 @@ export abstract class LateBus {
     return this.#client ? partOf(this.#client) : standIn(this.open().then(partOf), known);
   }
 
-  async #start(): Promise<localBus.LocalBroker> {
+  async #start(): Promise<LocalBroker> {
     const { failure } = this.#guard.options.register;
     if (failure !== undefined) throw failure;
-    const { Bus, LocalBroker } = await loadLocalBus();
+    const { Bus, LocalBroker } = await loadedAtLast('the broker', () => import('./local-bus.ts'));
     // For `instanceof`.
     Object.setPrototypeOf(LateBus.prototype, Bus.prototype);
     this.broker = await LocalBroker.start(this.#options, this.#guard, () => this.cluster.isClosed);

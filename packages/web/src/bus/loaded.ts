@@ -1,4 +1,4 @@
-import { ConnectionLost } from '@odradek/client/errors';
+import { ConnectionLost } from '@odradek/client/client-errors';
 import { pause } from '../timing.ts';
 
 /**

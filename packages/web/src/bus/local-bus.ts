@@ -18,7 +18,6 @@ import { untilOpen } from './until-open.ts';
 import type { Uplink } from './uplink.ts';
 
 export { Bus, preloadClient };
-export { whenCopied } from './when-copied.ts';
 
 const OUTBOX_TOPIC = 'odradek.outbox';
 /** The options of `openBus` that are not for the worker. */
@@ -66,11 +65,11 @@ export class LocalBroker {
     shared.subscribe(() => guard.checkRegister());
   }
 
-  /** Resolves when the broker answers. `beforeClose` runs when the handlers of the result have ended. */
+  /** Resolves when the broker answers. When the result is closed, `closing` runs around its own parts. */
   async open(
     local: Cluster,
     { upstream, network, credentials }: OpenBusOptions,
-    beforeClose: () => Promise<unknown> | undefined,
+    closing: Readonly<Record<'before' | 'after', () => Promise<unknown>>>,
   ): Promise<Bus> {
     const guard = this.#guard;
     await untilOpen(local.host.clock, this.shared, async () => {
@@ -85,9 +84,10 @@ export class LocalBroker {
     const { uplink } = this;
     return new (class extends Bus {
       protected override async closeParts(): Promise<void> {
-        await beforeClose();
+        await closing.before();
         await uplink?.close();
         await super.closeParts();
+        await closing.after();
       }
     })(local, { mayCreateTopics: true });
   }

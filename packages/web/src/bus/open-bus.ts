@@ -39,9 +39,9 @@ import type { TabBus } from './tab-bus.ts';
  * await bus.close();
  * ```
  */
-export async function openBus(given: OpenBusOptions): Promise<TabBus> {
-  const options = withRooms(given);
-  const { upstream, rooms, mirror, credentials, worker, config, storage } = options;
+export async function openBus(options: OpenBusOptions): Promise<TabBus> {
+  const checked = withRooms(options);
+  const { upstream, rooms, mirror, credentials, worker, config, storage } = checked;
   if (credentials !== undefined && (upstream ?? rooms) === undefined)
     throw new RangeError('`credentials` are for a server: set `upstream`');
   if (mirror !== undefined && upstream === undefined)
@@ -58,9 +58,9 @@ export async function openBus(given: OpenBusOptions): Promise<TabBus> {
   void Promise.allSettled(early);
   const [{ TabBus }, ofRooms] = await Promise.all([
     loadedAtLast('the bus', () => import('./tab-bus.ts')),
-    rooms === undefined ? undefined : loadedAtLast('rooms', () => import('../rooms/page-rooms.ts')),
+    rooms === undefined ? undefined : loadedAtLast('rooms', () => import('./bus-rooms.ts')),
   ]);
-  return TabBus.open(options, isLate, ofRooms?.PageRooms);
+  return TabBus.open(checked, isLate, ofRooms);
 }
 
 /** Moves an `upstream` that is a path to `rooms`. */

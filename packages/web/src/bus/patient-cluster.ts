@@ -8,7 +8,7 @@ import type { ClientHost, ClusterOptions, MetadataQuery, TopicMetadata } from '@
 import { Cluster } from '@odradek/client/cluster';
 import { BrokerError } from '@odradek/client/errors';
 import type { MetadataResponse } from '@odradek/protocol';
-import { ErrorCode } from '@odradek/protocol/core';
+import { ErrorCode } from '@odradek/protocol/requests';
 import { isWantedBy, newMirrorsChannel } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 

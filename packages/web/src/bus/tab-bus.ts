@@ -15,13 +15,13 @@ import type { MirrorSelection } from '../mirror/selection.ts';
 import { originStorage } from '../origin-storage.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
 import { pause } from '../timing.ts';
-import { roomDatabaseOf } from '../users/erase.ts';
+import { roomDatabaseOf } from '../users/page-storage.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 import { openAsUser } from '../users/user-data.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
-import { LateBus, loadLocalBus } from './late-bus.ts';
+import type * as BusRooms from './bus-rooms.ts';
+import { LateBus } from './late-bus.ts';
 import { loaded } from './loaded.ts';
-import { Mistakes } from './mistakes.ts';
 import type { OpenBusOptions } from './options.ts';
 import type { ResumeOptions } from './shared-sender.ts';
 import { tabSnapshotOf } from './tab-report.ts';
@@ -43,15 +43,17 @@ export class TabBus extends LateBus {
   /** The name under which this user's data is stored. For the first user of a browser it is `name`. */
   readonly storageName: string;
   readonly #status = new Composed(() => {
-    const own = { storage: this.#storage, rooms: this.#rooms?.getSnapshot() };
-    return tabSnapshotOf({ ...this.status.getSnapshot(), ...own }, this.#data, this.broker);
+    const [rooms, topics] = [this.#rooms?.getSnapshot(), this.broker?.uplink?.getSnapshot()];
+    const outbox = rooms ? this.#ofRooms!.outboxWith(rooms, topics) : topics;
+    const own = { ...this.status.getSnapshot(), storage: this.#storage, rooms, outbox };
+    return tabSnapshotOf(own, this.#data, this.broker?.report);
   });
   /** Returns the state of the bus. The result is the same object until something changes, as React and Svelte expect. */
   readonly getSnapshot = this.#status.getSnapshot;
   /** Calls `listener` after each change of the snapshot. Returns a function that removes the listener. */
   readonly subscribe = this.#status.subscribe;
   readonly #data: UserData;
-  readonly #mistakes: Mistakes;
+  readonly #ofRooms: typeof BusRooms | undefined;
   /** The calls of `publish` that have not stored their message yet. */
   readonly #publishing = new Set<Promise<unknown>>();
   /** The names and patterns that were passed to `mirror`. */
@@ -62,13 +64,17 @@ export class TabBus extends LateBus {
   #storage: StorageReport = { usageBytes: undefined, quotaBytes: undefined, isPersisted: false };
   #leaving: Promise<unknown> | undefined;
 
-  /** `openBus` calls this. */
-  static open(options: OpenBusOptions, isLate: boolean, rooms?: typeof PageRooms): Promise<TabBus> {
+  /** @internal */
+  static open(
+    options: OpenBusOptions,
+    isLate: boolean,
+    ofRooms?: typeof BusRooms,
+  ): Promise<TabBus> {
     return openAsUser(options, isLate, async (data) => {
-      const bus = new TabBus(options, data);
+      const bus = new TabBus(options, data, ofRooms);
       try {
         const client = isLate ? undefined : bus.open();
-        bus.#rooms = await rooms?.open({ ...options, url: options.rooms! }, data);
+        bus.#rooms = await ofRooms?.PageRooms.open({ ...options, url: options.rooms! }, data);
         await client;
       } catch (error) {
         await bus.stop();
@@ -79,12 +85,12 @@ export class TabBus extends LateBus {
     });
   }
 
-  private constructor(options: OpenBusOptions, data: UserData) {
+  private constructor(options: OpenBusOptions, data: UserData, ofRooms?: typeof BusRooms) {
     super(options, data.guard);
     this.name = options.name;
     this.storageName = data.guard.storageName;
     this.#data = data;
-    this.#mistakes = new Mistakes(options, () => this.#rooms?.front.topics);
+    this.#ofRooms = ofRooms;
     data.parts.push({ unsent: () => this.#unsent(), stop: () => this.stop() });
     for (const subscribe of [data.subscribe, this.changes.add]) subscribe(this.#status.changed);
   }
@@ -221,7 +227,8 @@ export class TabBus extends LateBus {
    * because the server does not have the topic.
    */
   async mirrored(topic: string, signal: AbortSignal): Promise<boolean> {
-    return (await loadLocalBus()).whenCopied(this, this.cluster.host.clock, topic, signal);
+    const { whenCopied } = await loaded('mirrors', import('./uplink.ts'));
+    return whenCopied(this, this.cluster.host.clock, topic, signal);
   }
 
   /**
@@ -250,7 +257,7 @@ export class TabBus extends LateBus {
       import('./local-bus.ts').then(({ preloadClient }) => preloadClient()),
       import('./uplink.ts'),
       import('./leading.ts'),
-      import('../rooms/page-rooms.ts'),
+      import('./bus-rooms.ts'),
       import('@odradek/compression/portable'),
     ];
     await loaded('working offline', Promise.all(parts));
@@ -282,10 +289,7 @@ export class TabBus extends LateBus {
     return this.#data.signOut(options);
   }
 
-  protected usedLocally(topic: string | { readonly name: string }): void {
-    this.#mistakes.usedLocally(topic);
-  }
-
+  /** @internal */
   protected leave(): Promise<unknown> {
     this.#preload?.close();
     clearInterval(this.#checks);
@@ -294,7 +298,8 @@ export class TabBus extends LateBus {
 
   #begin(isLate: boolean): void {
     const { clock } = this.cluster.host;
-    this.#rooms?.subscribe(() => (this.#mistakes.check(), this.#status.changed()));
+    this.#rooms?.subscribe(this.#status.changed);
+    this.onLocalTopic = this.#rooms && this.#ofRooms!.watchLocalTopics(this.#rooms);
     void this.#check();
     this.#preload = new IdlePreload({
       clock,
@@ -329,7 +334,7 @@ export class TabBus extends LateBus {
       : [];
     if (this.#rooms || !(await indexedDB.databases()).some((it) => it.name === database))
       return ofTopics;
-    const { countUnsentIn } = await loaded('rooms', import('../rooms/page-rooms.ts'));
+    const { countUnsentIn } = await loaded('rooms', import('./bus-rooms.ts'));
     return [...ofTopics, await countUnsentIn(database)];
   }
 

@@ -2,23 +2,15 @@
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import type { BusSnapshot } from '@odradek/client';
 import type { PageSnapshot } from '../rooms/page-api.ts';
-import type { ClosedReason } from '../users/register.ts';
 import type { UserData } from '../users/user-data.ts';
 import type { WorkerStatus } from '../worker/control.ts';
-import type { LocalBroker } from './local-bus.ts';
+import type { BrokerReport } from './broker-report.ts';
 import type { UplinkSnapshot } from './uplink.ts';
 
 /** The state of a bus. It adds the state of the broker and of the storage to the client's state (`BusSnapshot`). */
-export interface TabBusSnapshot extends BusSnapshot {
+export interface TabBusSnapshot extends BusSnapshot, Pick<PageSnapshot, 'closed'> {
   /** The user whose data the bus holds: the option `user`, or the user of the tokens. Undefined while none is known. */
   readonly user: string | undefined;
-  /**
-   * Why the bus has closed by itself. Undefined while it is open, and after `close`.
-   *
-   * - `signedOut`: the user has signed out, in any tab. The data is deleted.
-   * - `otherUser`: another user has signed in. The data waits for its user. Call `openBus` again for the new user.
-   */
-  readonly closed: ClosedReason | undefined;
   /** Whether this tab's worker runs the broker. */
   readonly isLeader: boolean;
   /**
@@ -59,12 +51,11 @@ export interface StorageReport {
 }
 
 export function tabSnapshotOf(
-  own: Pick<TabBusSnapshot, keyof BusSnapshot | 'storage' | 'rooms'>,
+  own: Pick<TabBusSnapshot, keyof BusSnapshot | 'storage' | 'rooms' | 'outbox'>,
   data: UserData,
-  { report, uplink }: Partial<LocalBroker> = {},
+  report: BrokerReport | undefined,
 ): TabBusSnapshot {
   const { user, lockout } = data.guard;
-  const outbox = own.rooms ? outboxWith(own.rooms, uplink?.getSnapshot()) : uplink?.getSnapshot();
   const ofBroker =
     report?.failure === undefined ? (report?.host?.problems ?? []) : [report.failure];
   const snapshot: TabBusSnapshot = {
@@ -74,26 +65,10 @@ export function tabSnapshotOf(
     isLeader: report?.isLeader ?? false,
     durability: report?.host?.durability,
     problems: [...new Set(data.problemsWith([...ofBroker, ...(own.rooms?.problems ?? [])]))],
-    outbox,
     mirror: report?.mirror,
   };
   if (lockout === undefined) return snapshot;
   // Notices name topics and records of the user.
-  const counts = outbox && { ...outbox, notices: [], stalled: undefined };
+  const counts = own.outbox && { ...own.outbox, notices: [], stalled: undefined };
   return { ...snapshot, isLeader: false, outbox: counts, mirror: undefined };
-}
-
-/** Adds the writes of rooms to the status of the outbox for topics, if the bus has one. */
-function outboxWith(rooms: PageSnapshot, topics: UplinkSnapshot | undefined): UplinkSnapshot {
-  const times = [topics?.oldestTimestampMs ?? [], rooms.oldestTimestampMs ?? []].flat();
-  return {
-    pending: rooms.pending + (topics?.pending ?? 0),
-    pendingBytes: rooms.pendingBytes + (topics?.pendingBytes ?? 0),
-    oldestTimestampMs: times.length === 0 ? undefined : Math.min(...times),
-    sent: topics?.sent ?? 0,
-    refused: rooms.refused + (topics?.refused ?? 0),
-    notices: topics?.notices ?? [],
-    stalled: topics?.stalled ?? rooms.stalled,
-    unauthenticated: topics?.unauthenticated ?? rooms.unauthenticated,
-  };
 }

@@ -16,6 +16,8 @@ import { SharedSender } from './shared-sender.ts';
 import type { SenderProblems } from './shared-sender.ts';
 import { parseUpstream } from './upstream-address.ts';
 
+export { whenCopied } from './when-copied.ts';
+
 /** The result of `publish`. */
 export interface Published extends Appended {
   /** Resolves with the result when the server has accepted or refused the message. */
@@ -58,6 +60,11 @@ export class Uplink {
   static async open(options: UplinkOptions): Promise<Uplink> {
     const { name, local, upstream, network, credentials } = options;
     const { bootstrap, ...address } = parseUpstream(upstream);
+    if (address.path?.endsWith('/bus'))
+      // oxlint-disable-next-line no-console -- it is for the developer
+      console.warn(
+        `odradek: \`upstream\` speaks Kafka's protocol. For rooms, pass ${upstream} as \`rooms\`.`,
+      );
     const host = createBrowserClientHost(address);
     const dial = network?.through('server', host.dial) ?? host.dial;
     const login =

@@ -4,6 +4,7 @@
  * as the tab, also if it freezes or crashes, and a new leader can read them without asking anybody.
  */
 import { tabNames } from '../tabs/control.ts';
+import { holdLock } from '../tabs/tab-channel.ts';
 import type { MirrorSelection } from './selection.ts';
 
 /** A lock's name continues with the id of the lock, a space, and the selections as JSON. */
@@ -13,8 +14,8 @@ export const wishLockPrefix = (name: string): string => `${tabNames(name).wishes
 export class OwnWishes {
   readonly #name: string;
   readonly #selections = new Set<MirrorSelection>();
-  /** Each function releases one lock. The last lock has the present wishes. */
-  readonly #releases: (() => void)[] = [];
+  /** Each holds one lock. The last lock has the present wishes. */
+  readonly #holds = new Set<AbortController>();
   #isDue = false;
   #isClosed = false;
 
@@ -42,26 +43,23 @@ export class OwnWishes {
   /** Call this after the page was suspended, because WebKit takes the locks from such a page. */
   publish(): void {
     if (this.#isClosed) return;
-    const earlier = [...this.#releases];
-    const held = new Promise<void>((release) => this.#releases.push(release));
+    const [earlier, own] = [[...this.#holds], new AbortController()];
     const lock = `${wishLockPrefix(this.#name)}${crypto.randomUUID()} ${JSON.stringify(this.selections)}`;
-    navigator.locks
-      .request(lock, () => {
-        // Only now, so that a topic which is in both locks is wanted at every moment.
-        for (const release of earlier) release();
-        this.#releases.splice(0, this.#releases.indexOf(earlier.at(-1)!) + 1);
-        const channel = new BroadcastChannel(tabNames(this.#name).wishes);
-        channel.postMessage('changed');
-        channel.close();
-        return held;
-      })
-      .catch(() => {});
+    const announce = (): void => {
+      // Only now, so that a topic which is in both locks is wanted at every moment.
+      for (const hold of earlier) if (this.#holds.delete(hold)) hold.abort();
+      const channel = new BroadcastChannel(tabNames(this.#name).wishes);
+      channel.postMessage('changed');
+      channel.close();
+    };
+    this.#holds.add(own);
+    holdLock(lock, own.signal).then(announce, () => {});
   }
 
   close(): void {
     this.#isClosed = true;
     this.#selections.clear();
-    for (const release of this.#releases.splice(0)) release();
+    for (const hold of this.#holds) hold.abort();
   }
 
   /** A page that renders may change many wishes at once. */

@@ -1,5 +1,5 @@
 /** The page's side of a worker whose code arrives in pieces. */
-import { ConnectionLost } from '@odradek/client/errors';
+import { ConnectionLost } from '@odradek/client/client-errors';
 import { loaded } from '../bus/loaded.ts';
 import type { PieceAnswer } from './messages.ts';
 

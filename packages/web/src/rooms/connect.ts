@@ -1,5 +1,5 @@
 /** `connect` of a page, for an address with a path. */
-import { NoBrokerReachable } from '@odradek/client/errors';
+import { NoBrokerReachable } from '@odradek/client/client-errors';
 import { connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';

@@ -2,10 +2,11 @@
  * A page that is closed or reloaded cannot finish a transaction of IndexedDB. So it leaves its last writes in
  * localStorage, which is synchronous, and another tab or the next page moves them into the outbox.
  */
-import { messageOf } from '@odradek/client/errors';
-import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/sasl';
+import { messageOf } from '@odradek/client/client-errors';
+import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/base64';
 import { RoomError } from '@odradek/rooms/client';
 import type { RoomFront, Unstored } from '@odradek/rooms/client';
+import { onPageEvents } from '../tabs/page-cache.ts';
 import type { PageStorage } from '../users/page-storage.ts';
 
 const toText = (unstored: Unstored): string =>
@@ -36,17 +37,11 @@ export class LastWrites {
     this.#front = front;
     this.#report = report;
     this.#storage = storage;
-    const options = { capture: true, signal: this.#watching.signal };
-    const onPage = ({ type }: Event): void => {
-      this.#isLeaving = type === 'pagehide';
+    this.#watching.signal.onabort = onPageEvents(['pagehide', 'pageshow', 'storage'], (event) => {
+      if ('key' in event) return this.#adopt(event.key as string | null);
+      this.#isLeaving = event.type === 'pagehide';
       this.#save();
-    };
-    for (const type of ['pagehide', 'pageshow']) addEventListener(type, onPage, options);
-    addEventListener(
-      'storage',
-      (event) => this.#adopt((event as Event & { key: string | null }).key),
-      options,
-    );
+    });
     for (const key of Object.keys(this.#storage)) this.#adopt(key);
   }
 
@@ -62,7 +57,7 @@ export class LastWrites {
   }
 
   #save(): void {
-    const unstored = this.#front.unstored();
+    const unstored = this.#front.outbox.unstored();
     const key = this.#prefix + unstored.front;
     this.#isSaveDue = false;
     try {
@@ -79,7 +74,7 @@ export class LastWrites {
     const text = key?.startsWith(this.#prefix) ? storage.getItem(key) : null;
     if (text === null) return;
     const adopt = async (): Promise<void> => {
-      await this.#front.adopt(fromText(text));
+      await this.#front.outbox.adopt(fromText(text));
       // The page may have left more meanwhile.
       if (storage.getItem(key!) === text) storage.removeItem(key!);
     };

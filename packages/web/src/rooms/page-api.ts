@@ -56,10 +56,10 @@ export interface PageSnapshot extends RoomsSnapshot {
   /** False if the browser gives the page no storage. Writes then do not survive a reload. `storageProblem` says why. */
   readonly isDurable: boolean;
   /**
-   * Why the rooms have closed by themselves. Undefined while they are open, and after `close`.
+   * Why it has closed by itself. Undefined while it is open, and after `close`.
    *
    * - `signedOut`: the user has signed out, in any tab. The data is deleted.
-   * - `otherUser`: another user has signed in. The data waits for its user. Open the rooms again for the new user.
+   * - `otherUser`: another user has signed in. The data waits for its user. Open again for the new user.
    */
   readonly closed: ClosedReason | undefined;
   /** `storageProblem`, the latest losses of data, and why the rooms are `closed`, as texts. */

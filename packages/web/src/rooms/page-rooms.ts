@@ -2,16 +2,15 @@
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
-import { countUnsent, linkDirectly } from '@odradek/rooms/client';
+import { linkDirectly } from '@odradek/rooms/client';
 import type { SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
-import { roomDatabaseOf } from '../users/erase.ts';
-import { storageOfPage } from '../users/page-storage.ts';
-import type { Unsent, UserData } from '../users/user-data.ts';
+import { roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
+import type { UserData } from '../users/user-data.ts';
 import { LastWrites } from './last-writes.ts';
 import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
 import { dialerOfRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
@@ -26,12 +25,6 @@ const LOSSES = ['StorageCleared', 'RecordsLost'];
 const LOSSES_MAX = 20;
 
 const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, () => {});
-
-/** For a bus without rooms, whose user has used them in another tab or on another day. */
-export async function countUnsentIn(name: string): Promise<Unsent> {
-  const database = new RoomDatabase(name);
-  return countUnsent(database).finally(() => database.close());
-}
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   readonly name: string;
@@ -63,7 +56,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const rooms = new PageRooms(options, data, lack === undefined ? database : new MemoryStorage());
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
-    data.parts.push({ unsent: () => rooms.front.unsent(), stop: () => rooms.stop() });
+    data.parts.push({ unsent: () => rooms.front.outbox.unsent(), stop: () => rooms.stop() });
     return rooms;
   }
 

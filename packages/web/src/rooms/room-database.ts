@@ -1,5 +1,5 @@
 /** Keeps the outbox and the copies of one user's rooms in IndexedDB. All tables share one object store. */
-import { ClientClosed } from '@odradek/client/errors';
+import { ClientClosed } from '@odradek/client/client-errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
 import { openDB } from 'idb';
 import type { IDBPDatabase } from 'idb';

@@ -32,6 +32,7 @@ export function watchPageCache({ stored, restored }: PageCacheListener): () => v
     // An application may have events of its own with the name `freeze`.
     const { persisted = event.isTrusted } = event as Event & { readonly persisted?: boolean };
     if (!persisted || isStored === ['pagehide', 'freeze'].includes(event.type)) return;
-    ((isStored = !isStored) ? stored : restored)();
+    isStored = !isStored;
+    (isStored ? stored : restored)();
   });
 }

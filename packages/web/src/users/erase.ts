@@ -6,7 +6,7 @@ import { backoffMs } from '@odradek/ports';
 import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-indexeddb';
 import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
 import { pause } from '../timing.ts';
-import { storageOfPage } from './page-storage.ts';
+import { roomDatabaseOf, storageOfPage } from './page-storage.ts';
 import { allRegisters, decideOn } from './register-database.ts';
 import { markErased } from './register.ts';
 
@@ -15,9 +15,6 @@ const WAIT_MS = 2_000;
 const RETRY_MS = 50;
 const PAUSES = { firstMs: 5_000, maxMs: Infinity };
 const PAUSES_MAX = 8;
-
-/** The IndexedDB database with the outbox and the copies of a store's rooms. */
-export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
 
 /** Erases a store that the register lists as signed out. Resolves with false if some of its data is left. */
 export async function eraseStore(name: string, storageName: string): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** Finds out who opens a bus, and so which storage the bus uses. */
-import { AuthenticationFailed, ConnectionLost } from '@odradek/client/errors';
+import { AuthenticationFailed, ConnectionLost } from '@odradek/client/client-errors';
 import { subjectOf } from '../credentials/token-claims.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { within } from '../timing.ts';

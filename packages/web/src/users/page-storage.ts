@@ -1,3 +1,6 @@
+/** The IndexedDB database with the outbox and the copies of a store's rooms. */
+export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
+
 /** The part of localStorage that is used. Its own properties are its keys. */
 export interface PageStorage {
   getItem(key: string): string | null;

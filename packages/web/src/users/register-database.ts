@@ -2,8 +2,6 @@
  * Stores the registers of an origin's buses (register.ts) in IndexedDB. A transaction makes each decision atomic for all
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
-import { openDB } from 'idb';
-import type { IDBPObjectStore } from 'idb';
 import { within } from '../timing.ts';
 import { HostedBrokerError } from '../worker/failure.ts';
 import { markedStores } from './owner-marks.ts';
@@ -14,7 +12,12 @@ const DATABASE = 'odradek.users';
 const STORE = 'registers';
 const ANSWER_MS = 10_000;
 
-type Registers = IDBPObjectStore<unknown, [string], string, IDBTransactionMode>;
+/** `idb` would add a KiB to the first download of a bus. */
+const resultOf = <T>(request: IDBRequest<T>): Promise<T> =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
 
 /** Resolves when a change is on the disk. `decide` may be called twice, so it must have no side effects. */
 export async function decideOn<Result>(
@@ -22,14 +25,14 @@ export async function decideOn<Result>(
   decide: (register: Register) => Decision<Result>,
 ): Promise<Decision<Result>> {
   // Most decisions change nothing. They neither wait for the disk nor need free space.
-  const read = (store: Registers): Promise<Register | undefined> => store.get(name);
+  const read = (store: IDBObjectStore): Promise<Register | undefined> => resultOf(store.get(name));
   const stored = await transact('readonly', read);
   const first = stored ?? firstRegister(name, await markedStores(name));
   const unwritten = decide(first);
   if (unwritten[0] === first) return unwritten;
   return transact('readwrite', async (store) => {
     const decision = decide((await read(store)) ?? (stored ? firstRegister(name) : first));
-    await store.put!(decision[0], name);
+    store.put(decision[0], name);
     return decision;
   });
 }
@@ -76,18 +79,31 @@ export async function hasRegisters(): Promise<boolean> {
 /** Returns the registers by the name of the bus. */
 export const allRegisters = (): Promise<ReadonlyMap<string, Register>> =>
   transact('readonly', async (store) => {
-    const [names, registers] = await Promise.all([store.getAllKeys(), store.getAll()]);
+    const [names, registers] = await Promise.all([
+      resultOf(store.getAllKeys()),
+      resultOf(store.getAll()),
+    ]);
     return new Map(names.map((name, at) => [String(name), registers[at]]));
   });
 
 /** Resolves with the result of `work` after the commit. */
-function transact<T>(mode: IDBTransactionMode, work: (store: Registers) => Promise<T>): Promise<T> {
+function transact<T>(
+  mode: IDBTransactionMode,
+  work: (store: IDBObjectStore) => Promise<T>,
+): Promise<T> {
   const run = async (): Promise<T> => {
-    const database = await openDB(DATABASE, 1, { upgrade: (it) => it.createObjectStore(STORE) });
-    const { store, done } = database.transaction(STORE, mode, { durability: 'strict' });
+    const opening = indexedDB.open(DATABASE, 1);
+    opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
+    const transaction = (await resultOf(opening)).transaction(STORE, mode, {
+      durability: 'strict',
+    });
     // The transaction still completes.
-    database.close();
-    return (await Promise.all([work(store as Registers), done]))[0];
+    opening.result.close();
+    const done = new Promise((resolve, reject) => {
+      transaction.oncomplete = resolve;
+      transaction.onabort = () => reject(transaction.error);
+    });
+    return (await Promise.all([work(transaction.objectStore(STORE)), done]))[0];
   };
   const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
   return within(ANSWER_MS, run(), late).catch((cause: unknown) => {

@@ -1,5 +1,5 @@
 /** The options, the result and the error of `signOut`. */
-import { ClientError } from '@odradek/client/errors';
+import { ClientError } from '@odradek/client/client-errors';
 
 /** The options of `signOut`. */
 export interface SignOutOptions {

@@ -1,5 +1,5 @@
 /** One user's data in this browser, as one tab has opened it: closes its parts when the user goes, and erases it. */
-import { AuthenticationFailed, ClientClosed } from '@odradek/client/errors';
+import { AuthenticationFailed, ClientClosed } from '@odradek/client/client-errors';
 import { Listeners } from '../listeners.ts';
 import { askToKeep } from '../origin-storage.ts';
 import { eraseStore, finishSignOuts } from './erase.ts';

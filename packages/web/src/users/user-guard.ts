@@ -3,7 +3,7 @@
  * come. Every token passes the guard before it reaches the server. So records are sent, and topics are copied, only
  * under the login of the user who owns the storage.
  */
-import { AuthenticationFailed } from '@odradek/client/errors';
+import { AuthenticationFailed } from '@odradek/client/client-errors';
 import type { Credentials } from '../credentials/token-source.ts';
 import { Listeners } from '../listeners.ts';
 import { onPageEvents } from '../tabs/page-cache.ts';

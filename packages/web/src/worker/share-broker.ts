@@ -169,12 +169,8 @@ export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
   };
 }
 
-interface Watched {
-  /** Resolves with false if the worker will never answer. */
-  ping(): Promise<boolean>;
-  /** Ends the worker and starts another one. */
-  replace(): void;
-}
+/** `ping` resolves with false if the worker will never answer. `replace` ends it and starts another one. */
+type Watched = { ping(): Promise<boolean>; replace(): void };
 
 /**
  * Replaces the worker when it does not answer. Checks without an answer are only counted after the first answer of a

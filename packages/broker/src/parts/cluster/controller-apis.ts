@@ -13,9 +13,9 @@ import {
   brokerHeartbeatResponse,
   brokerRegistrationRequest,
   brokerRegistrationResponse,
-  fields,
   message,
 } from '@odradek/protocol';
+import * as fields from '@odradek/protocol/schema';
 
 export const BROKER_REGISTRATION = {
   request: brokerRegistrationRequest,

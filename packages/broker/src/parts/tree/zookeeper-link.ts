@@ -2,13 +2,13 @@
  * Each broker can run an embedded server for ZooKeeper clients. `ZooKeeperLink` carries requests from this broker's
  * embedded server to the one on the broker that leads the metadata quorum.
  */
-import { fields, message } from '@odradek/protocol';
+import { bytes, message } from '@odradek/protocol/schema';
 import { QuorumError } from '@odradek/quorum';
 import { LEADER_TIMEOUT_MS } from './limits.ts';
 import { PeerError, type LeaderProxy } from '../../membership/peer-requests.ts';
 
 const KEY = 20_001;
-const body = () => ({ bytes: fields.bytes() });
+const body = () => ({ bytes: bytes() });
 
 /** The brokers only carry the bytes. The package `zookeeper` defines their content. */
 export const CALL_ZOOKEEPER_LEADER = {

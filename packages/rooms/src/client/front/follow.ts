@@ -1,4 +1,4 @@
-import { ClientClosed } from '@odradek/client/errors';
+import { ClientClosed } from '@odradek/client/client-errors';
 import type { Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FollowOptions, RoomMessage } from '../api.ts';

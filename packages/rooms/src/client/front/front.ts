@@ -6,7 +6,6 @@ import { problemOfRoom } from '../../records/keys.ts';
 import type { ConnectionStatus, RefusedWrite, Room, RoomsSnapshot, Store } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
-import type { Unstored } from '../storage/format.ts';
 import { notify } from './lazy-store.ts';
 import type { AnyTopic } from './messages.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
@@ -111,19 +110,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.publisher.flush(options);
   }
 
-  /** Counts the pending and refused writes of all fronts, in the storage. */
-  unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
-    return this.#context.publisher.unsent();
-  }
-
-  /** What `publish` has taken, and has not stored yet. It needs the option `onUnstored`. */
-  unstored(): Unstored {
-    return this.#context.publisher.unstored();
-  }
-
-  /** Stores what `unstored` of another front has returned, once. */
-  adopt(unstored: Unstored): Promise<void> {
-    return this.#context.publisher.adopt(unstored);
+  get outbox(): Pick<Publisher, 'unsent' | 'unstored' | 'adopt'> {
+    return this.#context.publisher;
   }
 
   resume(): void {

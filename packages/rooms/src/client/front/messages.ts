@@ -1,6 +1,6 @@
 /** Converts between the application's messages and the bytes of records. */
 import type { OutgoingMessage, Topic } from '@odradek/client';
-import { SchemaMismatch, messageOf } from '@odradek/client/errors';
+import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';

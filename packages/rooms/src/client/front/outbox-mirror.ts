@@ -1,6 +1,6 @@
 /** What a front knows of the outbox: what the session has told it, and what it has stored itself since. */
 import type { WaitOptions } from '@odradek/client';
-import { ClientClosed, OutcomeUnknown } from '@odradek/client/errors';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
 import { laneKeyOf } from '../storage/format.ts';

@@ -1,5 +1,5 @@
 import { serdes } from '@odradek/client/serdes';
-import { utf8Decode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import type { PublicUser } from '../../wire/messages.ts';
 import type { Member, Presence } from '../api.ts';
 import type { Update } from '../link.ts';

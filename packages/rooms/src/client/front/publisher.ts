@@ -1,6 +1,6 @@
 /** Adds writes to the stored outbox. It needs no session: the sequence numbers come from the storage's transactions. */
 import type { WaitOptions } from '@odradek/client';
-import { ClientClosed, OutcomeUnknown } from '@odradek/client/errors';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import { OutboxFull } from '@odradek/client/outbox-full';
 import type { Random } from '@odradek/ports';
 import type { RoomWrite } from '../api.ts';
@@ -66,6 +66,7 @@ export class Publisher {
     });
   }
 
+  /** What `publish` has taken, and has not stored yet. It needs the option `onUnstored`. */
   unstored(): Unstored {
     return { front: this.#id!, writes: [...this.#unstored].sort(([one], [other]) => one - other) };
   }

@@ -1,4 +1,4 @@
-import { ClientClosed, ConnectionLost } from '@odradek/client/errors';
+import { ClientClosed, ConnectionLost } from '@odradek/client/client-errors';
 import type { RoomMessage, Timeline, TimelineSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';

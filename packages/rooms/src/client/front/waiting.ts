@@ -1,5 +1,5 @@
 import type { WaitOptions } from '@odradek/client';
-import { ClientClosed } from '@odradek/client/errors';
+import { ClientClosed } from '@odradek/client/client-errors';
 
 /** Callers who wait until a condition holds. */
 export class Waiting {

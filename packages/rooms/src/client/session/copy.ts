@@ -1,5 +1,5 @@
 /** Keeps the local copy of one topic in one room up to date, and tells the views of all fronts about it. */
-import { messageOf } from '@odradek/client/errors';
+import { messageOf } from '@odradek/client/client-errors';
 import type { Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** Who is in a room, and how this browser appears there. */
-import { utf8Length } from '@odradek/protocol/core';
+import { utf8Length } from '@odradek/protocol/utf8';
 import type { FromServer, MemberState, MessageOf, PublicUser } from '../../wire/messages.ts';
 import type { Update } from '../link.ts';
 import { Part } from './part.ts';

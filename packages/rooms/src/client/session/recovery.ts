@@ -2,7 +2,7 @@
  * After each connect, asks the server whether it still has the writes that it has accepted, and has the lost ones sent
  * again. A room's new writes wait until then. So they never overtake lost ones, and never hide a loss behind them.
  */
-import { messageOf } from '@odradek/client/errors';
+import { messageOf } from '@odradek/client/client-errors';
 import { VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { KeptLane } from '../storage/format.ts';

@@ -1,11 +1,11 @@
 /** The one connection to a room server: logs in, connects again, and matches answers with requests. */
-import { messageOf } from '@odradek/client/errors';
+import { messageOf } from '@odradek/client/client-errors';
 import { Lifecycle } from '@odradek/client/lifecycle';
 import type { Clock, Connection, Random } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
-import { joined } from '../../wire/records.ts';
 import type { ConnectionStatus } from '../api.ts';
 import { newWriter } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';

@@ -56,7 +56,7 @@ export class RoomSession {
   readonly #ledger: Ledger;
   readonly #sender: Sender;
   readonly #shelf: Shelf;
-  readonly #checker: Checker;
+  readonly #whileOnline: readonly { start(): void; stop(): void }[];
   readonly #recovery: Recovery;
   readonly #rooms: RoomTable;
   readonly #fronts = new Set<Front>();
@@ -105,12 +105,10 @@ export class RoomSession {
       this.#recovery.holds(room),
     ));
     const shelf = (this.#shelf = new Shelf(opened, host, copyBytes));
-    this.#checker = new Checker(clock, server, shelf, (room, topic) =>
-      ledger.strip((write) => write.room === room && write.topic === (topic ?? write.topic)),
-    );
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
     const context = { clock, random, server, ledger, sender, shelf, report };
     this.#recovery = new Recovery(context);
+    this.#whileOnline = [this.#recovery, sender, new Checker(context)];
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user);
     server.wake();
@@ -150,9 +148,7 @@ export class RoomSession {
 
   async #close(): Promise<void> {
     this.#server.close();
-    this.#sender.stop();
-    this.#checker.stop();
-    this.#recovery.stop();
+    for (const each of this.#whileOnline) each.stop();
     for (const front of this.#fronts) this.#detach(front);
     this.#rooms.close();
     await Promise.all([this.#ledger.close(), this.#shelf.close()]);
@@ -223,14 +219,9 @@ export class RoomSession {
     this.#broadcast(this.#status());
     if (connection === this.#connection) return;
     this.#connection = connection;
-    this.#sender.stop();
-    this.#checker.stop();
-    this.#recovery.stop();
+    for (const each of this.#whileOnline) each.stop();
     this.#rooms.connectionChanged();
-    if (connection !== 'online') return;
-    this.#recovery.start();
-    this.#sender.start();
-    this.#checker.start();
+    if (connection === 'online') for (const each of this.#whileOnline) each.start();
   }
 
   #storageChanged(): void {
