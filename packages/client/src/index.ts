@@ -122,5 +122,6 @@ export type {
   TopicOptions,
   TypedTopicOptions,
 } from './bus/topic.ts';
+export type { FieldChanges, Migration, Versions } from './bus/versions.ts';
 export type { Keep, TopicSettings } from './bus/topic-settings.ts';
 export type { Throttle } from './cluster/broker-connection.ts';

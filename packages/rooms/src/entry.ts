@@ -39,6 +39,8 @@ export type {
   RecheckOptions,
   ServerMessage,
   ServerRecord,
+  RoomReadOptions,
+  UnfitRecord,
   ServerRoom,
 } from './server/api.ts';
 export type { PublicUser } from './wire/messages.ts';

@@ -4,6 +4,7 @@
  */
 import type { Message, Topic } from '@odradek/client';
 import { asCreated } from '@odradek/client/created-at';
+import { lifted } from '@odradek/client/versions';
 
 export interface EncodedRecord {
   readonly key: Uint8Array | null;
@@ -21,20 +22,24 @@ export type Place = Pick<Message, 'partition' | 'offset' | 'timestampMs'>;
 
 /** Throws or rejects with `SchemaMismatch` if the record does not fit the topic. A tombstone has the value null. */
 export function decode<K, V>(
-  topic: Topic<never, never, K, V>,
-  { key, value, headers }: EncodedRecord,
+  topic: Topic<never, never, K, V | null>,
+  record: EncodedRecord,
   { partition, offset, timestampMs }: Place,
-): Message<K, V | null> | Promise<Message<K, V | null>> {
-  const withParts = (decodedKey: K | null, decodedValue: V | null): Message<K, V | null> => ({
-    topic: topic.name,
-    partition,
-    offset,
-    key: decodedKey,
-    value: decodedValue,
-    ...asCreated({ timestampMs, headers }),
+): Decoded<K, V> | Promise<Decoded<K, V>> {
+  const { key, value: bytes, headers } = topic.version ? lifted(topic, record) : record;
+  const withParts = (decodedKey: K | null, decodedValue: V | null): Decoded<K, V> => ({
+    message: {
+      topic: topic.name,
+      partition,
+      offset,
+      key: decodedKey,
+      value: decodedValue,
+      ...asCreated({ timestampMs, headers }),
+    },
+    bytes,
   });
   const decodedKey = key === null ? null : topic.key.decode(key);
-  const decodedValue = value === null ? null : topic.value.decode(value);
+  const decodedValue = bytes === null ? null : topic.value.decode(bytes);
   return decodedKey instanceof Promise || decodedValue instanceof Promise
     ? Promise.all([decodedKey, decodedValue]).then((both) => withParts(...both))
     : withParts(decodedKey, decodedValue);

@@ -294,14 +294,11 @@ export class LayeredTopic<K, V> {
   /** A message that the topic does not contain yet. */
   #decode(record: OutboxEntry['record']): Decoded<K, V> | Promise<Decoded<K, V>> {
     const { timestampMs, key = null, value: bytes = null, headers = [] } = record;
-    const message = decode(
+    return decode(
       this.#topic,
       { key, value: bytes, headers: headers as Message['headers'] },
       { ...UNSENT, timestampMs },
     );
-    return message instanceof Promise
-      ? message.then((it) => ({ message: it, bytes }))
-      : { message, bytes };
   }
 
   #add(local: number, change: Decoded<K, V>): void {
@@ -327,8 +324,7 @@ export class LayeredTopic<K, V> {
     for (const record of records)
       try {
         const decoded = decode(this.#topic, record, record);
-        const message = decoded instanceof Promise ? await decoded : decoded;
-        messages.push({ message, bytes: record.value });
+        messages.push(decoded instanceof Promise ? await decoded : decoded);
       } catch (error) {
         messages.push({ record, error });
       }

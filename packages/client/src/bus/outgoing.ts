@@ -8,6 +8,7 @@ import { SchemaMismatch } from '../errors/client-errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { topic as describeTopic } from './topic.ts';
 import type { Topic } from './topic.ts';
+import { withVersion } from './versions.ts';
 
 /** A message to send. */
 export interface OutgoingMessage<K, V> {
@@ -33,7 +34,7 @@ export function toRecord<K, V>(
   to: Topic<K, V, unknown, unknown> | string,
   { key, value, headers, timestampMs, partition }: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
 ): ProducerRecord | Promise<ProducerRecord> {
-  const { name, key: keys, value: values, tombstones, keep } = asTopic<K, V>(to);
+  const { name, key: keys, value: values, tombstones, keep, version = 1 } = asTopic<K, V>(to);
   // For a key, null and undefined mean the same. For a value only null means a tombstone.
   if (value === null && !tombstones)
     throw new SchemaMismatch(
@@ -43,6 +44,8 @@ export function toRecord<K, V>(
     throw new SchemaMismatch(`${name} keeps the latest record of each key: give the message a key`);
   const rest = {
     ...(headers !== undefined && { headers: toHeaders(headers) }),
+    ...(version > 1 &&
+      value !== null && { headers: withVersion(toHeaders(headers ?? []), version) }),
     ...(timestampMs !== undefined && { timestampMs }),
     ...(partition !== undefined && { partition }),
   };

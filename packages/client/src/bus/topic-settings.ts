@@ -56,15 +56,19 @@ export function configsOf({ keep }: TopicSettings): Readonly<Record<string, stri
 }
 
 /** Throws RangeError for settings that no broker accepts. A wrong one is rejected here, not by a server much later. */
-export function checkSettings(topic: string, { keep, partitions }: TopicSettings): void {
+export function checkSettings(
+  topic: string,
+  { keep, partitions, version }: TopicSettings & { readonly version?: number | undefined },
+): void {
   const isKnown =
     keep === undefined || keep === 'latest' || keep === 'forever' || isCount(keep?.ms);
   if (!isKnown)
     throw new RangeError(
       `${topic}: \`keep\` is ${JSON.stringify(keep)}: use 'latest', 'forever' or { ms: a number of milliseconds }`,
     );
-  if (partitions !== undefined && !isCount(partitions))
-    throw new RangeError(`${topic}: \`partitions\` is ${partitions}: use a number from 1 on`);
+  for (const [name, count] of Object.entries({ partitions, version }))
+    if (count !== undefined && !isCount(count))
+      throw new RangeError(`${topic}: \`${name}\` is ${count}: use a number from 1 on`);
 }
 
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) > 0;

@@ -10,6 +10,7 @@ import type { Serde, SerdeName } from './serde.ts';
 import { storedForm } from './stored-form.ts';
 import { checkSettings } from './topic-settings.ts';
 import type { Keep, TopicSettings } from './topic-settings.ts';
+import type { Versions } from './versions.ts';
 
 /**
  * The format of keys or values:
@@ -60,7 +61,8 @@ export interface TopicOptions<
   V extends Format,
   T extends boolean | undefined,
   L extends Keep | undefined = Keep | undefined,
-> extends TopicSettings {
+>
+  extends TopicSettings, Versions {
   /**
    * The format of keys.
    *
@@ -88,7 +90,7 @@ export interface TopicOptions<
 }
 
 /** The options of `topic` when you pass type arguments instead of formats, as in `topic<string, Note>('notes')`. */
-export interface TypedTopicOptions extends TopicSettings {
+export interface TypedTopicOptions extends TopicSettings, Versions {
   /**
    * Whether values may be null. In a compacted topic, a null value (a tombstone) deletes its key.
    *
@@ -114,7 +116,8 @@ export interface Codec<In, Out> {
 }
 
 /** A topic with the types and formats of its keys and values. `topic` creates one. */
-export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn> extends TopicSettings {
+export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
+  extends TopicSettings, Versions {
   readonly name: string;
   readonly key: Codec<KIn, KOut>;
   readonly value: Codec<VIn, VOut>;
@@ -151,7 +154,7 @@ type OrNull<V, T extends boolean | undefined, L extends Keep | undefined> = T ex
  * An existing topic does not change. `Admin.topicDifferences` compares it with the description. Without `keep`, the
  * broker's settings apply: most brokers delete records after a week (`log.retention.hours`).
  *
- * @throws RangeError when `keep` or `partitions` has a value that no broker accepts
+ * @throws RangeError when `keep`, `partitions` or `version` is invalid
  *
  * @example
  * ```js
@@ -202,7 +205,7 @@ export function topic(
   name: string,
   options: TopicOptions<Format, Format, boolean | undefined> = {},
 ): Topic {
-  const { keep, partitions, merge, tombstones = keep === 'latest' } = options;
+  const { keep, partitions, merge, version, migrate, tombstones = keep === 'latest' } = options;
   checkSettings(name, options);
   return {
     name,
@@ -212,6 +215,7 @@ export function topic(
     keep,
     partitions,
     ...(merge && { merge }),
+    ...((version ?? migrate) && { version, migrate }),
   };
 }
 

@@ -2,6 +2,7 @@
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
+import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
 import type {
   ActorKind,
@@ -89,6 +90,7 @@ function topicsByRuleName(topics: Topics | undefined): ReadonlyMap<string, AnyTo
     names.add(topic.name);
     if (topic.key.format?.serde !== 'string')
       throw new RangeError(`${topic.name}: the keys of a topic with rooms must be strings`);
+    checkVersions(topic);
     const hasFields = topic.keep === 'latest' && topic.value.format?.serde === 'json';
     if (topic.merge !== undefined && (topic.merge !== 'fields' || !hasFields))
       throw new RangeError(

@@ -39,7 +39,7 @@ export interface Write<Value, P> {
   readonly room: string;
   readonly params: P;
   readonly key: string | null;
-  /** Checked by the topic's schema. Changed fields are already merged into the row. Null deletes a row. */
+  /** Lifted to the topic's version, and checked by its schema. Changed fields are already merged into the row. Null deletes a row. */
   readonly value: Value;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   /** The row that the write replaces. No other page's write comes between the two. Undefined for events and new rows. */
@@ -49,6 +49,8 @@ export interface Write<Value, P> {
         /** Who has written it last. */
         readonly author: string | null;
         readonly timestampMs: number;
+        /** Set if the row does not fit the topic. `value` is then its unchecked JSON, or an empty object. */
+        readonly problem?: string;
       }
     | undefined;
 }

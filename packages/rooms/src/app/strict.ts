@@ -2,11 +2,12 @@
  * What `odradek/app` exports in every runtime. The functions are those of `odradek/rooms`, with types that refuse what
  * would throw. The types of `odradek/rooms` cannot, because programs of today would no longer compile.
  */
-import type { Format, ReceivedAs, SentAs, Topic } from '@odradek/client';
+import type { Format, ReceivedAs, SentAs, Topic, Versions } from '@odradek/client';
 import { topic as anyTopic } from '@odradek/client/topic';
 import { defineApp as anyApp } from './define-app.ts';
 import type { AnyTopic, App, AppOptions, User } from './rules.ts';
 
+export type { FieldChanges, Migration, Versions } from '@odradek/client';
 export type * from '../client/api.ts';
 export { RoomError } from '../client/errors.ts';
 export type { Preloaded } from '../preload/format.ts';
@@ -28,7 +29,7 @@ export interface RowsTopic<In, Out = In> extends Topic<string, In | null, string
 }
 
 /** The options of a topic of events. */
-export interface EventsOptions {
+export interface EventsOptions extends Versions {
   /** How long the events are kept. By default the broker decides, and most brokers keep them for a week. */
   readonly keep?: 'forever' | { readonly ms: number };
   /** The number of partitions. It cannot be changed later. */
@@ -45,7 +46,7 @@ export interface RowsOptions extends Omit<EventsOptions, 'keep'> {
 /**
  * Describes a topic of rows. `value` is a schema of zod, valibot or arktype, or another format.
  *
- * @throws RangeError when `keep` or `partitions` has a value that no broker accepts
+ * @throws RangeError when `keep`, `partitions` or `version` is invalid
  */
 export function topic<const V extends Format>(
   name: string,

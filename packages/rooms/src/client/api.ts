@@ -243,6 +243,8 @@ export interface RoomsSnapshot extends ConnectionStatus {
   readonly oldestTimestampMs: number | undefined;
   /** How many refused writes were neither discarded nor resent. */
   readonly refused: number;
+  /** Set when the page has got a record of a newer version, which it does not show. Offer a reload: unsent writes stay. */
+  readonly outdated?: string | undefined;
 }
 
 /** A client of a room server. `connect` returns one for an address with a path. */

@@ -18,6 +18,8 @@ export interface AppTopic {
   readonly name: string;
   /** Whether it has rows (`keep: 'latest'`) or events. */
   readonly hasRows: boolean;
+  /** Undefined if the app names none. */
+  readonly version?: number | undefined;
 }
 
 /** What a room has in one topic. */

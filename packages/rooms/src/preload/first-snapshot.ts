@@ -1,5 +1,6 @@
 /** What a store shows of preloaded records before it has a room. A render on a server cannot wait, so nothing here does. */
 import { topic as describeTopic } from '@odradek/client/topic';
+import { lifted, withVersion } from '@odradek/client/versions';
 import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import { PRELOADED_VERSION, unpacked } from './format.ts';
@@ -48,10 +49,11 @@ function messagesOf<V>(
 ): RoomMessage<V>[] | undefined {
   const messages: RoomMessage<V>[] = [];
   for (const record of records) {
-    const result = decoded(topic, record.value);
+    const result = decoded(topic, record);
     if (result instanceof Promise) return void result.catch(() => {});
     if (result === undefined) continue;
-    const { offset, timestampMs, author, key, headers } = record;
+    const { offset, timestampMs, author, key } = record;
+    const headers = withVersion(record.headers, 1);
     const [id, value] = [idOf(record), result.value as V];
     messages.push({ id, offset, timestampMs, author, key, value, headers, isPending: false });
   }
@@ -60,11 +62,13 @@ function messagesOf<V>(
 
 /** Undefined if the value does not fit. The page's store reports that, when it decodes the record again. */
 function decoded(
-  { value: codec, tombstones }: AnyTopic,
-  bytes: Uint8Array | null,
+  topic: AnyTopic,
+  record: PreloadedRecord,
 ): { readonly value: unknown } | Promise<unknown> | undefined {
-  if (bytes === null) return tombstones ? { value: null } : undefined;
+  const { value: codec, tombstones } = topic;
+  if (record.value === null) return tombstones ? { value: null } : undefined;
   try {
+    const bytes = lifted(topic, record).value!;
     const { serde, schema } = codec;
     const value = serde && schema ? serde.deserialize(bytes) : codec.decode(bytes);
     if (value instanceof Promise) return value;

@@ -4,3 +4,4 @@ export * from './keys.ts';
 export * from './patch.ts';
 export * from './room-record.ts';
 export { partitionOfRoom } from './partition.ts';
+export * from './updates.ts';

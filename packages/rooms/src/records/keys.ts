@@ -6,7 +6,7 @@ export const SEPARATOR = '|';
 export const ROOM_BYTES_MAX = 255;
 export const KEY_BYTES_MAX = 1024;
 
-/** Pages cannot write headers that begin with this. */
+/** Pages cannot write headers that begin with this, except the version of a value. */
 export const RESERVED_HEADERS = 'odradek.';
 /** The id of the user who has written the record. */
 export const AUTHOR_HEADER = 'odradek.author';

@@ -13,6 +13,11 @@ export function applyPatch(
 ): Uint8Array {
   const fields = new Map([...fieldsOf(row), ...fieldsOf(changed)]);
   for (const name of removed) fields.delete(name);
+  return joinFields(fields);
+}
+
+/** The opposite of `fieldsOf`. */
+export function joinFields(fields: Iterable<readonly [name: string, text: string]>): Uint8Array {
   const texts = Array.from(fields, ([name, text]) => `${JSON.stringify(name)}:${text}`);
   return utf8Encode(`{${texts.join(',')}}`);
 }

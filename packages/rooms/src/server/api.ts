@@ -91,6 +91,20 @@ export interface PreloadOptions<U extends User = User> {
   readonly last?: number;
 }
 
+/** A stored record that no migration and schema of this version accepts. */
+export interface UnfitRecord extends Omit<ServerRecord<unknown>, 'value'> {
+  readonly bytes: Uint8Array;
+  readonly problem: string;
+}
+
+/** The options of a room's `read`. */
+export interface RoomReadOptions {
+  readonly last?: number;
+  readonly before?: number;
+  /** Gets each record that is left out because it does not fit the topic. Without it, the server logs a warning. */
+  readonly onUnfit?: (record: UnfitRecord) => void;
+}
+
 /** A room, as the app's server code uses it. No rule applies, except to `preload`. */
 export interface ServerRoom {
   readonly name: string;
@@ -102,7 +116,7 @@ export interface ServerRoom {
   /** All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. */
   read<V>(
     from: Topic<never, never, unknown, V> | string,
-    options?: { readonly last?: number; readonly before?: number },
+    options?: RoomReadOptions,
   ): Promise<ServerRecord<V>[]>;
   /**
    * Reads all rows, or the last events, as a user, for that user's page to begin with. Rejects with a `RoomError`:

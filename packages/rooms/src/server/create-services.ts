@@ -2,6 +2,7 @@
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
+import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
 import { Outputs } from './pages/output.ts';
@@ -54,6 +55,7 @@ export function createServices(
   const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    otherTopics: new OtherTopics(app, cluster, logs),
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     outputs: new Outputs(clock),

@@ -1,18 +1,21 @@
 /** A host may have an actor in memory, and would write it again. So the host has to remove it before its room is deleted. */
 import { OutcomeUnknown } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { ActorKind } from '../app/rules.ts';
-import { REMOVED_HEADER, REMOVE_ACTOR } from '../records/actors.ts';
+import { ACTOR_TOPICS, REMOVED_HEADER, REMOVE_ACTOR } from '../records/actors.ts';
 import type { Services } from './pages/page.ts';
 
 const HOST_WAIT_MS = 10_000;
 
+/** Does nothing if the room is no actor. `topics` are those of all versions of the app. */
 export async function removeActor(
   { logs, serverWriter }: Services,
-  kind: ActorKind,
+  topics: readonly string[],
   room: string,
 ): Promise<void> {
-  const log = logs.of(kind.topics.events.name, room);
+  const kind = /^([^/]+)\/./s.exec(room)?.[1];
+  const events = `${ACTOR_TOPICS}${kind}.events`;
+  if (kind === undefined || !topics.includes(events)) return;
+  const log = logs.of(events, room);
   let removedOffset = -1;
   const unlisten = log.partition.listen(room, {
     onRecord({ headers }) {

@@ -1,7 +1,8 @@
 /** A room as the app's own server code uses it. */
 import { Admin, SchemaMismatch, toRecord, type Cluster, type Topic } from '@odradek/client';
 import { isForbiddenSetting } from '@odradek/client/internals';
-import { kindOf } from '../app/actor-rules.ts';
+import { lifted } from '@odradek/client/versions';
+import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
 import type { Preloaded } from '../preload/format.ts';
 import { problemOfRoom } from '../records/keys.ts';
@@ -9,13 +10,14 @@ import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
 import type {
   OnlineMember,
   PreloadOptions,
+  RoomReadOptions,
   ServerMessage,
   ServerRecord,
   ServerRoom,
 } from './api.ts';
 import type { RoomLog } from './writes/appender.ts';
-import { problemOfContent } from './pages/judge-write.ts';
 import type { Services } from './pages/page.ts';
+import { problemOfContent } from './pages/write-form.ts';
 import { preload } from './preload.ts';
 import { removeActor } from './remove-actor.ts';
 
@@ -78,10 +80,7 @@ export class TrustedRoom implements ServerRoom {
 
   async read<V>(
     from: Topic<never, never, unknown, V> | string,
-    {
-      last = LAST_DEFAULT,
-      before = Number.MAX_SAFE_INTEGER,
-    }: { readonly last?: number; readonly before?: number } = {},
+    { last = LAST_DEFAULT, before = Number.MAX_SAFE_INTEGER, onUnfit }: RoomReadOptions = {},
   ): Promise<ServerRecord<V>[]> {
     const topic = topicOf(this.#services, from);
     checkLast(last);
@@ -94,15 +93,25 @@ export class TrustedRoom implements ServerRoom {
         : index.events(this.name, { after: -1, before }, last, 'newest'),
     );
     const records = (await partition.readAll(offsets)).filter(({ room }) => room === this.name);
-    return Promise.all(
-      records.map(async ({ offset, timestampMs, author, key, value }) => ({
-        offset,
-        timestampMs,
-        author,
-        key,
-        value: (value && (await topic.value.decode(value))) as V,
-      })),
+    const results = await Promise.allSettled(
+      records.map(async (record) => {
+        const { value } = lifted(topic, record);
+        return (value && (await topic.value.decode(value))) as V;
+      }),
     );
+    return records.flatMap(({ offset, timestampMs, author, key, value: bytes }, at) => {
+      const result = results[at]!;
+      if (result.status === 'fulfilled')
+        return { offset, timestampMs, author, key, value: result.value };
+      const problem = messageOf(result.reason);
+      if (onUnfit !== undefined)
+        onUnfit({ offset, timestampMs, author, key, bytes: bytes!, problem });
+      else
+        this.#services.warnings.warn('`read` leaves out a record that does not fit its topic', {
+          ...{ topic: topic.name, room: this.name, key, offset, problem },
+        });
+      return [];
+    });
   }
 
   async preload<U extends User>(
@@ -124,14 +133,11 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async delete(): Promise<{ readonly isErased: boolean }> {
-    const { app, logs } = this.#services;
+    const { logs, otherTopics } = this.#services;
     await this.#ready;
-    const kind = kindOf(app.actors ?? [], this.name);
-    if (kind !== undefined) await removeActor(this.#services, kind, this.name);
-    const all = [
-      ...Array.from(app.topics.keys(), (topic) => logs.of(topic, this.name)),
-      logs.state,
-    ];
+    const topics = await otherTopics.followAll();
+    await removeActor(this.#services, topics, this.name);
+    const all = [...topics.map((topic) => logs.of(topic, this.name)), logs.state];
     const erased = await Promise.all(all.map((log) => this.#deleteIn(log)));
     return { isErased: erased.every(Boolean) };
   }

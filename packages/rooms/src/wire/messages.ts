@@ -35,7 +35,7 @@ export type RefusalName =
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];
 
 /** Why something waits. The server goes on trying. */
-export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable';
+export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable' | 'ServerOutdated';
 
 export type FromPage =
   /**
@@ -85,7 +85,7 @@ export type FromPage =
    * The body is one record, of which only the content counts. The room need not be joined. `sequence` increases over the
    * life of the writer, and the writes of one room and topic are sent and take effect in its order. `isRepeated` must be
    * set if the write may have been sent on an earlier connection. With `removed`, the value has only the changed fields
-   * of a row (`applyPatch`). Answered by `written` or `refused`, perhaps after `delayed`.
+   * of a row (`updatedRow`). Answered by `written` or `refused`, perhaps after `delayed`.
    *
    * A write that the log has lost comes again with its old `sequence`, and with the `acceptedMs` of its receipt. It is
    * refused if its row has changed since then.

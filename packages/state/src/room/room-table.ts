@@ -1,6 +1,6 @@
 /** Keeps a table up to date with the rows that a room has in a topic, and writes the application's changes. */
 import type { RefusedWrite, RoomMessage, RoomWrite, Rows } from '@odradek/rooms/client';
-import { applyPatch, fieldsOf } from '@odradek/rooms/records';
+import { fieldsOf } from '@odradek/rooms/records';
 import type { LiveTableEvents } from '../table/live-table.ts';
 import type { RowCodec, RowFormat } from '../table/row-codec.ts';
 import type { Table, TableChange } from '../table/table.ts';
@@ -189,15 +189,8 @@ export class RoomTable<Row extends object> {
   /** The row as it would have become. If there is none to merge the fields of an update into, only these fields. */
   async #refusedRow({ key, record, value: plain }: RefusedWrite): Promise<Row | null> {
     if (record.value === null || key === null) return null;
-    let bytes = record.value;
-    if (record.removed !== undefined)
-      try {
-        bytes = applyPatch(this.#store.get(key)!.value.bytes, bytes, record.removed);
-      } catch {
-        return plain as Row;
-      }
-    const value = await this.#source.decode(bytes);
-    if ('error' in value) return plain as Row;
+    const value = await this.#source.decodeWritten(record, this.#store.get(key)?.value.bytes);
+    if (value === undefined || 'error' in value) return plain as Row;
     const row = this.#asChange(key, { ...record, value, offset: -1, author: null }).value;
     return row === null ? (plain as Row) : this.#plain(row);
   }

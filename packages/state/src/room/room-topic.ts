@@ -1,6 +1,8 @@
 /** What the collection and the view of a room share: reading one topic, telling when it is ready, and refusals. */
 import type { Topic } from '@odradek/client';
+import { lifted, withVersion } from '@odradek/client/versions';
 import type { Loading, RefusedWrite, Room, RoomMessage } from '@odradek/rooms/client';
+import { updatedRow } from '@odradek/rooms/records';
 import type { RefusedChange } from '../refused-change.ts';
 import type { RoomBus } from '../state-bus.ts';
 import type { RoomEvent } from '../view.ts';
@@ -60,6 +62,22 @@ export class RoomTopic {
       return { bytes, value: await this.#topic.value.decode(bytes) };
     } catch (error) {
       return { bytes, error };
+    }
+  }
+
+  /** A refused write, which an earlier version of the app may have made. Undefined if it gives no value. */
+  async decodeWritten(
+    record: RefusedWrite['record'],
+    row?: Uint8Array,
+  ): Promise<Decoded | undefined> {
+    const { removed } = record;
+    try {
+      const present = row && { value: row, headers: withVersion([], this.#topic.version ?? 1) };
+      const whole = removed ? updatedRow(this.#topic, present, { ...record, removed }) : record;
+      const { value } = lifted(this.#topic, whole);
+      return value === null ? undefined : await this.decode(value);
+    } catch {
+      return undefined;
     }
   }
 

@@ -33,9 +33,9 @@ export function reduceRoom<State>(
     source.tell(change);
   });
   source.onRefused(
-    async ({ record: { value }, value: plain }) => {
-      const decoded = value && (await source.decode(value));
-      return decoded !== null && 'value' in decoded ? decoded.value : plain;
+    async ({ record, value: plain }) => {
+      const decoded = await source.decodeWritten(record);
+      return decoded !== undefined && 'value' in decoded ? decoded.value : plain;
     },
     (change) => events.refused(change),
   );

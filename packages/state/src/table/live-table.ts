@@ -4,6 +4,7 @@
  */
 import type { Topic } from '@odradek/client';
 import { serdes } from '@odradek/client/serdes';
+import { versionOf } from '@odradek/client/versions';
 import type { Decoded } from '../decode.ts';
 import { LayeredTopic, type Undecodable } from '../layered-topic.ts';
 import type { RefusedChange } from '../refused-change.ts';
@@ -157,7 +158,7 @@ export class LiveTable<Row> {
       new TableSnapshots({
         bus,
         topic: topic.name,
-        version: `${formats ?? ''}/${version ?? String(format?.toRow ?? '')}`,
+        version: `${formats ?? ''}/${version ?? String(format?.toRow ?? '')}${topic.version ? `/${topic.version}` : ''}`,
         snapshots: this.#snapshots,
         table: this.rows,
         applyText: isTrusted ? undefined : (key, text) => this.#applyText(key, text),
@@ -209,7 +210,8 @@ export class LiveTable<Row> {
     )
       return undefined;
     const text =
-      this.#options.topic.value.format?.hasSchema === true
+      this.#options.topic.value.format?.hasSchema === true &&
+      versionOf(record) === (this.#options.topic.version ?? 1)
         ? serdes.string.deserialize(record.value)
         : undefined;
     return { key: serdes.string.deserialize(record.key), value: null, text };

@@ -7,7 +7,7 @@ import type { Update } from '../link.ts';
 import { bytesOf } from '../record-bytes.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
-import { decodeMessage, eventIdOf, skipped } from './messages.ts';
+import { decodeMessage, eventIdOf, isNewer, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
@@ -89,7 +89,11 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         const value = await decodeMessage<V>(this.#topic, item.id, item.record);
         return this.#isEnded ? DONE : { done: false, value };
       } catch (error) {
-        this.#room.report(skipped(this.#room.name, this.#topic.name, item.record.offset, error));
+        skip(this.#room, this.#topic, item.record, error);
+        if (!isNewer(this.#topic, item.record)) continue;
+        // To go on would pass over a record that the app's next version can handle.
+        this.end();
+        throw error;
       }
     }
   }

@@ -35,6 +35,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     ...{ connection: 'connecting', transport: undefined, user: undefined, lastError: undefined },
     ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
   };
+  #outdated: string | undefined;
   #snapshot: RoomsSnapshot;
   #link: object | undefined;
   #closing: Promise<void> | undefined;
@@ -57,10 +58,15 @@ export class RoomFront implements Store<RoomsSnapshot> {
     this.#context = {
       ...{ clock, wants, mirror, publisher, refusals, report },
       user: () => this.#status.user,
+      outdated: (reason) => {
+        if (this.#outdated !== undefined) return;
+        report(new RoomError({ errorName: 'PageOutdated', reason: (this.#outdated = reason) }));
+        this.#changed();
+      },
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };
-    this.#snapshot = { ...this.#status, ...mirror.counts() };
+    this.#snapshot = { ...this.#status, ...mirror.counts(), outdated: undefined };
   }
 
   /** Begins a link to a session, and ends the one before. `send` must deliver in order. */
@@ -172,9 +178,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
 
   #changed(): void {
     const [before, status, counts] = [this.#snapshot, this.#status, this.#context.mirror.counts()];
-    if (hasAll(before, counts) && hasAll(before, status)) return;
+    const outdated = this.#outdated;
+    if (hasAll(before, counts) && hasAll(before, status) && before.outdated === outdated) return;
     // A spread of two objects costs several times as much, and this runs for each write.
-    this.#snapshot = Object.assign({}, status, counts);
+    this.#snapshot = Object.assign({ outdated }, status, counts);
     notify(this.#listeners, this.#context.report);
   }
 }

@@ -18,6 +18,7 @@ export interface RoomContext {
   readonly mirror: OutboxMirror;
   user(): PublicUser | undefined;
   report(error: unknown): void;
+  outdated(reason: string): void;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;

@@ -3,11 +3,14 @@ import type { OutgoingMessage, Topic } from '@odradek/client';
 import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
+import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
+import { joinFields } from '../../records/patch.ts';
 import type { Content, RoomRecord } from '../../records/room-record.ts';
 import { decodeRecords, encodeContent } from '../../wire/records.ts';
 import type { RoomMessage } from '../api.ts';
 import type { CopiedRecord, NewWrite, StoredWrite } from '../storage/format.ts';
+import type { RoomContext } from './lazy-store.ts';
 
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
@@ -39,9 +42,13 @@ export async function encodeMessage(
   if (key !== null) checkKey(key);
   const record = await toRecord(topic, { key, value, headers: given });
   const { headers = [] } = record;
-  if (headers.some((header) => header.key.startsWith(RESERVED_HEADERS)))
+  if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
     throw new RangeError(`the names of headers cannot begin with "${RESERVED_HEADERS}"`);
-  const body = encodeContent({ key, value: record.value ?? null, headers });
+  const body = encodeContent({
+    key,
+    value: record.value ?? null,
+    headers: withVersion(headers, topic.version ?? 1),
+  });
   return { key, body: body.slice(), removed: undefined };
 }
 
@@ -56,20 +63,16 @@ export async function encodePatch(topic: AnyTopic, key: string, fields: unknown)
   if (removed.length > REMOVED_MAX || removed.join().length > REMOVED_LENGTH_MAX)
     throw new RangeError(`${topic.name}: too many fields are removed at once: use \`publish\``);
   try {
-    const value = topic.isRaw ? joinFields(fields) : serdes.json.serialize(fields);
-    return { key, body: encodeContent({ key, value, headers: [] }).slice(), removed };
+    const value = topic.isRaw
+      ? joinFields(Object.entries<string>(fields as never).filter(([, it]) => it !== undefined))
+      : serdes.json.serialize(fields);
+    const headers = withVersion([], topic.version ?? 1);
+    return { key, body: encodeContent({ key, value, headers }).slice(), removed };
   } catch (cause) {
     throw new SchemaMismatch(`${topic.name}'s value cannot be sent: ${messageOf(cause)}`, {
       cause,
     });
   }
-}
-
-function joinFields(fields: object): Uint8Array {
-  const texts = Object.entries(fields).flatMap(([name, text]) =>
-    text === undefined ? [] : `${JSON.stringify(name)}:${text}`,
-  );
-  return serdes.string.serialize(`{${texts.join()}}`);
 }
 
 function checkKey(key: unknown): void {
@@ -81,15 +84,31 @@ function checkKey(key: unknown): void {
 export async function decodeMessage<V>(
   topic: AnyTopic,
   id: string,
-  { offset, timestampMs, author, key, value: bytes, headers }: RoomRecord,
+  record: RoomRecord,
 ): Promise<RoomMessage<V>> {
+  const { offset, timestampMs, author, key, value: bytes, headers } = lifted(topic, record);
   if (bytes === null && !topic.tombstones) throw new SchemaMismatch('the value is null');
   const value = (bytes === null ? null : await topic.value.decode(bytes)) as V;
   return { id, offset, timestampMs, author, key, value, headers, isPending: offset < 0 };
 }
 
-export const skipped = (room: string, topic: string, offset: number, cause: unknown): Error =>
-  new SchemaMismatch(
-    `${room}: ${offset < 0 ? 'a pending write' : `the record at offset ${offset}`} of ${topic} is skipped: ${messageOf(cause)}`,
-    { cause },
-  );
+export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>
+  record.value !== null && versionOf(record) > (topic.version ?? 1);
+
+/** Tells the app that a record is not shown: by the status if this page is too old for it, otherwise by an error. */
+export function skip(
+  room: RoomContext,
+  topic: AnyTopic,
+  record: RoomRecord,
+  cause?: unknown,
+): void {
+  const { offset, key } = record;
+  if (isNewer(topic, record))
+    return room.outdated(
+      `${topic.name} has records of a newer version of the app: reload the page`,
+    );
+  const subject = offset < 0 ? 'a pending write' : `the record at offset ${offset}`;
+  const text = `${room.name}: ${subject} of ${topic.name} is skipped: ${messageOf(cause)}`;
+  const place = { room: room.name, topic: topic.name, key, offset };
+  room.report(Object.assign(new SchemaMismatch(text, { cause }), place));
+}

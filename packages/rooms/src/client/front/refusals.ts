@@ -1,4 +1,5 @@
 import { serdes } from '@odradek/client/serdes';
+import { lifted } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
 import type { RefusedWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
@@ -116,10 +117,12 @@ export class Refusals {
 
   /** By the topic's format if that is known and fits, otherwise as JSON, otherwise the bytes. */
   async #valueOf(write: StoredWrite): Promise<unknown> {
-    const { value } = contentOf(write);
+    const content = contentOf(write);
+    const { value } = content;
     const topic = write.removed === undefined ? this.#options.topicOf(write.topic) : undefined;
     if (value === null) return null;
-    for (const decode of [topic?.value.decode.bind(topic.value), serdes.json.deserialize])
+    const byTopic = topic && (() => topic.value.decode(lifted(topic, content).value!));
+    for (const decode of [byTopic, serdes.json.deserialize])
       try {
         if (decode !== undefined) return await decode(value);
       } catch {

@@ -1,8 +1,10 @@
-import { applyPatch, applySetPatch } from '../../records/patch.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
+import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import { isNewer, skip } from './messages.ts';
+import type { AnyTopic } from './messages.ts';
 import { NOT_READY, View } from './view.ts';
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
@@ -45,6 +47,12 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       const { key, offset, timestampMs, value } = record;
       if (key === null) continue;
       const known = before.get(key);
+      if (known !== undefined && isNewer(this.topic, record)) {
+        // The row has not gone, so it stays as this page has last understood it.
+        skip(this.room, this.topic, record);
+        this.#records.set(key, known);
+        continue;
+      }
       if (known?.offset !== offset || known.timestampMs !== timestampMs) this.#dirty.add(key);
       if (value === null) this.#records.delete(key);
       else this.#records.set(key, record);
@@ -88,7 +96,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     const confirmed = this.#records.get(key);
     let row: RoomRecord | undefined = confirmed;
     for (const write of this.#writes.get(key) ?? [])
-      row = applied(row, this.pendingRecord(write), write.removed, this.topic.hasSets);
+      row = applied(this.topic, row, this.pendingRecord(write), write.removed);
     if (row === undefined) return null;
     const message = await this.decode(key, row);
     return message ?? (confirmed && confirmed !== row ? this.decode(key, confirmed) : null);
@@ -100,16 +108,15 @@ const areSame = (one: StoredWrite[] = [], other: StoredWrite[] = []): boolean =>
 
 /** A patch of a row that is missing, or is not an object, changes nothing. The server will refuse it. */
 function applied(
+  topic: AnyTopic,
   row: RoomRecord | undefined,
   write: RoomRecord,
   removed: readonly string[] | undefined,
-  isSet = false,
 ): RoomRecord | undefined {
   if (removed === undefined) return write.value === null ? undefined : write;
   try {
-    if (!isSet) return row && { ...write, value: applyPatch(row.value!, write.value!, removed) };
-    const value = applySetPatch(row?.value, write.value!, removed);
-    return value === null ? undefined : { ...write, value };
+    const updated = updatedRow(topic, row, { ...write, removed });
+    return updated.value === null ? undefined : { ...write, ...updated };
   } catch {
     return row;
   }

@@ -5,7 +5,7 @@ import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
-import { contentOf, decodeMessage, skipped } from './messages.ts';
+import { contentOf, decodeMessage, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { LaneWatcher } from './outbox-mirror.ts';
 import type { Wanted } from './wants.ts';
@@ -91,7 +91,7 @@ export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements L
   /** Null if the record does not fit the topic. */
   protected decode(id: string, record: RoomRecord): Promise<RoomMessage<V> | null> {
     return decodeMessage<V>(this.topic, id, record).catch((error: unknown) => {
-      this.room.report(skipped(this.room.name, this.topic.name, record.offset, error));
+      skip(this.room, this.topic, record, error);
       return null;
     });
   }

@@ -1,10 +1,19 @@
-/** Creates the app's topics and the servers' own, and checks that existing ones can hold rooms. */
+/** Creates the app's topics and the servers' own, and brings existing ones in line with the app where that deletes nothing. */
 import { Admin, BrokerError, type Cluster, type TopicSettings } from '@odradek/client';
 import { configsOf, createAsAllowed } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { App } from '../../app/rules.ts';
 import { controlTopicOf } from '../../operator/apps.ts';
+import {
+  batchBytesOf,
+  commandFor,
+  differencesOf,
+  storedTopic,
+  timeOf,
+  type Difference,
+  type StoredTopic,
+} from '../../operator/stored-topic.ts';
 
 const DAY_MS = 86_400_000;
 /** A server that builds its index anew recognises a repeated write only while the write's record is in the log. */
@@ -12,8 +21,6 @@ const REPLACED_ROWS_MS = 7 * DAY_MS;
 /** As the hosts of durable actors set it. Pages never write states, so replaced ones need not stay. */
 const ACTOR_STATES = { 'segment.bytes': String(128 * 1024 * 1024) };
 const CONTROL_MS = 5 * 60_000;
-/** For a batch's header, and the key and headers that the server adds. */
-const BATCH_OVERHEAD_BYTES = 4096;
 const USUAL_BATCH_BYTES_MAX = 1024 * 1024;
 
 /** Waiting does not help: the operator has to change something. */
@@ -45,7 +52,7 @@ export async function createTopics(
   replicationFactor: number | undefined,
   logger: Logger,
 ): Promise<readonly TopicFacts[]> {
-  const batchBytes = app.limits.recordBytes + BATCH_OVERHEAD_BYTES;
+  const batchBytes = batchBytesOf(app);
   const wanted: Wanted[] = [
     ...Array.from(app.topics.values(), ({ name, keep, partitions, hasSets }) => ({
       name,
@@ -71,9 +78,14 @@ export async function createTopics(
     const topic = events ? { ...declared, partitions, configs: ACTOR_STATES } : declared;
     const code = topics.find((each) => each.name === name)?.errorCode;
     try {
-      if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        await create(admin, topic, replicationFactor, logger);
-      facts.push(await factsOf(topic, cluster, admin, logger));
+      const isNew = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      if (isNew) await create(admin, topic, replicationFactor, logger);
+      const stored = await storedTopic(cluster, admin, name);
+      if (isNew && topic.keep === undefined) tellRetention(stored, logger);
+      const neededBytes = app.topics.has(name) ? batchBytes : 0;
+      for (const difference of differencesOf(stored, topic.keep, neededBytes))
+        await settle(admin, name, difference, logger);
+      facts.push({ ...stored, hasRows: topic.keep === 'latest' });
     } catch (cause) {
       if (!(cause instanceof BrokerError) || cause.retriable || PASSING.has(cause.code))
         throw cause;
@@ -134,34 +146,35 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_REPLICATION_FACTOR,
 ]);
 
-async function factsOf(
-  { name, keep }: Wanted,
-  cluster: Cluster,
-  admin: Admin,
-  logger: Logger,
-): Promise<TopicFacts> {
-  const { topicId, partitions } = await cluster.topic(name);
-  const entries = await admin.describeConfig({ topic: name }, [
-    'cleanup.policy',
-    'delete.retention.ms',
-    'retention.ms',
-  ]);
-  const config = new Map(entries.map((entry) => [entry.name, entry.value ?? '']));
-  const policy = config.get('cleanup.policy') ?? '';
-  const hasRows = keep === 'latest';
-  if (!hasRows && policy.includes('compact'))
-    throw new RoomsConfigError(
-      `the topic ${name} is compacted, so it would keep one event of each room: set cleanup.policy=delete, or declare it with keep: 'latest'`,
+function tellRetention({ name, keptMs }: StoredTopic, logger: Logger): void {
+  if (keptMs < Infinity)
+    logger.warn(
+      `${name} has no \`keep\`, so it keeps records ${timeOf(keptMs)}: state keep: 'forever' or { ms } in topic()`,
+      { topic: name },
     );
-  if (
-    (hasRows || keep === 'forever') &&
-    policy.includes('delete') &&
-    config.get('retention.ms') !== '-1'
-  )
-    logger.warn('a topic deletes old records, although the app declares that it keeps them', {
-      topic: name,
-      keep,
+}
+
+async function settle(
+  admin: Admin,
+  topic: string,
+  { kind, text, configs }: Difference,
+  logger: Logger,
+): Promise<void> {
+  if (kind === 'impossible') throw new RoomsConfigError(`the topic ${topic} ${text}`);
+  const fields = { topic, difference: text, command: commandFor(topic, configs) };
+  if (kind === 'asked')
+    return logger.warn(
+      "a topic keeps more than the app's `keep`, until the command deletes that",
+      fields,
+    );
+  try {
+    await admin.alterConfig({ topic }, configs);
+    logger.info('a topic was changed as the app describes it', { topic, difference: text });
+  } catch (error) {
+    if (!(error instanceof BrokerError) || error.retriable || PASSING.has(error.code)) throw error;
+    logger.warn('a topic keeps less than the app describes, and this server may not change it', {
+      ...fields,
+      error,
     });
-  const tombstonesMs = Number(config.get('delete.retention.ms') ?? DAY_MS);
-  return { name, id: topicId, partitionCount: partitions.length, hasRows, tombstonesMs };
+  }
 }

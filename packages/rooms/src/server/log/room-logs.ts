@@ -8,7 +8,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 
-/** A room of the state topic that no page can name. Its rows are the numbers of partitions, by topic id. */
+/** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
 const PARTITION_COUNTS = '\u0000partitions';
 
 export type RoomLogsOptions = Pick<
@@ -24,6 +24,9 @@ export class RoomLogs {
   readonly #options: RoomLogsOptions;
   readonly #topics = new Map<string, RoomLog[]>();
   readonly #running: Promise<void>[] = [];
+  /** The topics of other versions that are followed. */
+  readonly #others = new Set<string>();
+  #writer: ServerWriter | undefined;
   #stateTopic = '';
   #isClosed = false;
 
@@ -43,18 +46,10 @@ export class RoomLogs {
     writer: ServerWriter,
   ): Promise<void> {
     this.#stateTopic = state.name;
+    this.#writer = writer;
     await this.#follow(state, 1, () => Promise.resolve());
     await this.state.partition.whenCurrent();
-    for (const topic of topics) {
-      const count = await this.#partitionCount(topic, writer);
-      await this.#follow(topic, count, async (id, partitionCount) => {
-        const now = await this.#partitionCount({ ...topic, id, partitionCount }, writer);
-        if (now !== count)
-          throw new RoomsConfigError(
-            `${topic.name} was created again with ${now} partitions instead of ${count}: restart this server`,
-          );
-      });
-    }
+    for (const topic of topics) await this.#followRooms(topic);
     await this.#options.indexes.removeOthers();
     await Promise.all(
       [...this.#topics.values()].flat().map(({ partition }) => partition.whenCurrent()),
@@ -63,7 +58,38 @@ export class RoomLogs {
 
   /** Resolves when everything that was acknowledged before the call has reached the listeners. */
   async sync(): Promise<void> {
-    await Promise.all([...this.#topics.values()].flat().map(({ partition }) => partition.sync()));
+    const own = [...this.#topics].flatMap(([name, logs]) => (this.#others.has(name) ? [] : logs));
+    await Promise.all(own.map(({ partition }) => partition.sync()));
+  }
+
+  /** The topics with which any server of the app has ever started. */
+  async declared(): Promise<string[]> {
+    const { partition } = this.state;
+    await partition.sync();
+    const { offsets } = await partition.ask((index) => index.rows(PARTITION_COUNTS, -1));
+    const rows = await partition.readAll(Array.from(offsets));
+    const names = rows.flatMap(({ room, key }) =>
+      room === PARTITION_COUNTS ? key!.split('/', 1) : [],
+    );
+    return [...new Set(names)].sort();
+  }
+
+  /** Follows these topics of other versions, and no others. One call must end before the next. */
+  async followOthers(
+    names: readonly string[],
+    factsOf: (name: string) => Promise<TopicFacts>,
+  ): Promise<void> {
+    for (const name of this.#others) {
+      if (names.includes(name)) continue;
+      this.#others.delete(name);
+      for (const log of this.#topics.get(name) ?? []) stop(log);
+      this.#topics.delete(name);
+    }
+    for (const name of names) {
+      this.#others.add(name);
+      if (!this.#topics.has(name)) await this.#followRooms(await factsOf(name));
+      await Promise.all(this.partitionsOf(name).map(({ partition }) => partition.sync()));
+    }
   }
 
   partitionsOf(topic: string): readonly RoomLog[] {
@@ -84,22 +110,34 @@ export class RoomLogs {
   /** Resolves when nothing is added to the indexes any more. The caller closes the cluster meanwhile. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const { partition, appender } of [...this.#topics.values()].flat()) {
-      appender.close();
-      partition.changes.close();
-      partition.client.close();
-    }
+    for (const log of [...this.#topics.values()].flat()) stop(log);
     await Promise.all(this.#running);
   }
 
-  /** Added partitions would move rooms away from their records. So all servers keep the number that the first has seen. */
-  async #partitionCount(topic: TopicFacts, writer: ServerWriter): Promise<number> {
-    let count = topic.partitionCount;
-    await writer.change(this.state, PARTITION_COUNTS, `${topic.name}/${topic.id}`, (stored) => {
-      if (stored === undefined) return utf8Encode(String(topic.partitionCount));
-      count = Number(utf8Decode(stored));
-      return undefined;
+  async #followRooms(topic: TopicFacts): Promise<void> {
+    const count = await this.#partitionCount(topic);
+    await this.#follow(topic, count, async (id, partitionCount) => {
+      const now = await this.#partitionCount({ ...topic, id, partitionCount });
+      if (now !== count)
+        throw new RoomsConfigError(
+          `${topic.name} was created again with ${now} partitions instead of ${count}: restart this server`,
+        );
     });
+  }
+
+  /** Added partitions would move rooms away from their records. So all servers keep the number that the first has seen. */
+  async #partitionCount(topic: TopicFacts): Promise<number> {
+    let count = topic.partitionCount;
+    await this.#writer!.change(
+      this.state,
+      PARTITION_COUNTS,
+      `${topic.name}/${topic.id}`,
+      (stored) => {
+        if (stored === undefined) return utf8Encode(String(topic.partitionCount));
+        count = Number(utf8Decode(stored));
+        return undefined;
+      },
+    );
     if (count >= 1 && count <= topic.partitionCount) return count;
     throw new RoomsConfigError(
       `the rooms of ${topic.name} are in ${count} partitions, but it has ${topic.partitionCount}`,
@@ -113,7 +151,8 @@ export class RoomLogs {
   ): Promise<void> {
     const logs: RoomLog[] = [];
     this.#topics.set(name, logs);
-    const onSized = name === this.#stateTopic ? undefined : this.#options.onSized;
+    const hasQuotas = name !== this.#stateTopic && !this.#others.has(name);
+    const onSized = hasQuotas ? this.#options.onSized : undefined;
     for (let number = 0; number < partitionCount; number++) {
       // An index with sizes has a name of its own, so it is built when the app first has quotas.
       const index = await this.#options.indexes.open(`${name}-${number}${onSized ? '.sized' : ''}`);
@@ -130,4 +169,10 @@ export class RoomLogs {
       this.#running.push(partition.run());
     }
   }
+}
+
+function stop({ partition, appender }: RoomLog): void {
+  appender.close();
+  partition.changes.close();
+  partition.client.close();
 }

@@ -31,20 +31,25 @@ export async function answer(
     throw new RangeError(`\`${name}\` must be a whole number from ${min} to ${max}`);
   };
   const room = (): ReturnType<RoomServer['room']> => server.room(text('room') ?? '');
-  const topic = (): string => topicOf(services, text('topic') ?? '').name;
+  const topic = async (): Promise<string> => {
+    const name = text('topic') ?? '';
+    const isKnown = services.app.topics.has(name) || (await all()).includes(name);
+    return isKnown ? name : topicOf(services, name).name;
+  };
+  const all = (): Promise<string[]> => services.otherTopics.followAll();
   switch (question['type']) {
     case 'list': {
-      const topics = text('topic') === undefined ? [...services.app.topics.keys()] : [topic()];
+      const topics = text('topic') === undefined ? await all() : [await topic()];
       const list = question['isOnline'] === true ? listOnline : listStored;
       return list(services, topics, text('after'), whole('count', 1, ROOMS_PER_ANSWER_MAX));
     }
     case 'describe':
-      return describe(services, room().name);
+      return describe(services, room().name, await all());
     case 'offsets': {
       const end = Number.MAX_SAFE_INTEGER;
       const before = question['before'] === undefined ? end : whole('before', 0, end);
       const count = whole('count', 1, OFFSETS_PER_ANSWER_MAX);
-      return lastOffsets(services, room().name, topic(), before, count);
+      return lastOffsets(services, room().name, await topic(), before, count);
     }
     case 'delete':
       return room().delete();
@@ -61,8 +66,12 @@ export async function answer(
   }
 }
 
-async function describe(services: Services, room: string): Promise<RoomDescription> {
-  const [summary] = await summariesOf(services, [room], [...services.app.topics.keys()]);
+async function describe(
+  services: Services,
+  room: string,
+  topics: readonly string[],
+): Promise<RoomDescription> {
+  const [summary] = await summariesOf(services, [room], topics);
   const all = services.presence.membersOf(room);
   const members: RoomMember[] = [];
   let characters = 0;

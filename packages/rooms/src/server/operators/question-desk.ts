@@ -83,8 +83,9 @@ export class QuestionDesk {
       server: this.#channel.serverId,
       ticket: Math.floor(this.#clock.monotonicMs()),
       isReady: this.isReady,
-      topics: Array.from(this.#services.app.topics.values(), ({ name, keep }) => ({
+      topics: Array.from(this.#services.app.topics.values(), ({ name, keep, version }) => ({
         name,
+        version,
         hasRows: keep === 'latest',
       })),
     };

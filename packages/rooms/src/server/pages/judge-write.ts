@@ -1,29 +1,25 @@
-/** Decides about a page's write: its form, the topic's schema, and the app's rules. */
+/** Decides about a page's write by the topic's schema and the app's rules, which see it in the server's version. */
+import { lifted, versionOf, withVersion, type Valued } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
-import { isUtf8, utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App, MatchedRules, User, Write } from '../../app/rules.ts';
-import { countFields, problemOfJson, shapeOf, type JsonShape } from '../../records/json.ts';
-import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
-import { applyPatch, applySetPatch } from '../../records/patch.ts';
+import { countFields, shapeOf, type JsonShape } from '../../records/json.ts';
 import type { Content } from '../../records/room-record.ts';
-import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
+import { liftedUpdate, updatedRow } from '../../records/updates.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { storedBytesOf } from '../log/sizes.ts';
 import { BYTES_PER_RECORD, type Allowance } from '../users/allowance.ts';
 import type { Asker, Asking } from '../users/asker.ts';
 import type { Quotas } from '../users/quotas.ts';
 import { andThen, inTime, type Soon } from '../waiting.ts';
-import { RuleFailed, type Accepted, type Refused } from '../writes/write.ts';
+import { RuleFailed, ServerOutdated, type Accepted, type Refused } from '../writes/write.ts';
 import { showsAll, whyHidden } from './hidden-fields.ts';
 import type { Services } from './page.ts';
+import { isJson, refused, type PageWrite } from './write-form.ts';
 
 /** So many values of JSON take about as long to parse, check and merge as a small write takes altogether. */
 const VALUES_PER_RECORD = 128;
 const MAY_NOT_WRITE = 'you may not write this record';
-/** These names wait in memory with the write, but do not count among the unanswered bytes. */
-const REMOVED_CHARACTERS_MAX = 8 * 1024;
-
-export type PageWrite = MessageOf<FromPage, 'write'> & Content;
 
 type UserWrite = Content & Pick<PageWrite, 'topic' | 'room' | 'removed'>;
 
@@ -37,53 +33,6 @@ export interface Judge extends Asking {
   onReserved(release: () => void): void;
 }
 
-const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
-
-/** What is wrong with a write whoever sends it and whatever the room contains. */
-export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
-  const topic = app.topics.get(write.topic);
-  if (topic === undefined)
-    return refused('NotAllowed', `the app has no topic ${JSON.stringify(write.topic)}`);
-  const problem = problemOfRoom(write.room) ?? problemOfContent(app, topic, write);
-  if (problem !== undefined) return refused('InvalidRecord', problem);
-  if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
-    return refused(
-      'InvalidRecord',
-      "only the fields of a row can be updated, in a topic with keep: 'latest'",
-    );
-  if ((write.removed?.join('').length ?? 0) > REMOVED_CHARACTERS_MAX)
-    return refused(
-      'RecordTooLarge',
-      `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
-    );
-  return undefined;
-}
-
-export function problemOfContent(
-  app: App,
-  topic: AnyTopic,
-  { key, value, headers }: Content,
-): string | undefined {
-  if (key === null && topic.keep === 'latest')
-    return `${topic.name} has rows, so a record needs a key`;
-  if (value === null && !topic.tombstones) return `a record of ${topic.name} needs a value`;
-  if (headers.some((header) => header.key.toLowerCase().startsWith(RESERVED_HEADERS)))
-    return `headers that begin with "${RESERVED_HEADERS}" are reserved`;
-  return (key === null ? undefined : problemOfKey(key)) ?? problemOfValue(app, topic, value);
-}
-
-export function problemOfValue(
-  app: App,
-  topic: AnyTopic,
-  value: Uint8Array | null,
-): string | undefined {
-  if (value === null) return undefined;
-  if (isJson(topic)) return problemOfJson(value, app.limits.jsonDepth);
-  const isText = topic.value.format?.serde === 'string';
-  return isText && !isUtf8(value) ? 'the value is not UTF-8' : undefined;
-}
-
-const isJson = (topic: AnyTopic): boolean => topic.value.format?.serde === 'json';
 const parse = (bytes: Uint8Array | null | undefined): unknown =>
   bytes && JSON.parse(utf8Decode(bytes));
 
@@ -95,7 +44,9 @@ interface Case {
   readonly rules: MatchedRules;
   readonly row: LogRecord | undefined;
   readonly shape: JsonShape | undefined;
-  /** What would be stored. */
+  /** What would be stored. It keeps its version, so that the page that has written it can read it. */
+  readonly content: Valued;
+  /** Its value in the server's version. */
   readonly value: Uint8Array | null;
   /** What the rule sees of the value, and of the row. */
   seen: unknown;
@@ -105,19 +56,25 @@ interface Case {
 
 type Judged = Soon<Accepted | Refused>;
 
-/** For a user who may read the room, and a value without a `problemOfValue`. Fails with `RuleFailed`. */
+/** For a user who may read the room, and a value without a `problemOfValue`. Fails with `RuleFailed` or `ServerOutdated`. */
 export function judgeWrite(judge: Judge, write: UserWrite, row: LogRecord | undefined): Judged {
   const { services, allowance } = judge;
   const { app } = services;
   const topic = app.topics.get(write.topic)!;
   const rules = app.rulesOf(write.room)!;
+  const { version = 1 } = topic;
+  // First, because the newer version may also have other rules.
+  if (versionOf(write) > version || (row !== undefined && versionOf(row) > version))
+    throw new ServerOutdated(`${topic.name} has version ${version} on this server`);
   if (!rules.write.has(topic.name)) return refused('NotAllowed', MAY_NOT_WRITE);
   const shape = write.value && isJson(topic) ? shapeOf(write.value) : undefined;
   const ofRow = row?.value ? workOf(topic, row.value) : 0;
   // An update parses the row to merge it, and again as the new value.
   const work = (shape?.values ?? 0) / VALUES_PER_RECORD + ofRow * (write.removed ? 2 : 1);
   allowance.take('work', work);
-  const value = valueOf(app, topic, write, row);
+  const content = contentOf(app, topic, write, row);
+  if ('reason' in content) return content;
+  const value = presentValue(topic, content);
   if (value !== null && 'reason' in value) return value;
   const it: Case = {
     judge,
@@ -126,6 +83,7 @@ export function judgeWrite(judge: Judge, write: UserWrite, row: LogRecord | unde
     rules,
     row,
     shape,
+    content,
     value,
     seen: undefined,
     previous: undefined,
@@ -139,12 +97,25 @@ function withValue(it: Case, next: Decoded): Judged {
   const { write, topic, shape, value } = it;
   it.seen = next.value;
   if (shape === undefined || shape.depth === 0) return withFields(it, undefined);
-  const isParsed = !topic.value.format!.hasSchema && write.removed === undefined;
-  const written = isParsed ? it.seen : parse(write.value);
-  if (countFields(written) < shape.fields)
+  const isParsed = !topic.value.format!.hasSchema && value === write.value;
+  const sent = isParsed ? it.seen : parse(write.value);
+  if (countFields(sent) < shape.fields)
     return refused('InvalidRecord', 'an object in the value has the same name twice');
+  const written = versionOf(write) === (topic.version ?? 1) ? sent : liftedPart(it);
   const isShown = value === null || isParsed || showsAll(written, it.seen);
   return andThen(isShown ? undefined : whyHiddenIn(it, written), it, withFields);
+}
+
+/** What an older page has sent, as the schema gets it. */
+function liftedPart({ topic, write, value }: Case): unknown {
+  const { removed } = write;
+  if (removed === undefined) return parse(value);
+  try {
+    return parse(liftedUpdate(topic, { ...write, removed }, topic.version!).value);
+  } catch {
+    // The row is as old as the update, so it was lifted as a whole.
+    return parse(value);
+  }
 }
 
 const whyHiddenIn = (
@@ -155,21 +126,27 @@ const whyHiddenIn = (
     written,
     seen,
     whole: () => parse(value),
-    stored: () => parse(row?.value),
+    stored: () => row && uncheckedValue(topic, row),
     convert: (probed) => converted(judge, topic, probed),
   });
 
 function withFields(it: Case, whyNotShown: string | undefined): Judged {
   if (whyNotShown !== undefined) return refused('SchemaMismatch', whyNotShown);
-  return andThen(it.row && decoded(it.judge.services, it.topic, it.row.value), it, withRow);
+  const stored = it.row === undefined ? null : presentValue(it.topic, it.row);
+  if (stored !== null && 'reason' in stored) return withRow(it, stored);
+  return andThen(decoded(it.judge.services, it.topic, stored), it, withRow);
 }
 
-function withRow(it: Case, stored: Decoded | undefined): Judged {
+function withRow(it: Case, stored: Decoded): Judged {
   const { write, topic, row } = it;
-  // To show the rule no row would let anybody replace this one.
-  if (stored !== undefined && 'reason' in stored)
-    return refused('SchemaMismatch', `the stored row does not fit: ${stored.reason}`);
-  it.previous = row && { value: stored!.value!, author: row.author, timestampMs: row.timestampMs };
+  if (row !== undefined) {
+    const { author, timestampMs } = row;
+    // To show the rule no row would let anybody replace one that does not fit.
+    it.previous =
+      'reason' in stored
+        ? { value: uncheckedValue(topic, row), author, timestampMs, problem: stored.reason }
+        : { value: stored.value!, author, timestampMs };
+  }
   const problem =
     write.key === null ? undefined : topic.problemOfRow?.(write.key, it.seen, it.previous?.value);
   if (problem !== undefined) return refused('InvalidRecord', problem);
@@ -178,7 +155,8 @@ function withRow(it: Case, stored: Decoded | undefined): Judged {
 
 function withUser(it: Case, user: User): Judged {
   const { judge, topic, rules, row, seen, previous } = it;
-  const { room, key, headers } = it.write;
+  const { room, key } = it.write;
+  const headers = topic.version ? withVersion(it.write.headers, 1) : it.write.headers;
   const rule = rules.write.get(topic.name)!;
   const subject = { room, params: rules.params, key, value: seen, headers, previous };
   const invoke = (): ReturnType<typeof rule> => rule(user, subject);
@@ -189,17 +167,17 @@ function withUser(it: Case, user: User): Judged {
 
 function withVerdict(it: Case, reason: string | undefined): Judged {
   if (reason !== undefined) return refused('NotAllowed', reason);
-  const { judge, write, topic, value } = it;
+  const { judge, topic } = it;
+  const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
   const { quotas } = judge.services;
-  return quotas === undefined || isDeletion
-    ? { value, headers: write.headers }
-    : reserve(it, quotas);
+  return quotas === undefined || isDeletion ? { value, headers } : reserve(it, quotas);
 }
 
 async function reserve(it: Case, quotas: Quotas): Promise<Accepted | Refused> {
-  const { judge, row, value, userId } = it;
-  const { room, key, headers } = it.write;
+  const { judge, row, userId } = it;
+  const { room, key } = it.write;
+  const { value, headers } = it.content;
   const bytes = storedBytesOf({ key, value, headers });
   const roomBytes = bytes - (row ? storedBytesOf(row) : 0);
   const userBytes = row?.author === userId ? roomBytes : bytes;
@@ -215,29 +193,46 @@ const workOf = (topic: AnyTopic, value: Uint8Array): number =>
   value.length / BYTES_PER_RECORD + (isJson(topic) ? shapeOf(value).values / VALUES_PER_RECORD : 0);
 
 /** What would be stored. */
-function valueOf(
+function contentOf(
   { limits }: App,
   topic: AnyTopic,
   write: UserWrite,
   row: LogRecord | undefined,
-): Uint8Array | null | Refused {
-  let { value } = write;
-  if (write.removed !== undefined) {
+): Valued | Refused {
+  const { removed } = write;
+  let content: Valued = write;
+  if (removed !== undefined) {
     if (row === undefined && !topic.hasSets)
       return refused('RowMissing', 'the row does not exist any more');
     try {
-      value = topic.hasSets
-        ? applySetPatch(row?.value, value!, write.removed)
-        : applyPatch(row!.value!, value!, write.removed);
+      content = updatedRow(topic, row, { value: write.value, headers: write.headers, removed });
     } catch (error) {
       return refused('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
     }
   }
-  let bytes = (value?.length ?? 0) + utf8Length(write.key ?? '');
-  for (const header of write.headers) bytes += utf8Length(header.key) + (header.value?.length ?? 0);
-  if (bytes <= limits.recordBytes) return value;
+  let bytes = (content.value?.length ?? 0) + utf8Length(write.key ?? '');
+  for (const { key, value } of content.headers) bytes += utf8Length(key) + (value?.length ?? 0);
+  if (bytes <= limits.recordBytes) return content;
   const reason = `the record has ${bytes} bytes, and may have ${limits.recordBytes}`;
   return refused('RecordTooLarge', reason);
+}
+
+/** In the server's version. */
+function presentValue(topic: AnyTopic, record: Valued): Uint8Array | null | Refused {
+  try {
+    return lifted(topic, record).value;
+  } catch (error) {
+    return mismatch(error);
+  }
+}
+
+function uncheckedValue(topic: AnyTopic, row: LogRecord): object {
+  const value = presentValue(topic, row);
+  try {
+    return Object(parse(value === null || 'reason' in value ? row.value : value));
+  } catch {
+    return {};
+  }
 }
 
 async function converted(

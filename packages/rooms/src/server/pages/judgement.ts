@@ -17,8 +17,9 @@ import {
   type Write,
   type Writer,
 } from '../writes/write.ts';
-import { judgeWrite, type Judge, type PageWrite } from './judge-write.ts';
+import { judgeWrite, type Judge } from './judge-write.ts';
 import type { Page, Services } from './page.ts';
+import type { PageWrite } from './write-form.ts';
 
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
@@ -93,7 +94,7 @@ export class Judgement implements Judge, Write {
     return page.account.judgedRows.run(page, () => (this.#checkRate(), work()));
   }
 
-  /** Fails with `OverRate` or `RuleFailed`. */
+  /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
   decide(row: LogRecord | undefined): Soon<Accepted | Outcome> {
     const { acceptedMs } = this.#write;
     this.#checkRate();

@@ -6,6 +6,7 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
+import { failUnknown } from './unknown-topic.ts';
 
 const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
@@ -31,15 +32,14 @@ export class PageChecks {
   async serve(check: Check, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
     const { id, topic } = check;
-    const fail = (errorName: 'UnknownTopic' | 'Unavailable', reason: string): void =>
-      output.send({ type: 'failed', id, errorName, reason });
-    if (!services.app.topics.has(topic))
-      return fail('UnknownTopic', `the app has no topic ${JSON.stringify(topic)}`);
+    const fail = (reason: string): void =>
+      output.send({ type: 'failed', id, errorName: 'Unavailable', reason });
+    if (!services.app.topics.has(topic)) return failUnknown(this.#page, id, topic);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;
     const bytes = COSTS.request + RECEIPT_BYTES * receipts;
     // A user's writes wait for this, so one check is served even if the account is full.
     if (this.#askers && (this.#askers.size >= CHECKS_MAX || account.whyFull(bytes) !== undefined))
-      return fail('Unavailable', 'too many checks wait');
+      return fail('too many checks wait');
     allowance.take('requestsPerSecond', Math.floor(receipts / RECEIPTS_PER_REQUEST));
     const asker = new Asker(services, account.id, () => {});
     const askers = (this.#askers ??= new Set()).add(asker);
@@ -47,7 +47,7 @@ export class PageChecks {
     try {
       output.send(await this.#answer(check, await this.#mayRead(check.room, membership, asker)));
     } catch {
-      fail('Unavailable', 'the server cannot check the room now');
+      fail('the server cannot check the room now');
     } finally {
       account.heldBytes -= bytes;
       if (askers.delete(asker) && askers.size === 0) this.#askers = undefined;

@@ -9,6 +9,7 @@ import type { ReadOwner, ReadParts } from './reads/room-read.ts';
 import { Subscription } from './reads/subscription.ts';
 import { UnreadCount } from './reads/unread-count.ts';
 import type { SavedRequest } from './saved-page.ts';
+import { failUnknown } from './unknown-topic.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
 
@@ -30,8 +31,7 @@ export class PageReads implements ReadOwner {
     const { app, logs } = this.#page.services;
     this.cancel(id);
     if (!membership?.acceptsRequests) return this.#fail(id, 'NotJoined', 'the room is not joined');
-    if (!app.topics.has(topic))
-      return this.#fail(id, 'UnknownTopic', `the app has no topic ${JSON.stringify(topic)}`);
+    if (!app.topics.has(topic)) return void failUnknown(this.#page, id, topic);
     if (membership.requests.size >= REQUESTS_PER_ROOM_MAX)
       return this.#fail(
         id,

@@ -11,10 +11,10 @@ import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Asker } from '../users/asker.ts';
 import type { Soon } from '../waiting.ts';
 import type { Outcome, Writer } from '../writes/write.ts';
-import { problemOfWrite, type PageWrite } from './judge-write.ts';
 import { Judgement, type WriteOwner } from './judgement.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
+import { noSuchTopic, problemOfWrite, refused, type PageWrite } from './write-form.ts';
 
 const HEADERS_MAX = 64;
 /** What a header, or the name of a removed field, needs in memory besides its text. */
@@ -24,6 +24,7 @@ const REASONS: Readonly<Record<DelayName, string>> = {
   RateLimited: 'you write more records a second than the app allows: they are written more slowly',
   RuleFailed: 'a rule of the app has failed or is slow: the server tries again',
   ClusterUnavailable: 'the server cannot store records now: it tries again',
+  ServerOutdated: 'this server has an older version of the app: the write waits for a newer one',
 };
 
 export const pageLimitsOf = (
@@ -41,7 +42,7 @@ interface Unanswered {
   readonly bytes: number;
   /** What it counts for in the user's account. */
   readonly heldBytes: number;
-  /** Undefined while it waits for the rate. */
+  /** Undefined while it waits for the rate, or for a server that has its topic. */
   judgement: Judgement | undefined;
   toldDelay: DelayName | undefined;
 }
@@ -105,6 +106,7 @@ export class PageWrites implements WriteOwner {
     this.page.account.writeBytes += heldBytes;
     unanswered.set(sequence, entry);
     this.#bytes += entry.bytes;
+    if (!app.topics.has(topic)) return void this.#holdOrRefuse(entry);
     const problem =
       headers.length > HEADERS_MAX
         ? ({
@@ -170,6 +172,16 @@ export class PageWrites implements WriteOwner {
         : { type: 'refused', sequence, ...outcome },
     );
     this.page.changes.notify();
+  }
+
+  /** Never rejects. */
+  async #holdOrRefuse(entry: Unanswered): Promise<void> {
+    const { sequence, topic } = entry.write;
+    this.page.allowance.take('requestsPerSecond', Math.ceil(entry.bytes / BYTES_PER_RECORD));
+    const mayWait = await this.page.services.otherTopics.mayHave(topic);
+    if (this.#unanswered.get(sequence) !== entry) return;
+    if (mayWait) this.delayed(sequence, 'ServerOutdated');
+    else this.answer(sequence, refused('NotAllowed', noSuchTopic(topic)));
   }
 
   #admit(waiting: Unanswered[]): void {

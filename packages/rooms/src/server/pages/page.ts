@@ -2,6 +2,7 @@
 import type { Clock, Random } from '@odradek/ports';
 import type { App } from '../../app/rules.ts';
 import type { PageLimits, PublicUser } from '../../wire/messages.ts';
+import type { OtherTopics } from '../log/other-topics.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Presence } from '../peers/presence.ts';
 import type { Rechecks } from '../peers/rechecks.ts';
@@ -24,6 +25,7 @@ export interface Services {
   readonly random: Random;
   readonly warnings: RareWarnings;
   readonly logs: RoomLogs;
+  readonly otherTopics: OtherTopics;
   readonly presence: Presence;
   readonly rechecks: Rechecks;
   readonly serverWriter: ServerWriter;

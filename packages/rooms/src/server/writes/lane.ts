@@ -12,6 +12,7 @@ import type { RowQueues } from './row-queues.ts';
 import {
   OverRate,
   RuleFailed,
+  ServerOutdated,
   type Accepted,
   type Outcome,
   type Prepared,
@@ -253,5 +254,6 @@ const concluded = (mayBeOnItsWay: boolean, verdict: Verdict): Decision =>
 
 function delayOf(error: unknown): DelayName {
   if (error instanceof OverRate) return 'RateLimited';
+  if (error instanceof ServerOutdated) return 'ServerOutdated';
   return error instanceof RuleFailed ? 'RuleFailed' : 'ClusterUnavailable';
 }

@@ -1,4 +1,5 @@
 /** A write in its lane, and the records that it becomes. */
+import { VERSION_HEADER } from '@odradek/client/versions';
 import type { HeaderInput } from '@odradek/protocol';
 import {
   AUTHOR_HEADER,
@@ -66,7 +67,7 @@ export class Pending implements Submitted {
     const content = this.content!;
     if ('records' in content) return withTimestamp(content.records, timestampMs);
     const { value, headers, mark } = content;
-    if (mark !== undefined || headers.some(isReserved))
+    if (mark !== undefined || headers.some(isNote))
       return withTimestamp([noteOf(write, content)], timestampMs);
     const added = headersOf(write);
     return [
@@ -83,7 +84,8 @@ export class Pending implements Submitted {
   }
 }
 
-const isReserved = ({ key }: HeaderInput): boolean => key.startsWith(RESERVED_HEADERS);
+const isNote = ({ key }: HeaderInput): boolean =>
+  key.startsWith(RESERVED_HEADERS) && key !== VERSION_HEADER;
 
 function headersOf({ writer, sequence, author }: Write): { key: string; value: string }[] {
   const ofWrite = { key: WRITE_HEADER, value: `${writer.id}:${sequence}` };

@@ -80,3 +80,8 @@ export class OverRate extends Error {
     this.waitMs = waitMs;
   }
 }
+
+/** The write, or its row, has a newer version than this server. It waits until the page reaches a newer one. */
+export class ServerOutdated extends Error {
+  override readonly name = 'ServerOutdated';
+}

@@ -1,0 +1,76 @@
+/** What is wrong with a write whoever sends it and whatever the room contains. */
+import { VERSION_HEADER } from '@odradek/client/versions';
+import { isUtf8, utf8Decode } from '@odradek/protocol/core';
+import type { AnyTopic, App } from '../../app/rules.ts';
+import { problemOfJson } from '../../records/json.ts';
+import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
+import type { Content } from '../../records/room-record.ts';
+import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
+import type { Refused } from '../writes/write.ts';
+
+/** These names wait in memory with the write, but do not count among the unanswered bytes. */
+const REMOVED_CHARACTERS_MAX = 8 * 1024;
+
+export type PageWrite = MessageOf<FromPage, 'write'> & Content;
+
+export const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
+
+export const isJson = (topic: AnyTopic): boolean => topic.value.format?.serde === 'json';
+
+export const noSuchTopic = (name: string): string => `the app has no topic ${JSON.stringify(name)}`;
+
+/** For a topic of the app. */
+export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
+  const topic = app.topics.get(write.topic)!;
+  const problem = problemOfRoom(write.room) ?? problemOfContent(app, topic, write);
+  if (problem !== undefined) return refused('InvalidRecord', problem);
+  if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
+    return refused(
+      'InvalidRecord',
+      "only the fields of a row can be updated, in a topic with keep: 'latest'",
+    );
+  if ((write.removed?.join('').length ?? 0) > REMOVED_CHARACTERS_MAX)
+    return refused(
+      'RecordTooLarge',
+      `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
+    );
+  return undefined;
+}
+
+export function problemOfContent(
+  app: App,
+  topic: AnyTopic,
+  { key, value, headers }: Content,
+): string | undefined {
+  if (key === null && topic.keep === 'latest')
+    return `${topic.name} has rows, so a record needs a key`;
+  if (value === null && !topic.tombstones) return `a record of ${topic.name} needs a value`;
+  return (
+    problemOfHeaders(headers) ??
+    (key === null ? undefined : problemOfKey(key)) ??
+    problemOfValue(app, topic, value)
+  );
+}
+
+function problemOfHeaders(headers: Content['headers']): string | undefined {
+  let hasVersion = false;
+  for (const { key, value } of headers) {
+    if (!key.toLowerCase().startsWith(RESERVED_HEADERS)) continue;
+    if (key !== VERSION_HEADER) return `headers that begin with "${RESERVED_HEADERS}" are reserved`;
+    if (hasVersion || value === null || !/^[1-9]\d{0,15}$/.test(utf8Decode(value)))
+      return `a record may have one header ${VERSION_HEADER}, with a number from 1 on`;
+    hasVersion = true;
+  }
+  return undefined;
+}
+
+export function problemOfValue(
+  app: App,
+  topic: AnyTopic,
+  value: Uint8Array | null,
+): string | undefined {
+  if (value === null) return undefined;
+  if (isJson(topic)) return problemOfJson(value, app.limits.jsonDepth);
+  const isText = topic.value.format?.serde === 'string';
+  return isText && !isUtf8(value) ? 'the value is not UTF-8' : undefined;
+}
