@@ -1,8 +1,8 @@
 import { createServer } from 'node:http';
 import express from 'express';
 import { connect } from 'odradek';
+import { defineApp, refuse } from 'odradek/app';
 import { startBroker } from 'odradek/broker';
-import { defineApp, refuse } from 'odradek/rooms';
 import { host } from 'odradek/xstate';
 import { ITEMS, orders, stock } from './src/machines.js';
 

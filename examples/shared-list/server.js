@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import express from 'express';
+import { defineApp, refuse, topic } from 'odradek/app';
 import { startBroker } from 'odradek/broker';
-import { defineApp, refuse, topic } from 'odradek/rooms';
 
 const { PORT = 3000, DATA_DIR: dataDir = '.odradek' } = process.env;
 const isDevelopment = process.argv.includes('--dev');
@@ -9,7 +9,7 @@ const isDevelopment = process.argv.includes('--dev');
 const isItem = (key, item) =>
   item.id === key && typeof item.text === 'string' && item.text.length <= 200;
 const app = defineApp({
-  topics: [topic('items', { keep: 'latest' })],
+  topics: { items: topic('items', { keep: 'latest' }) },
   // A real app checks a session here.
   authenticate: () => ({ id: 'guest' }),
   rooms: {

@@ -1,5 +1,5 @@
 import { getIronSession } from 'iron-session';
-import { defineApp, refuse } from 'odradek/rooms';
+import { defineApp, refuse } from 'odradek/app';
 import { messages, notes, tasks } from './src/topics.js';
 
 const cookie = { cookieName: 'session', cookieOptions: { secure: false } };
@@ -20,5 +20,5 @@ const rooms = {
 export function appOf(password) {
   if (!(password?.length >= 32)) throw new Error('set SECRET to at least 32 random characters');
   const authenticate = async (request) => (await sessionOf(password, request))['user'];
-  return defineApp({ topics: [messages, notes, tasks], authenticate, rooms });
+  return defineApp({ topics: { messages, notes, tasks }, authenticate, rooms });
 }

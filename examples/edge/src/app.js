@@ -1,5 +1,5 @@
 import { SignJWT, jwtVerify } from 'jose';
-import { defineApp } from 'odradek/rooms';
+import { defineApp } from 'odradek/app';
 import { messages, polls } from './shared.js';
 
 const keyOf = (secret) => {
@@ -26,7 +26,7 @@ const isValid = ({ type, question, seconds, isYes }) =>
 export function appOf(secret, team) {
   const key = keyOf(secret);
   return defineApp({
-    topics: [messages],
+    topics: { messages },
     actors: [polls],
     authenticate: (_, { token }) =>
       jwtVerify(token ?? '', key, { audience: team }).then(

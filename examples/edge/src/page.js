@@ -1,4 +1,4 @@
-import { connect } from 'odradek';
+import { openRooms } from 'odradek/app';
 import { messages, polls } from './shared.js';
 
 const user = new URLSearchParams(location.search).get('user') ?? 'ada';
@@ -25,15 +25,18 @@ function onSubmit(id, send) {
   });
 }
 
-const bus = await connect({ brokers: '/bus', credentials }).catch((error) => {
+// With a name for each user, two users can be open side by side in one browser.
+const rooms = await openRooms({ name: `polls-${user}`, user, credentials }).catch((error) => {
   show('status', error);
   throw error;
 });
-const lobby = bus.room('lobby');
-const poll = polls.get(bus, 'lobby');
+const lobby = rooms.room('lobby');
+const poll = polls.get(rooms, 'lobby');
 
-bus.onRefused(({ reason }) => show('status', `Refused: ${reason}`));
-render(bus, ({ connection }) => show('status', `${user} is ${connection}`));
+rooms.onRefused(({ reason }) => show('status', `Refused: ${reason}`));
+render(rooms, ({ connection, lastError }) =>
+  show('status', `${user} is ${connection}${lastError ? `: ${lastError}` : ''}`),
+);
 
 lobby.presence.set({});
 render(lobby.presence, (members) => show('members', members.map((it) => it.user.id).join(', ')));

@@ -1,4 +1,4 @@
-import { topic } from 'odradek/rooms';
+import { topic } from 'odradek/app';
 import { durable } from 'odradek/xstate';
 import { assign, setup } from 'xstate';
 

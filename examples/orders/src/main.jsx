@@ -1,20 +1,19 @@
 import { useSelector } from '@xstate/react';
-import { openBus } from 'odradek/bus';
+import { openRooms } from 'odradek/app';
 import { useConnection } from 'odradek/react';
-import { host } from 'odradek/xstate';
 import { StrictMode, useCallback, useEffect, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { ITEMS, orders, stock } from './machines.js';
 
 const query = new URLSearchParams(location.search);
-const isAlone = query.has('alone');
+// Only in development, so that the built page has no broker.
+const isAlone = import.meta.env.DEV && query.has('alone');
 const user = query.get('user') ?? 'ada';
 document.cookie = `user=${user}`;
 
-const bus = await openBus(
-  isAlone ? { name: 'orders-alone' } : { name: 'orders', upstream: '/bus', user },
-);
-if (isAlone) await host(bus, [orders, stock]);
+const bus = isAlone
+  ? await (await import('./alone.js')).openAlone()
+  : await openRooms({ name: 'orders', user });
 
 const TITLES = {
   new: 'What would you like?',

@@ -1,5 +1,5 @@
 import { createCollection, localOnlyCollectionOptions, useLiveQuery } from '@tanstack/react-db';
-import { openBus } from 'odradek/bus';
+import { openRooms } from 'odradek/app';
 import { topicCollection } from 'odradek/tanstack-db';
 import type { RefusedChange } from 'odradek/tanstack-db';
 import { createRoot } from 'react-dom/client';
@@ -16,7 +16,7 @@ const refused = createCollection(
 );
 const items = createCollection(
   topicCollection({
-    bus: await openBus({ name: 'shared-list', upstream: '/bus', user: 'guest' }),
+    bus: await openRooms({ name: 'shared-list', user: 'guest' }),
     room: 'list',
     topic: 'items',
     getKey: ({ id }: Item) => id,

@@ -1,4 +1,4 @@
-import { openBus } from 'odradek/bus';
+import { openRooms } from 'odradek/app';
 import { useRoomStatus, useUnread, useUnsent } from 'odradek/react';
 import { useState } from 'react';
 import { createRoot } from 'react-dom/client';
@@ -8,7 +8,8 @@ import { messages } from './topics.js';
 
 const { user } = localStorage;
 const root = createRoot(document.querySelector('main'));
-if (import.meta.env.PROD) navigator.serviceWorker.register(`/service-worker.js?${import.meta.url}`);
+if (import.meta.env.PROD)
+  navigator.serviceWorker?.register(`/service-worker.js?${import.meta.url}`);
 
 async function signIn(name) {
   const { ok } = await fetch('/sign-in', { method: 'POST', body: name });
@@ -17,12 +18,12 @@ async function signIn(name) {
   location.reload();
 }
 
-async function signOut(bus) {
-  const { pending } = bus.getSnapshot().outbox;
+async function signOut(rooms) {
+  const { pending } = rooms.getSnapshot();
   if (pending > 0 && !confirm(`Delete ${pending} unsent changes?`)) return;
   await fetch('/sign-out', { method: 'POST' });
   localStorage.removeItem('user');
-  await bus.signOut({ discardUnsent: true });
+  await rooms.signOut({ discardUnsent: true });
   location.reload();
 }
 
@@ -35,26 +36,26 @@ function RoomButton({ room, isOpen, onOpen }) {
   );
 }
 
-function App({ bus }) {
-  const rooms = ['team/general', 'team/random', `private/${user}`].map((name) => bus.room(name));
-  const [room, setRoom] = useState(rooms[0]);
+function App({ rooms }) {
+  const all = ['team/general', 'team/random', `private/${user}`].map((name) => rooms.room(name));
+  const [room, setRoom] = useState(all[0]);
   const { state, reason } = useRoomStatus(room);
-  const unsent = useUnsent(bus);
+  const unsent = useUnsent(rooms);
   return (
     <>
       <nav>
-        {rooms.map((each) => (
+        {all.map((each) => (
           <RoomButton key={each.name} room={each} isOpen={each === room} onOpen={setRoom} />
         ))}
         <output>{`${reason ?? state}${unsent > 0 ? `, ${unsent} unsent` : ''}`}</output>
-        <button onClick={() => signOut(bus)}>Sign out {user}</button>
+        <button onClick={() => signOut(rooms)}>Sign out {user}</button>
       </nav>
       <Chat key={`chat ${room.name}`} room={room} />
-      <Tasks key={`tasks ${room.name}`} bus={bus} room={room} user={user} />
+      <Tasks key={`tasks ${room.name}`} rooms={rooms} room={room} user={user} />
       <Note key={`note ${room.name}`} room={room} user={user} />
     </>
   );
 }
 
-if (user) root.render(<App bus={await openBus({ name: 'team-chat', upstream: '/bus', user })} />);
+if (user) root.render(<App rooms={await openRooms({ name: 'team-chat', user })} />);
 else root.render(<Entry label="Your name" onEnter={signIn} />);

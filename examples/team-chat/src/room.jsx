@@ -45,9 +45,9 @@ export function Chat({ room }) {
   );
 }
 
-export function Tasks({ bus, room, user }) {
+export function Tasks({ rooms, room, user }) {
   const [refusal, onRefused] = useState(null);
-  const options = { bus, topic: tasks, room: room.name, getKey: (it) => it.id, onRefused };
+  const options = { bus: rooms, topic: tasks, room: room.name, getKey: (it) => it.id, onRefused };
   const [list] = useState(() => createCollection(topicCollection(options)));
   const { data } = useLiveQuery((q) => q.from({ task: list }).orderBy((row) => row.task['text']));
   const add = (text) => list.insert({ id: crypto.randomUUID(), text, owner: user, isDone: false });

@@ -1,4 +1,4 @@
-import { topic } from 'odradek/rooms';
+import { topic } from 'odradek/app';
 import { yjsTopic } from 'odradek/yjs';
 import * as z from 'zod/mini';
 
