@@ -61,7 +61,8 @@ const ENTRIES = [
     title: 'odradek/rooms',
     file: 'rooms.md',
     path: NODE_ENTRIES.rooms,
-    intro: 'Rooms: the rules of an app with many users, and what its pages and its server can do.',
+    intro:
+      'The keys and headers of rooms, for Kafka programs. It also has `defineApp` and `topic` with looser types than those of [`odradek/app`](app.md).',
   },
   {
     title: 'odradek/xstate',
@@ -173,7 +174,7 @@ const ENTRIES = [
 export async function apiReference() {
   await updateTypes();
   const pages = new Map();
-  /** Where each name is documented first: the page and the text of its declaration. */
+  /** The page that documents each declaration first. Different declarations can have the same name. */
   const known = new Map();
   const rows = [];
   const undocumented = [];
@@ -189,14 +190,14 @@ export async function apiReference() {
       .map((name) => declared.get(name))
       .filter((it) => it !== undefined);
     undocumented.push(...chosen.flatMap(withoutComment).map((name) => `${title}: ${name}`));
-    const isElsewhere = ({ name, text }) => known.get(name)?.text === text;
+    const isElsewhere = (it) => known.has(keyOf(it));
     const declarations = chosen.filter((it) => !isElsewhere(it));
     const elsewhere = new Map(
-      chosen.filter(isElsewhere).map(({ name }) => [name, known.get(name).file]),
+      chosen.filter(isElsewhere).map((it) => [it.name, known.get(keyOf(it))]),
     );
     pages.set(`docs/reference/api/${file}`, page({ title, intro, declarations, elsewhere }));
     for (const { name, text, doc } of declarations) {
-      if (!known.has(name)) known.set(name, { file, text });
+      known.set(keyOf({ name, text }), file);
       rows.push([`[\`${name}\`](api/${file}#${anchorOf(name)})`, from, firstSentence(doc)]);
     }
   }
@@ -211,6 +212,8 @@ export async function apiReference() {
   );
   return pages;
 }
+
+const keyOf = ({ name, text }) => `${name} ${text}`;
 
 /** Ends before a list, an example or a new paragraph. */
 const firstSentence = (doc) =>

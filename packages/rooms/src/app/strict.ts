@@ -11,9 +11,40 @@ export type * from '../client/api.ts';
 export { RoomError } from '../client/errors.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
+export type {
+  ListedRoom,
+  OnlineMember,
+  PreloadOptions,
+  RecheckOptions,
+  ServerMessage,
+  ServerRecord,
+  ServerRoom,
+} from '../server/api.ts';
 export type { PublicUser } from '../wire/messages.ts';
+export type { LimitOptions, Limits, Rates } from './limits.ts';
 export { refuse } from './rules.ts';
-export type { AnyTopic, App, AppOptions, Login, Rule, User, Verdict, Write } from './rules.ts';
+export type {
+  ActorEvent,
+  ActorKind,
+  AnyTopic,
+  App,
+  AppOptions,
+  AppRequest,
+  Login,
+  NewStream,
+  Params,
+  Refusal,
+  RoomRules,
+  Rule,
+  Sending,
+  SignalOf,
+  StreamOf,
+  StreamRules,
+  Topics,
+  User,
+  Verdict,
+  Write,
+} from './rules.ts';
 
 /** A topic whose records follow each other, such as messages. */
 export interface EventsTopic<In, Out = In> extends Topic<string, In, string, Out> {
