@@ -53,6 +53,7 @@ it('a page reads, writes, is refused, shows its presence, signals and signs out'
     ${examplesOf('rooms-page.md')}
     await room.publish(messages, { value: { text: 'x'.repeat(4001) } });
     await new Promise((resolve) => (document.onkeydown = resolve) && show('started'));
+    const bus = rooms;
     ${examplesOf('browser.md')}
     show(bus.getSnapshot().closed);`;
   await using site = await serveSite({ code, resolveDir: READER });
