@@ -1,4 +1,4 @@
-/** Runs the simulation of rooms under faults. With TEST_TRACE=1 it prints what happens. */
+/** Runs the simulation of rooms under faults. Every third run also changes the app's version. With TEST_TRACE=1 it prints what happens. */
 import { LAYOUTS, simulateRooms } from '@odradek/simulator/rooms';
 import { hostJobs } from '@odradek/simulator/testing';
 import { describe, expect, it } from 'vitest';
@@ -22,15 +22,18 @@ describe.each(layouts)('rooms under faults, in %s', (layout) => {
   it.each([...Array.from({ length: rounds }, (_, round) => first! + round), ...failed])(
     'keep every rule with seed %i',
     async (seed) => {
+      const hasDeploys = !failed.includes(seed) && (seed - first!) % 3 === 2;
       const { violation, counts } = await simulateRooms({
         seed,
         layout,
+        hasDeploys,
         seconds: SECONDS,
         jobs: hostJobs(),
         print,
       });
       expect(violation).toBeUndefined();
       expect(counts.written).toBeGreaterThan(0);
+      expect(counts.replaced > 0).toBe(hasDeploys);
       expect(counts.directTerms > 0).toBe(layout !== 'gateways');
       report({ runs: 1, ...counts });
     },

@@ -1,4 +1,4 @@
-/** Loads the module that `--app` names. */
+/** Loads the module that exports an app. */
 import { statSync } from 'node:fs';
 import { Module } from 'node:module';
 import { resolve } from 'node:path';
@@ -10,16 +10,16 @@ type Exports = { readonly default?: Exports; readonly app?: unknown } | undefine
 
 const TYPESCRIPT_ERRORS = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'];
 
-export async function importApp(file: string): Promise<App> {
+export async function importApp(file: string, subject = '--app'): Promise<App> {
   const path = resolve(file);
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
-    throw new UsageError(`--app: there is no file ${path}`);
+    throw new UsageError(`${subject}: there is no file ${path}`);
   const exports = await importFile(path).catch((cause: NodeJS.ErrnoException) => {
     const isTypeScript = TYPESCRIPT_ERRORS.includes(cause?.code ?? '');
     throw new UsageError(
       isTypeScript
-        ? `--app: Node ${process.versions.node} cannot import ${file} (${cause.message}). Compile it to JavaScript, or install tsx and set NODE_OPTIONS="--import tsx". Node 22.18 and later import plain TypeScript`
-        : `--app: ${file} cannot be loaded: ${cause?.stack ?? String(cause)}`,
+        ? `${subject}: Node ${process.versions.node} cannot import ${file} (${cause.message}). Compile it to JavaScript, or install tsx and set NODE_OPTIONS="--import tsx". Node 22.18 and later import plain TypeScript`
+        : `${subject}: ${file} cannot be loaded: ${cause?.stack ?? String(cause)}`,
       { cause },
     );
   });
@@ -27,7 +27,7 @@ export async function importApp(file: string): Promise<App> {
   const app = [exports, exports?.default].flatMap((it) => [it?.default, it?.app]).find(isApp);
   if (app !== undefined) return app;
   throw new UsageError(
-    `--app: ${file} must export the result of defineApp(), as its default export or as \`app\``,
+    `${subject}: ${file} must export the result of defineApp(), as its default export or as \`app\``,
   );
 }
 

@@ -1,5 +1,6 @@
 export { problemOfRoom } from '../records/keys.ts';
 export { appsAmong, controlTopicOf, listApps } from './apps.ts';
+export { checkDeploy, type Change, type Unfit } from './deploy-check.ts';
 export { RoomServerError } from './questioner.ts';
 export type { AppTopic, RoomDescription, RoomMember, RoomSummary, TopicUse } from './questions.ts';
 export { RoomOperator, type RecordsPage, type RoomsPage } from './room-operator.ts';

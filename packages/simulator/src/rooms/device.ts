@@ -4,15 +4,19 @@ import {
   RoomFront,
   RoomSession,
   linkDirectly,
+  type RefusedWrite,
   type Room,
   type RoomMessage,
   type RoomStorage,
 } from '@odradek/rooms/client';
+import { versionOf } from '@odradek/client/versions';
+import { utf8Decode } from '@odradek/protocol';
 import { SeededRandom } from '../seeded-random.ts';
 import type { Process } from '../time/process.ts';
 import { VirtualClock } from '../time/virtual-clock.ts';
 import { describeError, type SimulatedClient } from '../workload/client-host.ts';
-import { COUNTER, ROOMS, SHARED, idOf, messages, tasks, type Chat, type Said } from './chat.ts';
+import { COUNTER, ROOMS, SHARED, idOf, type Chat, type Row, type Said } from './chat.ts';
+import { meaningOf, storedBy, type Release, type Stored } from './releases.ts';
 import type { RoomsWorld } from './rooms-world.ts';
 import { ROOMS_PORT } from './server-node.ts';
 
@@ -26,8 +30,10 @@ export class Device implements SimulatedClient {
   readonly user: string;
   process: Process | undefined;
   front: RoomFront | undefined;
+  /** Of its present run. */
+  release: Release;
   isWriting = true;
-  /** The messages that the outbox has stored, with their rooms. */
+  /** The messages and likes that the outbox has stored, with their rooms. */
   readonly published = new Map<string, string>();
   readonly refused = new Set<string>();
   /** What the loops over `follow` have yielded in all runs, by room. */
@@ -42,6 +48,7 @@ export class Device implements SimulatedClient {
   constructor(world: RoomsWorld, chat: Chat, machine: string, user: string) {
     this.#world = world;
     this.#chat = chat;
+    this.release = chat.release;
     this.machine = machine;
     this.user = user;
     this.#random = new SeededRandom(world.environment.seed, machine);
@@ -53,6 +60,7 @@ export class Device implements SimulatedClient {
       this.machine,
     );
     this.process = process;
+    this.release = this.#chat.release;
     this.#watch(this.#run(process));
   }
 
@@ -64,6 +72,8 @@ export class Device implements SimulatedClient {
   async #run(process: Process): Promise<void> {
     const { scheduler, network, servers, trace } = this.#world;
     const random = this.#random;
+    const { release } = this;
+    const { messages, tasks } = release;
     // A kill can come before a transaction, and between its end and the moment at which the client learns of it.
     const storage: RoomStorage = {
       transact: async (mode, work) => {
@@ -92,51 +102,69 @@ export class Device implements SimulatedClient {
     linkDirectly(front, session);
     this.front = front;
     front.onRefused((write) => {
-      if (write.topic === messages.name) this.refused.add(idOf(write.value as Said));
+      this.#refused(write);
       this.#watch(write.discard());
     });
     for (const name of ROOMS) {
       const room = front.room(name);
       const timeline = room.timeline(messages, { last: WINDOW });
-      timeline.subscribe(() => this.#checkTimeline(name, timeline.getSnapshot().messages));
+      timeline.subscribe(() =>
+        this.#checkTimeline(
+          name,
+          timeline.getSnapshot().messages.map((it) => meant(release, it)),
+        ),
+      );
       room.rows(tasks).subscribe(() => {});
       room.unread(messages).subscribe(() => {});
-      this.#watch(this.#follow(room, process));
+      this.#watch(this.#follow(room, process, release));
     }
     while (this.isWriting) {
-      await this.#write(front.room(random.pick(ROOMS)));
+      await this.#write(front.room(random.pick(ROOMS)), release);
       if (random.happens(0.7)) await scheduler.sleep(random.waitAround(WRITE_INTERVAL_MS), process);
     }
   }
 
-  async #write(room: Room): Promise<void> {
+  /** A change of the app's version is never a reason. */
+  #refused({ topic, record, errorName, reason }: RefusedWrite): void {
+    if (errorName !== 'NotAllowed' || reason.includes('no topic'))
+      this.#world.violate(`${this.machine}: a write to ${topic} is refused: ${reason}`);
+    if (topic === 'tasks') return;
+    const stored = JSON.parse(utf8Decode(record.value!)) as Stored;
+    this.refused.add(idOf(meaningOf(versionOf(record), stored)));
+  }
+
+  async #write(room: Room, { version, messages, tasks, likes }: Release): Promise<void> {
     const number = ++this.#number;
     const kind = this.#random.below(10);
     if (kind < 6) {
       const value = { device: this.machine, number };
-      await room.publish(messages, { value });
+      if (likes && kind === 0) await room.publish(likes, { value });
+      else await room.publish(messages, { value: storedBy(version, value) });
       this.published.set(idOf(value), room.name);
     } else if (kind < 8) {
-      const count = room.rows(tasks).getSnapshot().rows.get(COUNTER)?.value['count'] ?? 0;
-      await room.publish(tasks, { key: COUNTER, value: { count: count + 1 } });
-    } else if (kind < 9) await room.update(tasks, SHARED, { [this.machine]: number });
+      const row = room.rows(tasks).getSnapshot().rows.get(COUNTER)?.value ?? {};
+      const count = (meaningOf<Row>(version, row)['count'] ?? 0) + 1;
+      await room.publish(tasks, { key: COUNTER, value: storedBy(version, { count }) });
+    } else if (kind < 9)
+      await room.update(tasks, SHARED, storedBy(version, { [this.machine]: number }));
     else
       await room.publish(tasks, {
         key: `row${number % 5}`,
-        value: number % 3 === 0 ? null : { number },
+        value: number % 3 === 0 ? null : storedBy(version, { number }),
       });
   }
 
-  async #follow(room: Room, process: Process): Promise<void> {
+  async #follow(room: Room, process: Process, release: Release): Promise<void> {
     const seen = this.followed.get(room.name)!;
     const onReset = (): void => this.#world.violate(`${this.machine} was reset in ${room.name}`);
     for (;;) {
       try {
-        for await (const message of room.follow(messages, {
+        for await (const stored of room.follow(release.messages, {
           from: seen.at(-1) ?? 'earliest',
           onReset,
         })) {
           if (!process.isAlive) return;
+          const message = meant(release, stored);
           this.#checkRight(room.name, message);
           seen.push(message);
         }
@@ -166,3 +194,8 @@ export class Device implements SimulatedClient {
     work.catch((error: unknown) => this.#world.violate(`${this.machine}: ${describeError(error)}`));
   }
 }
+
+const meant = ({ version }: Release, message: RoomMessage<Stored>): RoomMessage<Said> => ({
+  ...message,
+  value: meaningOf(version, message.value),
+});

@@ -1,9 +1,11 @@
 /** Compares what the devices have written and seen with the log, as a Kafka client reads it. */
 import { readTopic, type Cluster } from '@odradek/client';
+import { versionOf } from '@odradek/client/versions';
 import { utf8Decode } from '@odradek/protocol';
 import { AUTHOR_HEADER, MARK_HEADER, parseRecordKey } from '@odradek/rooms/records';
-import { COUNTER, ROOMS, SHARED, idOf, messages, tasks, type Row, type Said } from './chat.ts';
+import { COUNTER, ROOMS, SHARED, idOf, type Row, type Said } from './chat.ts';
 import { WINDOW, type Device } from './device.ts';
+import { meaningOf, type Release } from './releases.ts';
 
 interface Logged<V> {
   readonly room: string;
@@ -14,10 +16,15 @@ interface Logged<V> {
 
 export interface Log {
   readonly said: readonly Logged<Said>[];
+  readonly likes: readonly Logged<Said>[];
   readonly rows: readonly Logged<Row | null>[];
 }
 
-export const readLog = async (cluster: Cluster): Promise<Log> => ({
+export const readLog = async (
+  cluster: Cluster,
+  { messages, tasks, likes }: Release,
+): Promise<Log> => ({
+  likes: likes ? await readAll(cluster, likes.name) : [],
   said: await readAll(cluster, messages.name),
   rows: await readAll(cluster, tasks.name),
 });
@@ -35,7 +42,7 @@ async function readAll<V>(cluster: Cluster, topic: string): Promise<Logged<V>[]>
       all.push({
         ...parseRecordKey(key!),
         author: author ? utf8Decode(author) : undefined,
-        value: value && JSON.parse(utf8Decode(value)),
+        value: (value && meaningOf(versionOf({ headers }), JSON.parse(utf8Decode(value)))) as V,
       });
     }
   return all;
@@ -43,7 +50,8 @@ async function readAll<V>(cluster: Cluster, topic: string): Promise<Logged<V>[]>
 
 /** The rules that the log itself must keep. */
 export function* problemsOfLog(log: Log, devices: readonly Device[]): Generator<string> {
-  const written = new Set(log.said.map(({ value }) => idOf(value)));
+  const written = new Set([...log.said, ...log.likes].map(({ value }) => idOf(value)));
+  if (written.size < log.said.length + log.likes.length) yield 'a write is in the log twice';
   for (const device of devices) {
     for (const id of device.published.keys())
       if (!written.has(id) && !device.refused.has(id)) yield `${id} is neither written nor refused`;
@@ -73,6 +81,7 @@ export function* problemsOfLog(log: Log, devices: readonly Device[]): Generator<
 
 /** How the copies of a device differ from the log. They may still be catching up. */
 export function* differencesOf(log: Log, device: Device): Generator<string> {
+  const { version, messages, tasks } = device.release;
   for (const name of ROOMS) {
     const room = device.front!.room(name);
     const said = log.said.filter((record) => record.room === name);
@@ -85,12 +94,12 @@ export function* differencesOf(log: Log, device: Device): Generator<string> {
     const comparisons = {
       follow: [device.followed.get(name)!.map(({ value }) => idOf(value)), ids],
       timeline: [
-        shown.map(({ value, isPending }) => (isPending ? '?' : idOf(value))),
+        shown.map(({ value, isPending }) => (isPending ? '?' : idOf(meaningOf(version, value)))),
         ids.slice(-Math.max(WINDOW, shown.length)),
       ],
       rows: [
-        shownRows.map(([key, { value }]) => JSON.stringify([key, value])).sort(),
-        [...rows].flatMap((row) => (row[1] === null ? [] : JSON.stringify(row))).sort(),
+        shownRows.map(([key, { value }]) => textOf(key, meaningOf(version, value))).sort(),
+        [...rows].flatMap(([key, row]) => (row === null ? [] : textOf(key, row))).sort(),
       ],
       unread: [
         room.unread(messages).getSnapshot(),
@@ -102,3 +111,5 @@ export function* differencesOf(log: Log, device: Device): Generator<string> {
         yield `${what} of ${device.machine} in ${name} has ${String(has)} instead of ${String(wanted)}`;
   }
 }
+
+const textOf = (key: string, row: Row): string => JSON.stringify([key, Object.entries(row).sort()]);

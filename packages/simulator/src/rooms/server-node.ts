@@ -17,12 +17,13 @@ const INDEX_MEMORY_BYTES = 16 * 1024;
 export class ServerNode implements SimulatedClient {
   readonly machine: string;
   readonly disk: VirtualDisk;
+  /** For its next start. */
+  app: App;
   /** Why the server could not start. */
   failure: unknown;
   /** How often it has begun to use a partition of its own broker directly. */
   directTerms = 0;
   readonly #environment: ClientEnvironment;
-  readonly #app: App;
   readonly #onBrokenInvariant: (message: string) => void;
   #run: { readonly process: Process; readonly server: RoomServer; isReady: boolean } | undefined;
   #starts = 0;
@@ -35,7 +36,7 @@ export class ServerNode implements SimulatedClient {
   ) {
     this.#environment = environment;
     this.machine = machine;
-    this.#app = app;
+    this.app = app;
     this.#onBrokenInvariant = onBrokenInvariant;
     this.disk = new VirtualDisk(
       environment.scheduler,
@@ -83,8 +84,7 @@ export class ServerNode implements SimulatedClient {
 
   #startIn(process: Process, localBroker: LocalBroker | undefined): void {
     const { scheduler, network, bootstrap } = this.#environment;
-    const { machine } = this;
-    const app = this.#app;
+    const { machine, app } = this;
     const { cluster } = clientIn(this.#environment, process);
     const logger = traceLogger(
       { trace: scheduler.trace, machine, onBrokenInvariant: this.#onBrokenInvariant },

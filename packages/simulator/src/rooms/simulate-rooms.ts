@@ -5,7 +5,8 @@
 import type { FaultKind } from '../faults/fault-kinds.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import { describeError, startClient } from '../workload/client-host.ts';
-import { Chat, ROOMS, SHARED, USERS, tasks } from './chat.ts';
+import { Chat, ROOMS, SHARED, USERS } from './chat.ts';
+import { Deploys } from './deploys.ts';
 import { Device } from './device.ts';
 import { differencesOf, problemsOfLog, readLog } from './final-check.ts';
 import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
@@ -36,13 +37,25 @@ export interface RoomsResult {
   readonly violation: string | undefined;
   readonly hash: string;
   readonly counts: Readonly<
-    Record<'written' | 'refused' | 'rowChanges' | 'bans' | 'faults' | 'directTerms', number>
+    Record<
+      | 'written'
+      | 'refused'
+      | 'rowChanges'
+      | 'bans'
+      | 'faults'
+      | 'directTerms'
+      | 'likes'
+      | 'replaced',
+      number
+    >
   >;
 }
 
 export type RoomsSimulationOptions = Pick<RoomsWorldOptions, 'seed' | 'jobs' | 'print'> & {
   readonly seconds: number;
   readonly layout: keyof typeof LAYOUTS;
+  /** Whether the app goes through its three versions, with a rollback. */
+  readonly hasDeploys?: boolean;
 };
 
 export function simulateRooms(options: RoomsSimulationOptions): Promise<RoomsResult> {
@@ -54,7 +67,17 @@ class RoomsSimulation {
   readonly #chat: Chat;
   readonly #devices: readonly Device[];
   readonly #random: SeededRandom;
-  readonly #counts = { written: 0, refused: 0, rowChanges: 0, bans: 0, faults: 0, directTerms: 0 };
+  readonly #counts = {
+    written: 0,
+    refused: 0,
+    rowChanges: 0,
+    bans: 0,
+    faults: 0,
+    directTerms: 0,
+    likes: 0,
+    replaced: 0,
+  };
+  readonly #deploys: Deploys | undefined;
   #hasFaults = true;
 
   constructor(options: RoomsSimulationOptions) {
@@ -64,6 +87,7 @@ class RoomsSimulation {
     this.#devices = [...USERS, USERS[0]].map(
       (user, index) => new Device(this.#world, this.#chat, `d${index + 1}`, user),
     );
+    if (options.hasDeploys) this.#deploys = new Deploys(this.#world, this.#chat, this.#devices);
   }
 
   async run(seconds: number): Promise<RoomsResult> {
@@ -72,7 +96,10 @@ class RoomsSimulation {
       await world.start();
       for (const room of ROOMS)
         await world.result(
-          world.servers[0]!.server!.room(room).publish(tasks, { key: SHARED, value: {} }),
+          world.servers[0]!.server!.room(room).publish(this.#chat.release.tasks, {
+            key: SHARED,
+            value: {},
+          }),
         );
       await this.#runWithFaults(seconds);
       if (world.violation === undefined) await this.#check();
@@ -100,6 +127,7 @@ class RoomsSimulation {
     ]);
     for (let second = 0; second < seconds && world.violation === undefined; second++) {
       await world.wait(1000);
+      this.#deploys?.advance(second / seconds);
       for (const broker of world.brokers)
         if (broker.state === 'down' && broker.failure !== undefined) broker.start();
       for (const { process, disk } of gateways) {
@@ -123,6 +151,7 @@ class RoomsSimulation {
     const world = this.#world;
     const devices = this.#devices;
     let flushed = 0;
+    await this.#deploys?.complete();
     await world.reach(() => devices.find(({ front }) => front === undefined)?.machine);
     for (const { front } of devices) void front!.flush().then(() => flushed++);
     await world.reach(() =>
@@ -133,12 +162,14 @@ class RoomsSimulation {
     // A batch of a server that was given up may still be on its way.
     await world.wait(30_000);
     const log = await world.result(
-      readLog(startClient(world.environment, 'reader', 'reader').cluster),
+      readLog(startClient(world.environment, 'reader', 'reader').cluster, this.#chat.release),
     );
     for (const problem of problemsOfLog(log, devices)) world.violate(problem);
     await world.reach(() => devices.flatMap((device) => [...differencesOf(log, device)])[0]);
     for (const { directTerms } of world.servers) this.#counts.directTerms += directTerms;
     this.#counts.written = log.said.length;
+    this.#counts.likes = log.likes.length;
+    this.#counts.replaced = this.#deploys?.replaced ?? 0;
     this.#counts.rowChanges = log.rows.length;
     this.#counts.refused = devices.reduce((sum, { refused }) => sum + refused.size, 0);
   }

@@ -33,6 +33,7 @@ export interface ActiveControllerOptions {
   readonly logger: Logger;
   /** Called for the first leader of a new cluster. Creates the cluster id and the root nodes. */
   readonly formatCluster: () => Promise<void>;
+  readonly onActive?: () => void;
   /** Brokers without a connection to this one. They have less time to send a heartbeat. */
   readonly unreachable: () => readonly NodeId[];
 }
@@ -107,6 +108,7 @@ export class ActiveController {
     controller.begin();
     for (const nodeId of unreachable()) controller.heartbeats.linkLost(nodeId);
     this.#arm();
+    this.#options.onActive?.();
   }
 
   #arm(): void {

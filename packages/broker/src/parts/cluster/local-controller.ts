@@ -17,6 +17,7 @@ import { ActiveController } from './active-controller.ts';
 import { ControllerRequestHandler } from './controller-request-handler.ts';
 import { createClusterController } from './create-cluster-controller.ts';
 import { askLogInfo, type AskReplica } from './replica-log-info.ts';
+import { singleReplicasWarning } from './single-replicas.ts';
 
 export interface LocalControllerOptions {
   readonly nodeId: NodeId;
@@ -60,6 +61,7 @@ export class LocalController {
       controller,
       logger,
     });
+    const warnOfSingleReplicas = singleReplicasWarning(options);
     this.#active = new ActiveController({
       quorum,
       image,
@@ -72,13 +74,17 @@ export class LocalController {
           featureOps(image, firstStates(features.software)),
         ),
       unreachable: options.unreachable,
+      onActive: warnOfSingleReplicas,
     });
     this.#balancing = periodically(
       'the balancing of leaders',
       () => settings.broker['leader.imbalance.check.interval.seconds'] * 1000,
       clock,
       logger,
-      () => this.#balanceLeaders(),
+      () => {
+        if (this.isActive) warnOfSingleReplicas();
+        return this.#balanceLeaders();
+      },
     );
   }
 

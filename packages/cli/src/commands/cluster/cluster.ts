@@ -1,8 +1,8 @@
 /** `odradek cluster` prints the state of the cluster. Information that the brokers do not report is left out. */
 import { Admin } from '@odradek/client';
 import type { ClusterInfo, QuorumInfo } from '@odradek/client';
-import { brokerFacts, readVersions, troubledPartitions } from './facts.ts';
-import type { BrokerFacts, Feature, TroubledPartition } from './facts.ts';
+import { brokerFacts, readVersions, singleReplicas, troubledPartitions } from './facts.ts';
+import type { BrokerFacts, Feature, SingleReplicas, TroubledPartition } from './facts.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { plural } from '../../output/messages.ts';
@@ -19,6 +19,7 @@ interface ClusterState {
   readonly features: readonly (Feature & { readonly missingOn: readonly number[] })[];
   readonly quorum: QuorumInfo | undefined;
   readonly troubled: readonly TroubledPartition[];
+  readonly singleReplicas: SingleReplicas | undefined;
 }
 
 const TROUBLED_SHOWN_MAX = 50;
@@ -43,6 +44,7 @@ export const cluster = (world: World, { json, ...connect }: ClientOptions): Prom
       })),
       quorum,
       troubled: troubledPartitions(topics),
+      singleReplicas: singleReplicas(topics, info.brokers.length),
     };
     if (json) await writeJson(world, [toJson(state)]);
     else await print(world, state);
@@ -62,7 +64,16 @@ const toJson = ({ info, brokers, ...state }: ClusterState): object => ({
 
 async function print(
   world: World,
-  { info, brokers, topics, partitions, features, quorum, troubled }: ClusterState,
+  {
+    info,
+    brokers,
+    topics,
+    partitions,
+    features,
+    quorum,
+    troubled,
+    singleReplicas: single,
+  }: ClusterState,
 ): Promise<void> {
   const { bold, red, green } = styleFor(world, world.stdout);
   const { clusterId } = info;
@@ -99,6 +110,8 @@ async function print(
       ]),
     );
   }
+  if (single !== undefined)
+    await world.stdout.write(`\n${red(single.problem)}\nadd replicas with: ${single.command}\n`);
   // Partitions of a single broker cannot be under-replicated, but they can be without a leader.
   if (troubled.length === 0) {
     if (brokers.length > 1) await world.stdout.write(`\n${green('all replicas are in sync')}\n`);

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
-import { integer } from '../../arguments/arguments.ts';
+import { integer, positive } from '../../arguments/arguments.ts';
 import type { ElectOptions } from './elect.ts';
 import type { ReassignOptions } from './reassign.ts';
 import type { VoterOptions } from './voters.ts';
@@ -13,6 +13,7 @@ import { examplesHelp } from '../examples.ts';
 const EXAMPLES = [
   'odradek cluster',
   'odradek cluster reassign --topic orders --to 1,2,3',
+  'odradek cluster reassign --replicas 3',
   'odradek cluster reassign --remove-broker 4 --dry-run',
   'odradek cluster reassign --list',
   'odradek cluster elect --topic orders',
@@ -62,6 +63,7 @@ const addReassign = (command: Command, world: World, action: Action): Command =>
       'brokers for the replicas, preferred leader first. The list is rotated for each partition to spread the leaders: with "1,2,3", the second partition gets "2,3,1" and the third "3,1,2"',
       brokerIds,
     )
+    .option('--replicas <n>', 'add replicas to the partitions that have fewer than this', positive)
     .option('--remove-broker <id>', 'move all replicas of this broker to other brokers', integer)
     .option('--list', 'show the moves in progress')
     .option('--cancel', 'cancel the moves in progress')

@@ -173,3 +173,29 @@ export const troubledPartitions = (
         isr: isrNodes,
       })),
   );
+
+const NAMES_SHOWN_MAX = 5;
+
+export interface SingleReplicas {
+  readonly topics: readonly string[];
+  readonly problem: string;
+  readonly command: string;
+}
+
+/** The topics that one lost disk would cost, although there are several brokers. Undefined if there are none. */
+export function singleReplicas(
+  topics: readonly TopicMetadata[],
+  brokerCount: number,
+): SingleReplicas | undefined {
+  const names = topics.flatMap(({ name, partitions }) =>
+    partitions.some(({ replicaNodes }) => replicaNodes.length === 1) ? (name ?? '') : [],
+  );
+  if (brokerCount < 2 || names.length === 0) return undefined;
+  const more = names.length - NAMES_SHOWN_MAX;
+  const shown = names.slice(0, NAMES_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return {
+    topics: names,
+    problem: `only one replica, so one lost disk loses the records: ${shown}`,
+    command: `odradek cluster reassign --replicas ${Math.min(3, brokerCount)}`,
+  };
+}

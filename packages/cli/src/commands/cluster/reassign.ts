@@ -3,7 +3,7 @@ import { Admin } from '@odradek/client';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { plural, printMessage, suggest } from '../../output/messages.ts';
-import { planTo, planWithout } from './reassignment-plan.ts';
+import { planTo, planWithReplicas, planWithout } from './reassignment-plan.ts';
 import type { Move } from './reassignment-plan.ts';
 import { writeJson, writeTable } from '../../output/table.ts';
 import { EXIT_OK, UsageError } from '../../host/world.ts';
@@ -13,6 +13,7 @@ export interface ReassignOptions extends ClientOptions {
   readonly topic?: string;
   readonly partition?: number;
   readonly to?: readonly number[];
+  readonly replicas?: number;
   readonly removeBroker?: number;
   readonly list?: boolean;
   readonly cancel?: boolean;
@@ -20,8 +21,9 @@ export interface ReassignOptions extends ClientOptions {
 }
 
 export async function reassign(world: World, options: ReassignOptions): Promise<number> {
-  const { topic, partition, to, removeBroker, list, cancel } = options;
+  const { topic, partition, to, replicas, removeBroker, list, cancel } = options;
   const asked = [to && '--to', removeBroker !== undefined && '--remove-broker'].concat(
+    replicas !== undefined && '--replicas',
     list && '--list',
     cancel && '--cancel',
   );
@@ -29,13 +31,13 @@ export async function reassign(world: World, options: ReassignOptions): Promise<
   if (named.length !== 1)
     throw new UsageError(
       named.length === 0
-        ? 'use one of --to, --remove-broker, --list and --cancel'
+        ? 'use one of --to, --replicas, --remove-broker, --list and --cancel'
         : `${named.join(' and ')}: use only one of them`,
     );
   if (to !== undefined && topic === undefined) throw new UsageError('--to needs --topic');
   if (partition !== undefined && topic === undefined)
     throw new UsageError('--partition needs --topic');
-  if (partition !== undefined && removeBroker !== undefined)
+  if (partition !== undefined && (removeBroker ?? replicas) !== undefined)
     throw new UsageError('--partition works only with --to, --list and --cancel');
   return withCluster(world, options, (cluster) => {
     const admin = new Admin(cluster);
@@ -45,12 +47,9 @@ export async function reassign(world: World, options: ReassignOptions): Promise<
   });
 }
 
-async function move(
-  world: World,
-  admin: Admin,
-  { topic, partition, to, removeBroker, dryRun, json }: ReassignOptions,
-): Promise<number> {
-  const moves = await plan(admin, { topic, partition, to, removeBroker });
+async function move(world: World, admin: Admin, options: ReassignOptions): Promise<number> {
+  const { dryRun, json } = options;
+  const moves = await plan(admin, options);
   if (!dryRun && moves.length > 0) await admin.alterReassignments(moves);
   if (json)
     await writeJson(
@@ -80,28 +79,17 @@ async function move(
 
 async function plan(
   admin: Admin,
-  {
-    topic,
-    partition,
-    to,
-    removeBroker,
-  }: {
-    readonly topic: string | undefined;
-    readonly partition: number | undefined;
-    readonly to: readonly number[] | undefined;
-    readonly removeBroker: number | undefined;
-  },
+  { topic, partition, to, replicas, removeBroker }: ReassignOptions,
 ): Promise<readonly Move[]> {
   if (to !== undefined) return planTo(await admin.describeTopic(topic!), to, partition);
   const [topics, { brokers }] = await Promise.all([
     topic === undefined ? admin.listTopics() : admin.describeTopic(topic).then((it) => [it]),
     admin.describeCluster(),
   ]);
-  return planWithout(
-    topics,
-    removeBroker!,
-    brokers.map(({ nodeId }) => nodeId),
-  );
+  const ids = brokers.map(({ nodeId }) => nodeId);
+  return replicas === undefined
+    ? planWithout(topics, removeBroker!, ids)
+    : planWithReplicas(topics, replicas, ids);
 }
 
 const movesInProgress = async (admin: Admin, { topic, partition }: ReassignOptions) =>

@@ -47,23 +47,16 @@ export function planWithout(
   brokers: readonly number[],
 ): readonly Move[] {
   const staying = brokers.filter((nodeId) => nodeId !== leaving);
-  const replicaCounts = new Map(staying.map((nodeId) => [nodeId, 0]));
-  const add = (nodeId: number): void =>
-    void replicaCounts.set(nodeId, (replicaCounts.get(nodeId) ?? 0) + 1);
-  for (const { partitions } of topics)
-    for (const { replicaNodes } of partitions) replicaNodes.forEach(add);
+  const choose = chooserAmong(staying, topics);
   return topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ replicaNodes }) => replicaNodes.includes(leaving))
       .map(({ partitionIndex, replicaNodes }) => {
-        const replacement = staying
-          .filter((nodeId) => !replicaNodes.includes(nodeId))
-          .sort((a, b) => replicaCounts.get(a)! - replicaCounts.get(b)! || a - b)[0];
+        const replacement = choose(replicaNodes);
         if (replacement === undefined)
           throw new UsageError(
             `${name}-${partitionIndex} has ${replicaNodes.length} replicas, but only ${staying.length} brokers remain without broker ${leaving}: start another broker, or use --to with fewer brokers`,
           );
-        add(replacement);
         return {
           topic: name ?? '',
           partition: partitionIndex,
@@ -72,4 +65,42 @@ export function planWithout(
         };
       }),
   );
+}
+
+/** Adds replicas until each partition has `count`. None is removed, and the preferred leaders stay. */
+export function planWithReplicas(
+  topics: readonly TopicMetadata[],
+  count: number,
+  brokers: readonly number[],
+): readonly Move[] {
+  if (count > brokers.length)
+    throw new UsageError(`${count} replicas need ${count} brokers, and ${brokers.length} run`);
+  const choose = chooserAmong(brokers, topics);
+  return topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ replicaNodes }) => replicaNodes.length < count)
+      .map(({ partitionIndex, replicaNodes }) => {
+        const replicas = [...replicaNodes];
+        while (replicas.length < count) replicas.push(choose(replicas)!);
+        return { topic: name ?? '', partition: partitionIndex, from: replicaNodes, replicas };
+      }),
+  );
+}
+
+/** The returned function gives a replica to the broker with the fewest, except those that are `taken`. */
+function chooserAmong(
+  brokers: readonly number[],
+  topics: readonly TopicMetadata[],
+): (taken: readonly number[]) => number | undefined {
+  const counts = new Map(brokers.map((nodeId) => [nodeId, 0]));
+  const add = (nodeId: number): void => void counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
+  for (const { partitions } of topics)
+    for (const { replicaNodes } of partitions) replicaNodes.forEach(add);
+  return (taken) => {
+    const [chosen] = brokers
+      .filter((nodeId) => !taken.includes(nodeId))
+      .sort((a, b) => counts.get(a)! - counts.get(b)! || a - b);
+    if (chosen !== undefined) add(chosen);
+    return chosen;
+  };
 }

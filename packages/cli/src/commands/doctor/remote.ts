@@ -10,6 +10,7 @@ import type { ApiVersionsResponse } from '@odradek/protocol';
 import { messageOf } from '@odradek/ports/errors';
 import { openCluster } from '../../connection/connect.ts';
 import type { Access } from '../../connection/connect.ts';
+import { singleReplicas } from '../cluster/facts.ts';
 import { failed, ok, warning } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { Machine } from './machine.ts';
@@ -55,6 +56,7 @@ export async function checkBrokers(remote: Remote): Promise<readonly Finding[]> 
     const nodes = cluster.nodeIds;
     const findings: Finding[] = [ok(`broker ${shown}`, `answers in ${tookMs.toFixed(0)} ms`)];
     for (const nodeId of nodes) findings.push(await checkAdvertised(cluster, nodeId));
+    if (nodes.length > 1) findings.push(await checkReplicas(cluster));
     findings.push(...(await checkAuthentication(cluster)));
     return findings;
   } finally {
@@ -64,6 +66,15 @@ export async function checkBrokers(remote: Remote): Promise<readonly Finding[]> 
 
 const explained = (message: string, access: Access): string =>
   (explainSecurity(new Error(message), access) as Error).message;
+
+async function checkReplicas(cluster: Cluster): Promise<Finding> {
+  const topics = await attempt(() => new Admin(cluster).listTopics());
+  if ('error' in topics) return warning('replicas', `unknown: ${topics.error}`, 'try again');
+  const single = singleReplicas(topics.value, cluster.nodeIds.length);
+  return single === undefined
+    ? ok('replicas', 'every topic has several')
+    : warning('replicas', single.problem, single.command);
+}
 
 const ENTRANCE_KEYS =
   /^((advertised\.)?listeners|listener\..*|ssl\.client\.auth|super\.users|authorizer\.class\.name|node\.id|process\.roles|controller\.(quorum\.voters|listener\.names)|(amqp|zookeeper)\.(port|listener\.name))$/;

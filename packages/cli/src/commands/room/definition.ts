@@ -16,6 +16,7 @@ const EXAMPLES = [
   'odradek room tail team/7 --topic messages --follow',
   'odradek room delete team/7',
   'odradek room recheck --user-id ann',
+  'odradek room check ./app.js',
 ];
 
 const work = () => import('./room.ts');
@@ -62,6 +63,14 @@ export function addRoomCommands(program: Command, world: World, action: Action):
     .addOption(yesOption())
     .action((names: readonly string[], options: RemoveOptions) =>
       action(async () => (await work()).remove(world, names, options)),
+    );
+
+  add('check <file>')
+    .description(
+      'list what the app in a file would change, and the stored records that it could not read; the exit code is 1 if there are any',
+    )
+    .action((file: string, options: AppOptions) =>
+      action(async () => (await import('./check.ts')).check(world, file, options)),
     );
 
   add('recheck')
