@@ -54,10 +54,11 @@ export interface Valued {
   readonly headers: readonly HeaderInput[];
 }
 
-/** NaN if the header is not a number. */
+/** NaN if the header is invalid. */
 export function versionOf({ headers }: Pick<Valued, 'headers'>): number {
   for (const { key, value } of headers)
-    if (key === VERSION_HEADER) return (value && Number(utf8Decode(value))) || NaN;
+    if (key === VERSION_HEADER)
+      return Number(value ? /^[1-9]\d*$/.exec(utf8Decode(value))?.[0] : NaN);
   return 1;
 }
 
@@ -76,7 +77,8 @@ export function lifted<R extends Valued>(topic: Versioned, record: R, to = topic
   let { value } = record;
   if (value !== null && from !== to)
     try {
-      if (!(from < to)) throw new Error('it was written by a newer version of the app');
+      if (!(from < to))
+        throw new Error(from > to ? 'it needs a newer version of the app' : 'bad header');
       const serde = topic.value.serde as Serde<unknown>;
       let data = serde.deserialize(value);
       for (let next = from + 1; next <= to; next++) {

@@ -50,6 +50,17 @@ describe('defineApp', () => {
     [{ topics: ['notes'] }, /results of topic/],
     [{ topics: [topic('a', { merge: 'fields' })] }, /keep: 'latest'/],
     [{ topics: [topic('a', { key: 'bytes' })] }, /must be strings/],
+    [{ topics: [topic('a', { version: 3, migrate: { 3: {} } })] }, /one migration for each/],
+    [{ topics: [topic('a', { migrate: { 2: {} } })] }, /has version 1/],
+    [{ topics: [topic('a', { version: 2, migrate: { 2: { ad: {} } as {} } })] }, /`ad` is unknown/],
+    [
+      {
+        topics: [
+          topic('a', { keep: 'latest', merge: 'fields', version: 2, migrate: { 2: String } }),
+        ],
+      },
+      /old pages send single fields/,
+    ],
     [{ limits: { user: { room: 1 } } }, /limits.user.room is unknown/],
     [{ limits: { recordBytes: 0 } }, /use 1 to/],
   ])('refuses %j', (options, error) => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { TopicMetadata } from '@odradek/client';
 import { ZERO_UUID } from '@odradek/protocol';
 import { brokerFacts } from './facts.ts';
-import { planTo, planWithout } from './reassignment-plan.ts';
+import { planTo, planWithReplicas, planWithout } from './reassignment-plan.ts';
 
 /** Broker 3 is not in sync. */
 const topic = (name: string, replicas: readonly (readonly number[])[]): TopicMetadata => ({
@@ -35,6 +35,12 @@ describe('a reassignment plan', () => {
     expect(planned(planTo(orders, [2, 1], 2))).toEqual(['t-2: 2,1']);
     expect(planTo(orders, [1], 0)).toEqual([]);
     expect(() => planTo(orders, [1], 7)).toThrow('t has no partition 7');
+  });
+
+  it('adds replicas behind those that a partition has, and removes none', () => {
+    const topics = [topic('a', [[1], [1]]), topic('b', [[2, 3, 1]])];
+    expect(planned(planWithReplicas(topics, 2, [1, 2, 3]))).toEqual(['a-0: 1,2', 'a-1: 1,3']);
+    expect(() => planWithReplicas(topics, 3, [1, 2])).toThrow('3 replicas need 3 brokers');
   });
 
   it('moves the replicas of a removed broker to the brokers with the fewest replicas', () => {
