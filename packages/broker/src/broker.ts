@@ -24,7 +24,7 @@ import { joinQuorum, recoverLogs, register, serve } from './lifecycle/start.ts';
 import type { MetadataImage } from './metadata/image.ts';
 import type { ListenerAddress } from './metadata/nodes.ts';
 import { brokerMetrics } from './metrics/broker-metrics.ts';
-import type { MetricFamily } from './metrics/types.ts';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { Principal } from './security/principal.ts';
 import type { Settings } from './config/settings.ts';
 import { catalog } from './parts/catalog.ts';

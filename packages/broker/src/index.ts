@@ -13,7 +13,7 @@ export { principalOfSubject } from './security/certificate-principal.ts';
 export { formatPrincipal, parseSuperUsers } from './security/principal.ts';
 export { parseJaas } from './security/jaas.ts';
 export { LATENCY_BUCKETS_MS } from './metrics/request-metrics.ts';
-export type * from './metrics/types.ts';
+export type * from '@odradek/ports/metric-types';
 export { AMQP_SERVER, ANONYMOUS, type Principal } from './security/principal.ts';
 export { plainLoginIn } from './parts/security/sasl/plain.ts';
 export { SessionTerm } from './parts/security/sasl/session-term.ts';

@@ -1,8 +1,7 @@
 /** The paths of the broker's HTTP server: health checks, metrics and the web console. */
-import type { MetricFamily } from '@odradek/broker';
+import { prometheusContentType } from '@odradek/ports/prometheus';
 import { CONSOLE_PATH, createConsoleHandlers } from './console-files.ts';
 import { text, type HttpHandler, type HttpReply, type HttpRequest } from './http.ts';
-import { prometheusContentType, renderPrometheus } from './prometheus.ts';
 
 export interface HealthReport {
   readonly isHealthy: boolean;
@@ -13,18 +12,16 @@ export interface HealthReport {
 export interface BrokerRoutesOptions {
   /** Whether the broker works. If not, a supervisor should restart the process. */
   readonly live: () => HealthReport;
-  /** Whether the broker accepts requests. If not, a load balancer should not send any. */
-  readonly ready: () => HealthReport;
-  /** Why the broker is not ready, as far as this client may know it. */
-  readonly problems?: (request: HttpRequest) => Promise<readonly string[]>;
-  readonly metrics: () => readonly MetricFamily[];
+  /** Whether the broker can do its work now. If not, a load balancer should not send any requests. */
+  readonly ready: (request: HttpRequest) => Promise<HealthReport>;
+  /** In Prometheus' text format. */
+  readonly metrics: () => Promise<string>;
 }
 
-/** Returns the handler for each path. Health checks do not read the disk, so they never wait for it. */
+/** Returns the handler for each path. */
 export function createBrokerRoutes({
   live,
   ready,
-  problems,
   metrics,
 }: BrokerRoutesOptions): Readonly<Record<string, HttpHandler>> {
   const consoleHandlers = createConsoleHandlers(frontPage);
@@ -32,15 +29,11 @@ export function createBrokerRoutes({
     '/': consoleHandlers.page,
     [CONSOLE_PATH]: consoleHandlers.file,
     '/healthz': (request) => health(request, live()),
-    '/readyz': async (request) => {
-      const shown = request.query.has('verbose') ? await problems?.(request) : undefined;
-      const { isHealthy, details } = ready();
-      return health(request, { isHealthy, details: { ...details, problems: shown } });
-    },
-    '/metrics': () => ({
+    '/readyz': async (request) => health(request, await ready(request)),
+    '/metrics': async () => ({
       status: 200,
       contentType: prometheusContentType,
-      body: renderPrometheus(metrics()),
+      body: await metrics(),
     }),
   };
 }
@@ -60,5 +53,5 @@ const frontPage = `Odradek, an event broker that speaks Kafka's protocol.
 /         the console, in a browser
 /kafka    Kafka's protocol in binary WebSocket messages
 /healthz  whether the broker works             (?verbose adds details)
-/readyz   whether the broker accepts requests  (?verbose adds details)
+/readyz   whether a write could be stored      (?verbose adds details, ?reads asks only for reading)
 /metrics  metrics in Prometheus' text format`;

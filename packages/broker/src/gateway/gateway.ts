@@ -25,7 +25,7 @@ import { MetadataImage } from '../metadata/image.ts';
 import type { ListenerAddress } from '../metadata/nodes.ts';
 import { brokerMetrics } from '../metrics/broker-metrics.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { MetricFamily } from '../metrics/types.ts';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import { createRequestBudget } from '../lifecycle/create-services.ts';
 import { periodically, type PeriodicTask } from '../scheduling/periodically.ts';
 import type { ClientLogin } from '../security/principal.ts';

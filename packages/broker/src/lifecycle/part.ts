@@ -6,7 +6,7 @@ import type { Settings } from '../config/settings.ts';
 import type { Handler } from '../handlers/handler.ts';
 import type { ClusterMember } from '../membership/cluster-member.ts';
 import type { ImageDelta, MetadataImage } from '../metadata/image.ts';
-import type { MetricFamily } from '../metrics/types.ts';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { NodeId } from '@odradek/protocol';
 import type { Features } from '../features/features.ts';
 import type { Identity } from './identity-file.ts';

@@ -6,7 +6,7 @@ import { coreHandlers } from '../handlers/core-handlers.ts';
 import type { Handler } from '../handlers/handler.ts';
 import type { ClusterMember } from '../membership/cluster-member.ts';
 import type { ImageDelta } from '../metadata/image.ts';
-import type { MetricFamily } from '../metrics/types.ts';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { AdvertisedApi, ApiTable } from '../service-interfaces.ts';
 import type { BrokerServices } from '../services.ts';
 import type { BrokerFacts, Part, PartDeclaration, RunningPart } from './part.ts';

@@ -8,7 +8,7 @@ import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { MetadataImage } from '../metadata/image.ts';
 import type { ReplicaManager } from '../replicas/replica-manager.ts';
 import { LATENCY_BUCKETS_MS, type RequestMetrics } from './request-metrics.ts';
-import type { MetricFamily, ScalarSample } from './types.ts';
+import type { MetricFamily, ScalarSample } from '@odradek/ports/metric-types';
 
 export interface MetricSources {
   readonly requests: RequestMetrics;

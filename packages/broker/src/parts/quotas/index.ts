@@ -1,7 +1,7 @@
 import type { Part } from '../../lifecycle/part.ts';
 import { quotasHandlers } from './handlers/index.ts';
 import type { BrokerServices } from '../../services.ts';
-import type { MetricFamily } from '../../metrics/types.ts';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { Quotas } from '../../quotas/client-quota.ts';
 import { ClientQuotas } from './client-quotas.ts';
 import { limitMutations } from './mutations.ts';

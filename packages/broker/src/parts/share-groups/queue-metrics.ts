@@ -10,7 +10,7 @@ import {
 import { GiveUpReason } from '@odradek/protocol';
 import type { MetadataImage } from '../../metadata/image.ts';
 import type { ReplicaManager } from '../../replicas/replica-manager.ts';
-import type { MetricFamily, ScalarSample } from '../../metrics/types.ts';
+import type { MetricFamily, ScalarSample } from '@odradek/ports/metric-types';
 
 const REASONS = [
   [GiveUpReason.DELIVERY_LIMIT, 'delivery_limit'],

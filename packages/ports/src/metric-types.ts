@@ -1,6 +1,6 @@
 /**
- * Types for the metrics that the broker reports. The broker provides them as plain data, and packages/node formats them
- * as text for Prometheus. Metric names follow Prometheus's conventions: they match `[a-zA-Z_:][a-zA-Z0-9_:]*`, they use
+ * Types for the metrics that brokers, room servers and hosts of actors report. They are plain data, which prometheus.ts
+ * formats as text. Metric names follow Prometheus's conventions: they match `[a-zA-Z_:][a-zA-Z0-9_:]*`, they use
  * base units (`_seconds`, `_bytes`), and the names of counters end in `_total`.
  */
 export type MetricFamily = ScalarFamily | HistogramFamily;

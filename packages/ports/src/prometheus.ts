@@ -1,5 +1,5 @@
-/** Formats the metrics of a broker as text for Prometheus. */
-import type { HistogramSample, MetricFamily, MetricLabels } from '@odradek/broker';
+/** Formats metrics as text for Prometheus. */
+import type { HistogramSample, MetricFamily, MetricLabels } from './metric-types.ts';
 
 /** The media type of the result of `renderPrometheus`. */
 export const prometheusContentType = 'text/plain; version=0.0.4; charset=utf-8';
