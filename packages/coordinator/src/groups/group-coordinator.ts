@@ -37,6 +37,7 @@ import type { GroupFamily } from './group-family.ts';
 import { joinRefusal, NO_MEMBER_ID, syncRefusal } from '../classic-groups/replies.ts';
 import { groupErrorOf } from '../shards/append-errors.ts';
 import { OffsetRequests } from '../offsets/offset-requests.ts';
+import type { TopicOffsets } from '../offsets/offsets-image.ts';
 import { Shards } from './shards.ts';
 import type { TransactionMarker } from '../transactions/host.ts';
 
@@ -217,6 +218,13 @@ export class GroupCoordinator {
         if (family.type === type)
           for (const [name, actor] of family.actors()) yield { name, actor };
     }
+  }
+
+  /** The committed offsets of this broker's groups, for metrics. */
+  *committedOffsets(): Iterable<readonly [groupId: string, offsets: TopicOffsets]> {
+    for (const { errorCode, image } of this.#shards)
+      if (errorCode === ErrorCode.NONE)
+        for (const [groupId, { offsets }] of image.groups) yield [groupId, offsets];
   }
 
   /** The groups of this broker. Clients query all brokers. */

@@ -6,6 +6,7 @@ import { groupsHandlers } from './handlers/index.ts';
 import { appendMarker, appendRecords, followLeadership } from '../../replicas/coordinator-log.ts';
 import { OFFSETS_TOPIC } from '../../replicas/internal-topics.ts';
 import { rememberingGroupConfig } from './group-config.ts';
+import { groupFamilies } from './group-metrics.ts';
 import type { Groups } from './services.ts';
 
 /** The parts that add the other kinds of groups to the coordinator. */
@@ -26,6 +27,7 @@ export const groupsPart: Part<BrokerServices, Groups> = {
         consumerGroup: () => groups.actors('consumer'),
         shareGroup: () => groups.actors('share'),
       },
+      metrics: () => groupFamilies(groups, services),
       problems: () => groups.problems(),
       roleChanged(replica) {
         if (replica.topic === OFFSETS_TOPIC)
