@@ -61,6 +61,8 @@ export interface HostedPartition {
 /** Runs durable actors until it or its bus is closed. */
 export interface ActorHost extends AsyncDisposable {
   readonly partitions: readonly HostedPartition[];
+  /** The metrics of this host, in Prometheus' text format. They can be appended to those of a broker. */
+  metrics(): string;
   /**
    * For tests: resolves when this host has stored the steps for all events that were written so far, for the events that
    * these steps send, and for all timers that are due. It does not wait for promises.

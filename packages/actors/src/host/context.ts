@@ -21,6 +21,8 @@ export interface KindContext {
   readonly producer: Producer;
   readonly inspect: Inspect | undefined;
   readonly idleMs: number;
+  /** Since the host has started. */
+  readonly counts: { steps: number; setAside: number };
   /** Of one partition. */
   memoryBytes(): number;
   report(error: unknown): void;

@@ -10,6 +10,7 @@ import { hasRooms } from '../handle/bus-kind.ts';
 import type { ActorHost, HostBus, HostOptions, HostedPartition } from './api.ts';
 import { storeChart } from './charts.ts';
 import type { ActorTime } from './context.ts';
+import { hostMetrics } from './host-metrics.ts';
 import { KindHost } from './kind-host.ts';
 import { rarely } from './rarely.ts';
 import type { Rest } from './rest.ts';
@@ -84,6 +85,10 @@ export class Host implements ActorHost {
 
   get partitions(): readonly HostedPartition[] {
     return this.#kinds.flatMap(({ runners }) => runners.map((runner) => runner.describe()));
+  }
+
+  metrics(): string {
+    return hostMetrics(this.#kinds);
   }
 
   async settled(): Promise<void> {

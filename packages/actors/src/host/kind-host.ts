@@ -16,6 +16,7 @@ const SESSION_TIMEOUT_MS = 6000;
 type Shared = Pick<KindContext, 'producer' | 'report' | 'time' | 'targets'>;
 
 export class KindHost {
+  readonly counts: KindContext['counts'] = { steps: 0, setAside: 0 };
   readonly #bus: HostBus;
   readonly #options: HostOptions;
   readonly #context: KindContext;
@@ -42,9 +43,21 @@ export class KindHost {
       partitionCount,
       inspect,
       idleMs,
+      counts: this.counts,
       memoryBytes: () => memoryBytes / Math.max(1, this.#runners.size),
       onProgress: (partition, offset) => this.#group?.noteProgress(partition, offset),
     };
+  }
+
+  get name(): string {
+    return this.#context.kind.name;
+  }
+
+  /** Of the earliest timer, or 0. */
+  get overdueMs(): number {
+    const { cluster, time } = this.#context;
+    const nowMs = cluster.host.clock.wallTimeMs() + time.aheadMs;
+    return Math.max(0, ...this.runners.map(({ nextDueMs }) => nowMs - nextDueMs));
   }
 
   get runners(): readonly PartitionRunner[] {

@@ -203,6 +203,8 @@ export class Term {
       if (!(error instanceof NewerSnapshot) || turn.steps === 0) throw error;
     });
     if (turn.steps > 0) await this.#store(turn);
+    this.#context.counts.steps += turn.steps;
+    this.#context.counts.setAside += turn.setAside.length;
     for (const error of turn.setAside) report(error);
     const usedMs = cluster.host.clock.monotonicMs();
     for (const actor of turn.used) {
