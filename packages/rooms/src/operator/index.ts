@@ -4,3 +4,4 @@ export { RoomServerError } from './questioner.ts';
 export type { AppTopic, RoomDescription, RoomMember, RoomSummary, TopicUse } from './questions.ts';
 export { RoomOperator, type RecordsPage, type RoomsPage } from './room-operator.ts';
 export type { StoredRecord } from './stored-records.ts';
+export type { JoinedRoom, UserConnection, UserReport } from './user-report.ts';

@@ -29,6 +29,8 @@ import {
 const CALL_MS_MAX = 10_000;
 /** A server that is just starting has missed the earlier call. */
 const CALL_AGAIN_MS = 2000;
+/** How long to wait for the last of the servers. */
+const ALL_ANSWERS_MS = 3000;
 const WAITING_MAX = 100;
 const LATEST = -1;
 
@@ -85,6 +87,32 @@ export class Questioner {
       throw isChange
         ? new OutcomeUnknown(`${silence}, so the work may be incomplete: try again`)
         : new RoomServerError(silence);
+    });
+  }
+
+  /** Asks all servers, and waits until those have answered that any of them knows of. */
+  askAll(
+    type: 'user',
+    fields: Exchanges['user']['question'],
+  ): Promise<{
+    readonly answers: ReadonlyMap<string, Exchanges['user']['answer']>;
+    readonly silent: readonly string[];
+  }> {
+    return this.#inTurn(async () => {
+      const first = await this.#call(undefined, false);
+      const silent = new Set([first.server, ...(first.peers ?? [])]);
+      const answers = new Map<string, Exchanges['user']['answer']>();
+      for await (const { result, error } of this.#exchange({ ...fields, type }, ALL_ANSWERS_MS)) {
+        if (error !== undefined) throw new RoomServerError(error);
+        const answer = result as Exchanges['user']['answer'] & Pick<Present, 'server' | 'peers'>;
+        answers.set(answer.server, answer);
+        silent.delete(answer.server);
+        for (const peer of answer.peers ?? []) if (!answers.has(peer)) silent.add(peer);
+        if (silent.size === 0) break;
+      }
+      if (answers.size === 0)
+        throw new RoomServerError('no room server has answered this question: they may be older');
+      return { answers, silent: [...silent] };
     });
   }
 

@@ -4,8 +4,11 @@
  * The program first calls all servers. Each answers with its id and a ticket, which is the time on its own clock. The
  * program then puts its question to one of them, with that ticket. So only one server acts, a server that starts later
  * ignores the question, and one that was frozen sees that it is too late, without any clocks being compared.
+ *
+ * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
  */
 import type { PublicUser } from '../wire/messages.ts';
+import type { UserOnServer } from './user-report.ts';
 
 export const QUESTION_KEY = 'question';
 export const ANSWER_KEY = 'answer';
@@ -55,6 +58,8 @@ export interface Present {
   /** Whether it has read the app's topics. */
   readonly isReady: boolean;
   readonly topics: readonly AppTopic[];
+  /** The other servers that it has heard lately. Older servers do not tell. */
+  readonly peers?: readonly string[];
 }
 
 /** For each type of question, its fields and its answer. */
@@ -86,6 +91,7 @@ export interface Exchanges {
       readonly nextOffset: number;
     };
   };
+  user: { question: { readonly user: string }; answer: UserOnServer };
   delete: { question: { readonly room: string }; answer: { readonly isErased: boolean } };
   recheck: {
     question: { readonly user?: string | undefined; readonly room?: string | undefined };

@@ -12,6 +12,9 @@ import {
   type RoomSummary,
 } from './questions.ts';
 import { follow, readAt, type StoredRecord } from './stored-records.ts';
+import type { UserReport } from './user-report.ts';
+
+const USER_ID_LENGTH_MAX = 255;
 
 export interface RoomsPage {
   readonly rooms: readonly RoomSummary[];
@@ -62,6 +65,26 @@ export class RoomOperator {
   async describe(room: string): Promise<RoomDescription> {
     const { topics, online, members } = await this.#questioner.ask('describe', named(room));
     return { room, topics, online, members };
+  }
+
+  /** A user's connections and last refusals, on all servers. Rejects with RangeError for an invalid id. */
+  async user(user: string): Promise<UserReport> {
+    if (user === '' || user.length > USER_ID_LENGTH_MAX)
+      throw new RangeError(`the id of a user has 1 to ${USER_ID_LENGTH_MAX} characters`);
+    const { answers, silent } = await this.#questioner.askAll('user', { user });
+    const all = [...answers.values()];
+    return {
+      user,
+      connectionCount: all.reduce((sum, { connectionCount }) => sum + connectionCount, 0),
+      connections: all
+        .flatMap((it) => it.connections)
+        .sort((a, b) => a.connectedMs - b.connectedMs),
+      refusals: [...answers]
+        .flatMap(([server, { refusals }]) => refusals.map((it) => ({ ...it, server })))
+        .sort((a, b) => b.atMs - a.atMs),
+      servers: [...answers.keys()].sort(),
+      silentServers: silent,
+    };
   }
 
   /** The last `count` events, or the rows that were changed last, in front of the offset `before`. */

@@ -1,6 +1,7 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
 import type { Cluster, OutgoingMessage, Topic } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
 import type { Preloaded } from '../preload/format.ts';
@@ -178,6 +179,9 @@ export interface RoomServer {
     topic: string,
     options?: { readonly after?: string | undefined; readonly count?: number },
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
+  metrics(): readonly MetricFamily[];
+  /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
+  writeProblems(): Promise<readonly string[]>;
   readonly suspension: Suspension;
   /** Says goodbye to the pages, stores the indexes, and closes the cluster. */
   close(): Promise<void>;

@@ -4,6 +4,8 @@ import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
+import { Counters } from './monitoring/counters.ts';
+import { Refusals } from './monitoring/refusals.ts';
 import { Outputs } from './pages/output.ts';
 import { pageLimitsOf } from './pages/page-writes.ts';
 import type { Services } from './pages/page.ts';
@@ -35,6 +37,7 @@ export function createServices(
   const { app, cluster, localBroker, indexes, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   const warnings = new RareWarnings(logger, clock);
+  const counters = new Counters(app.topics.keys(), clock);
   const brokers = { leaders: new LeaderWatch(cluster), localBroker };
   const control = new PartitionClient(brokers, controlTopicOf(app.name), 0);
   const channel = new ControlChannel(serverId, control, warnings);
@@ -42,6 +45,7 @@ export function createServices(
   const presence = new Presence(channel, { clock, warnings, rechecks });
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, indexes, budgets, logger, warnings, writerOf },
+    counters,
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {
@@ -54,11 +58,13 @@ export function createServices(
   const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    counters,
+    refusals: new Refusals(counters, clock, logger),
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     outputs: new Outputs(clock),
     accounts: new Accounts(app.limits, clock),
-    ruleCalls: new RuleCalls(app.limits, clock),
+    ruleCalls: new RuleCalls(app.limits, clock, counters),
   };
   return { services, channel };
 }

@@ -12,6 +12,8 @@ import {
   stateTopicOf,
   type TopicFacts,
 } from './log/create-topics.ts';
+import { Readiness } from './monitoring/readiness.ts';
+import { roomMetrics } from './monitoring/room-metrics.ts';
 import { answer } from './operators/answers.ts';
 import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './pages/pages.ts';
@@ -49,9 +51,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
-  const desk = new QuestionDesk(channel, services, (question) =>
-    answer(services, server, question),
-  );
+  const desk = new QuestionDesk(channel, services, (question) => answer(pages, server, question));
 
   // `recheck` needs only the control topic, so it does not wait until the index is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
@@ -71,6 +71,9 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   ready.catch(() => {});
   const pages: Pages = new Pages(services, serverId, ready);
   const streams: Streams = new Streams(services, serverId, ready, options.budgets);
+
+  const isStandalone = isAlone || options.localBroker?.isStandalone === true;
+  const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel);
 
   const close = async (): Promise<void> => {
     pages.close();
@@ -102,6 +105,11 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       const { name } = topicOf(services, topic);
       await ready;
       return listRooms(logs.partitionsOf(name), after, count);
+    },
+    metrics: () => roomMetrics(pages),
+    async writeProblems() {
+      if (closing !== undefined) return ['the rooms are stopping'];
+      return desk.isReady ? readiness.problems() : ['the rooms are starting'];
     },
     close: () => (closing ??= close()),
   };

@@ -8,6 +8,7 @@ import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@od
 import { DamagedIndex, type PartitionIndex } from '../../index-store/partition-index.ts';
 import type { RoomBudgets } from '../api.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
+import type { Counters } from '../monitoring/counters.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 import {
   MarkOfBatch,
@@ -45,6 +46,7 @@ export interface FollowOptions extends RouterOptions {
   readonly tombstonesMs: number;
   readonly budgets?: RoomBudgets | undefined;
   readonly logger: Logger;
+  readonly counters: Counters;
   /** Records that have just arrived are held back until the result resolves. */
   readonly beforeDelivery: () => Promise<void> | undefined;
   /** Whether `beforeDelivery` would not wait. */
@@ -288,6 +290,7 @@ export class FollowedPartition {
     if (this.changes.isClosed) return;
     const end = data.lastStableOffset < 0 ? data.highWatermark : data.lastStableOffset;
     this.#setLogStart(data.logStartOffset);
+    this.#options.counters.noteTime(this.#nowMs());
     const { records, unpackedBytes } = this.#apply(data);
     if (this.nextOffset >= end) this.#reader.remember(records, bytes + unpackedBytes);
     this.#hasCaughtUp ||= this.nextOffset >= end && !this.#isDamaged;
@@ -311,6 +314,7 @@ export class FollowedPartition {
       'a batch is committed only if its server has seen all earlier ones',
     );
     this.#setLogStart(logStart);
+    this.#options.counters.noteTime(this.#nowMs());
     for (const record of records) this.#route(new LogRecord(record, this.hasRows));
     const header = {
       baseOffset,
@@ -387,6 +391,12 @@ export class FollowedPartition {
       lastBatch: new MarkOfBatch(batch),
       wallTimeMs: this.client.cluster.host.clock.wallTimeMs(),
     };
+    const delivered = this.router.takeDeliveredCount();
+    // A Kafka program can write any timestamp, and another server's clock may be ahead.
+    if (delivered > 0 && batch.producerId === SHARED_PRODUCER_ID) {
+      const ageMs = this.#checkpoint.wallTimeMs - batch.maxTimestampMs;
+      this.#options.counters.deliveries.add(Math.max(0, ageMs), delivered);
+    }
   }
 
   #nowMs(): number {

@@ -29,6 +29,7 @@ export class RecordRouter {
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
+  #deliveredCount = 0;
 
   constructor(place: Place, options: RouterOptions) {
     this.#place = place;
@@ -43,6 +44,13 @@ export class RecordRouter {
   remove(room: string, listener: RoomListener): void {
     const listeners = this.#listeners.get(room);
     if (listeners?.delete(listener) && listeners.size === 0) this.#listeners.delete(room);
+  }
+
+  /** How many records have had listeners since the last call. */
+  takeDeliveredCount(): number {
+    const count = this.#deliveredCount;
+    this.#deliveredCount = 0;
+    return count;
   }
 
   /** Returns whether it is a record of a room that somebody here has written or listens to. */
@@ -65,6 +73,7 @@ export class RecordRouter {
         else listener.onMark?.(record);
         if (mark === 'deleted') listener.onDeleted();
       }
+    if (mark === undefined && listeners !== undefined) this.#deliveredCount++;
     return mark === undefined && (isOwn || listeners !== undefined);
   }
 

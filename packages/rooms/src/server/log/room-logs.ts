@@ -13,7 +13,14 @@ const PARTITION_COUNTS = '\u0000partitions';
 
 export type RoomLogsOptions = Pick<
   FollowOptions,
-  'budgets' | 'logger' | 'warnings' | 'beforeDelivery' | 'mayDeliver' | 'onGap' | 'onSized'
+  | 'budgets'
+  | 'counters'
+  | 'logger'
+  | 'warnings'
+  | 'beforeDelivery'
+  | 'mayDeliver'
+  | 'onGap'
+  | 'onSized'
 > &
   AppenderOptions & {
     readonly brokers: Brokers;
@@ -64,6 +71,10 @@ export class RoomLogs {
   /** Resolves when everything that was acknowledged before the call has reached the listeners. */
   async sync(): Promise<void> {
     await Promise.all([...this.#topics.values()].flat().map(({ partition }) => partition.sync()));
+  }
+
+  all(): RoomLog[] {
+    return [...this.#topics.values()].flat();
   }
 
   partitionsOf(topic: string): readonly RoomLog[] {

@@ -1,4 +1,4 @@
-/** Checks the question of an operator, and finds its answer. No answer contains the content of a record. */
+/** Checks the question of an operator, and finds its answer. No answer contains a record, but a reason may quote one. */
 import {
   OFFSETS_PER_ANSWER_MAX,
   ROOMS_PER_ANSWER_MAX,
@@ -8,18 +8,21 @@ import {
 } from '../../operator/questions.ts';
 import type { RoomServer } from '../api.ts';
 import type { Services } from '../pages/page.ts';
+import type { Pages } from '../pages/pages.ts';
 import { topicOf } from '../server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
+import { describeUser } from './user-answer.ts';
 
 /** Of JSON. A character can take three bytes. */
 const MEMBER_CHARACTERS_MAX = 128 * 1024;
 
 export async function answer(
-  services: Services,
+  pages: Pages,
   server: Pick<RoomServer, 'room' | 'recheck'>,
   question: Fields,
 ): Promise<Exchanges[keyof Exchanges]['answer']> {
+  const { services } = pages;
   const text = (name: string): string | undefined => {
     const value = question[name];
     if (value === undefined || typeof value === 'string') return value;
@@ -46,6 +49,8 @@ export async function answer(
       const count = whole('count', 1, OFFSETS_PER_ANSWER_MAX);
       return lastOffsets(services, room().name, topic(), before, count);
     }
+    case 'user':
+      return describeUser(pages, text('user') ?? '');
     case 'delete':
       return room().delete();
     case 'recheck': {

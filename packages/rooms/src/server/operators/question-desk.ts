@@ -64,13 +64,12 @@ export class QuestionDesk {
     const question = JSON.parse(utf8Decode(value)) as Fields | null;
     const { id, type, server } = question ?? {};
     if (typeof id !== 'string' || id.length > ID_LENGTH_MAX) throw new RangeError('it has no id');
-    const isForAll = type === 'call' && server === undefined;
+    const isForAll = (type === 'call' || type === 'user') && server === undefined;
     if ((!isForAll && server !== this.#channel.serverId) || this.#changes.has(id)) return;
     if (this.#open >= OPEN_MAX) throw new RangeError('too many questions are open');
     this.#open++;
     try {
-      const result = type === 'call' ? this.#present() : await this.#work(id, question!);
-      await this.#write({ id, result });
+      await this.#write({ id, result: await this.#resultOf(id, question!) });
     } catch (error) {
       await this.#write({ id, error: messageOf(error).slice(0, ERROR_LENGTH_MAX) });
     } finally {
@@ -78,11 +77,19 @@ export class QuestionDesk {
     }
   }
 
+  async #resultOf(id: string, question: Fields): Promise<object> {
+    if (question['type'] === 'call') return this.#present();
+    if (question['type'] !== 'user') return this.#work(id, question);
+    const { server, peers } = this.#present();
+    return { ...(await this.#answer(question)), server, peers };
+  }
+
   #present(): Present {
     return {
       server: this.#channel.serverId,
       ticket: Math.floor(this.#clock.monotonicMs()),
       isReady: this.isReady,
+      peers: this.#services.presence.peerIds,
       topics: Array.from(this.#services.app.topics.values(), ({ name, keep }) => ({
         name,
         hasRows: keep === 'latest',

@@ -184,7 +184,7 @@ function withUser(it: Case, user: User): Judged {
   const invoke = (): ReturnType<typeof rule> => rule(user, subject);
   const question = { rule, room, usualReason: MAY_NOT_WRITE, about: row?.offset, invoke };
   it.userId = user.id;
-  return andThen(judge.asker.whyRefused(question), it, withVerdict);
+  return andThen(judge.asker.whyRefused('write', question), it, withVerdict);
 }
 
 function withVerdict(it: Case, reason: string | undefined): Judged {

@@ -3,21 +3,26 @@
  * 'granted'. While the rule is asked again, the room's subscriptions fall behind, and catch up afterwards. A page that is
  * resumed with an old decision is 'dormant' in the room: the rule is asked only when something is to be sent.
  */
+import type { JoinedRoom } from '../../operator/user-report.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import { retryPauseMs, type Soon } from '../waiting.ts';
 import { RuleFailed } from '../writes/write.ts';
 import type { Page } from './page.ts';
+import { deny } from './refusing.ts';
 import type { SavedRequest, SavedRight } from './saved-page.ts';
 
 const RETRY_MS_MAX = 10_000;
+const DESCRIBED_SUBSCRIPTIONS_MAX = 20;
 
 /** Something that a page has asked for in a room. */
 export interface Request {
   end(): void;
   /** Undefined while it has work to do. */
   save(): SavedRequest | undefined;
+  /** Only a subscription has it. */
+  describe?(): JoinedRoom['subscriptions'][number];
 }
 
 export interface MembershipOwner {
@@ -88,6 +93,16 @@ export class Membership {
     else this.check();
   }
 
+  describe(): JoinedRoom {
+    const { room, state } = this;
+    const subscriptions = this.requests.values().flatMap((request) => request.describe?.() ?? []);
+    return {
+      room,
+      access: state === 'denied' || state === 'checking' ? state : 'granted',
+      subscriptions: subscriptions.slice(0, DESCRIBED_SUBSCRIPTIONS_MAX),
+    };
+  }
+
   /** For a page that joins a room a second time. */
   tellAgain(): void {
     this.#told = undefined;
@@ -146,12 +161,10 @@ export class Membership {
     const state = reason === undefined ? 'granted' : 'denied';
     [this.state, this.#reason, this.#asker] = [state, reason, undefined];
     if (this.#told === undefined) page.output.expectMore();
-    if (this.#told !== state)
-      page.output.send(
-        reason === undefined
-          ? { type: 'joined', room }
-          : { type: 'denied', room, errorName: 'NotAllowed', reason },
-      );
+    if (this.#told !== state) {
+      if (reason === undefined) page.output.send({ type: 'joined', room });
+      else deny(page, { room, errorName: 'NotAllowed', reason });
+    }
     this.#told = state;
     if (state === 'denied') this.#endRequests();
     this.#owner.onDecided(this);

@@ -6,6 +6,7 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
+import { failRequest } from './refusing.ts';
 
 const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
@@ -30,9 +31,9 @@ export class PageChecks {
   /** Never rejects. */
   async serve(check: Check, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
-    const { id, topic } = check;
+    const { topic } = check;
     const fail = (errorName: 'UnknownTopic' | 'Unavailable', reason: string): void =>
-      output.send({ type: 'failed', id, errorName, reason });
+      failRequest(this.#page, check, errorName, reason);
     if (!services.app.topics.has(topic))
       return fail('UnknownTopic', `the app has no topic ${JSON.stringify(topic)}`);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;

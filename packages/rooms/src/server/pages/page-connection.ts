@@ -2,6 +2,7 @@
 import type { Connection, ConnectionHandler } from '@odradek/ports';
 import { MalformedFrame } from '@odradek/protocol/core';
 import type { User } from '../../app/rules.ts';
+import type { UserConnection } from '../../operator/user-report.ts';
 import { FrameReader, InvalidFrame, type Frame } from '../../wire/frames.ts';
 import {
   PROTOCOL_VERSION,
@@ -20,6 +21,7 @@ import { checkMessage } from './check-message.ts';
 import { Output } from './output.ts';
 import { PageLogin, type Bye, type LoginHost } from './page-login.ts';
 import { PageRooms } from './page-rooms.ts';
+import type { PageWrites } from './page-writes.ts';
 import type { Page, Services } from './page.ts';
 import type { SavedPage } from './saved-page.ts';
 
@@ -78,6 +80,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   readonly #frames = new FrameReader(HELLO_LIMITS);
   #login: PageLogin | undefined;
   #rooms: PageRooms | undefined;
+  readonly #connectedMs: number;
   #isPaused = false;
   #heardMs: number;
   #recheckAtMs = Infinity;
@@ -90,7 +93,29 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.output = new Output(connection, outputs);
     this.changes = new Changes(clock);
     this.#heardMs = clock.monotonicMs();
+    this.#connectedMs = clock.wallTimeMs();
     pages.alarms.set(this, HELLO_TIMEOUT_MS);
+  }
+
+  /** Undefined until the page has written. */
+  get writes(): PageWrites | undefined {
+    return this.#rooms?.writes;
+  }
+
+  /** Only for a page that has been welcomed. */
+  describe(): UserConnection {
+    const { writes } = this;
+    return {
+      id: this.memberId,
+      remoteAddress: this.connection.remoteAddress,
+      connectedMs: this.#connectedMs,
+      silentMs: Math.round(this.services.clock.monotonicMs() - this.#heardMs),
+      isSlow: this.output.isBlocked,
+      writtenCount: writes?.writtenCount ?? 0,
+      waitingCount: writes?.waitingCount ?? 0,
+      waitingWrites: writes?.describe() ?? [],
+      ...this.#rooms!.describe(),
+    };
   }
 
   onBytes(chunk: Uint8Array, isOwned: boolean): void {
@@ -106,6 +131,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   onClose(): void {
+    if (!this.changes.isClosed) this.services.counters.endings.add('Closed');
     this.release();
   }
 
@@ -158,6 +184,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
 
   end(bye: Bye): void {
     if (this.changes.isClosed) return;
+    this.#noteEnd(bye);
     this.release();
     this.output.send({ type: 'bye', ...bye });
     this.output.flush();
@@ -176,8 +203,18 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.#pages.remove(this);
   }
 
+  #noteEnd(bye: Bye): void {
+    const { counters, refusals } = this.services;
+    counters.endings.add(bye.errorName);
+    const isKnown = this.writer !== undefined || bye.errorName === 'TooManyConnections';
+    const isRoutine = bye.errorName === 'Replaced' || (isKnown && bye.errorName === 'Unavailable');
+    if (this.#login === undefined || isRoutine) return;
+    refusals.note(this.#login.expectedId, { action: isKnown ? 'connect' : 'sign-in', ...bye });
+  }
+
   #heard(): void {
-    this.#heardMs = this.services.clock.monotonicMs();
+    const nowMs = (this.#heardMs = this.services.clock.monotonicMs());
+    this.services.counters.noteTime(nowMs);
     if (!this.changes.isClosed) this.#rooms?.presence?.setHidden(false);
   }
 
@@ -315,6 +352,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const nowMs = clock.monotonicMs();
     const silentMs = nowMs - this.#heardMs;
     if (silentMs > SILENCE_MS_MAX) {
+      this.services.counters.endings.add('Silent');
       this.release();
       return this.connection.destroy();
     }

@@ -46,6 +46,11 @@ export class PageLogin {
     this.#expectedId = expectedId;
   }
 
+  /** Until `authenticate` has answered, this is only what the page claims. */
+  get expectedId(): string | undefined {
+    return this.#expectedId;
+  }
+
   /** Undefined while `authenticate` is asked. */
   save(): SavedLogin | undefined {
     return this.#isBusy ? undefined : { token: this.#token, expiresAtMs: this.#expiresAtMs };
@@ -105,7 +110,12 @@ export class PageLogin {
     for (let failures = 0; !changes.isClosed;) {
       const version = this.#version;
       try {
-        const identity = await asker.call(app.authenticate, () => identify(this.#token), version);
+        const identity = await asker.call(
+          'authenticate',
+          app.authenticate,
+          () => identify(this.#token),
+          version,
+        );
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
         if (changes.isClosed) return;

@@ -17,6 +17,7 @@ type Dropped = MessageOf<FromServer, 'dropped'>;
 /** Tells the page, and charges it, so that what is dropped is not free. */
 export function drop(page: Page, dropped: Omit<Dropped, 'type'>): void {
   page.allowance.take('requestsPerSecond');
+  page.services.refusals.note(page.account.id, { action: dropped.what, ...dropped });
   page.output.send({ type: 'dropped', ...dropped });
 }
 
@@ -131,7 +132,7 @@ export class PagePresence {
     const usualReason = 'you may not send this signal';
     let reason = signals ? undefined : usualReason;
     if (typeof signals !== 'boolean')
-      reason = await new Asker(services, user.id).whyRefused({
+      reason = await new Asker(services, user.id).whyRefused('signal', {
         ...{ rule: signals, room, usualReason },
         invoke: () => signals(user, { room, params, name, data: JSON.parse(data) }),
       });

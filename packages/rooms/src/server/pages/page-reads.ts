@@ -1,5 +1,5 @@
 /** Begins and ends the requests with which a page reads. */
-import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
+import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { Membership, Request } from './membership.ts';
@@ -8,11 +8,10 @@ import { OlderEvents } from './reads/older-events.ts';
 import type { ReadOwner, ReadParts } from './reads/room-read.ts';
 import { Subscription } from './reads/subscription.ts';
 import { UnreadCount } from './reads/unread-count.ts';
+import { failRequest } from './refusing.ts';
 import type { SavedRequest } from './saved-page.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
-
-type Failure = MessageOf<FromServer, 'failed'>['errorName'];
 
 export class PageReads implements ReadOwner {
   readonly #page: Page;
@@ -29,21 +28,29 @@ export class PageReads implements ReadOwner {
     const { id, room, topic } = message;
     const { app, logs } = this.#page.services;
     this.cancel(id);
-    if (!membership?.acceptsRequests) return this.#fail(id, 'NotJoined', 'the room is not joined');
+    if (!membership?.acceptsRequests)
+      return failRequest(this.#page, message, 'NotJoined', 'the room is not joined');
     if (!app.topics.has(topic))
-      return this.#fail(id, 'UnknownTopic', `the app has no topic ${JSON.stringify(topic)}`);
+      return failRequest(
+        this.#page,
+        message,
+        'UnknownTopic',
+        `the app has no topic ${JSON.stringify(topic)}`,
+      );
     if (membership.requests.size >= REQUESTS_PER_ROOM_MAX)
-      return this.#fail(
-        id,
+      return failRequest(
+        this.#page,
+        message,
         'TooManyRequests',
         `a page may have ${REQUESTS_PER_ROOM_MAX} requests in a room`,
       );
     const problem = this.#page.account.whyFull(COSTS.request);
-    if (problem !== undefined) return this.#fail(id, 'TooManyRequests', problem);
+    if (problem !== undefined) return failRequest(this.#page, message, 'TooManyRequests', problem);
     const { partition } = logs.of(topic, room);
     if (partition.hasRows && message.type !== 'follow')
-      return this.#fail(
-        id,
+      return failRequest(
+        this.#page,
+        message,
         'InvalidRequest',
         `${topic} has rows, so it has no older or unread events`,
       );
@@ -92,9 +99,5 @@ export class PageReads implements ReadOwner {
     this.#page.account.heldBytes += COSTS.request;
     this.#requests.set(id, request);
     membership.requests.set(id, request);
-  }
-
-  #fail(id: number, errorName: Failure, reason: string): void {
-    this.#page.output.send({ type: 'failed', id, errorName, reason });
   }
 }

@@ -1,4 +1,5 @@
 /** The rooms of a page that has been welcomed. Passes each of its messages to the part that serves it. */
+import type { UserConnection } from '../../operator/user-report.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { FromPage } from '../../wire/messages.ts';
 import { SmallMap } from '../small-map.ts';
@@ -11,7 +12,10 @@ import { PageReads } from './page-reads.ts';
 import { PageWatches } from './page-watches.ts';
 import { PageWrites } from './page-writes.ts';
 import type { Page } from './page.ts';
+import { deny } from './refusing.ts';
 import type { SavedPage, SavedRoom } from './saved-page.ts';
+
+const DESCRIBED_ROOMS_MAX = 50;
 
 export type RoomMessage = Exclude<FromPage, { type: 'hello' | 'token' | 'ping' | 'pong' }>;
 
@@ -35,6 +39,10 @@ export class PageRooms implements MembershipOwner {
   /** Undefined until the page has sent a presence or a signal. */
   get presence(): PagePresence | undefined {
     return this.#presence;
+  }
+
+  get writes(): PageWrites | undefined {
+    return this.#writes;
   }
 
   /** A page without waiting writes may always send one, so that it never depends on the user's other pages. */
@@ -79,6 +87,13 @@ export class PageRooms implements MembershipOwner {
     if (room === undefined) for (const membership of this.#memberships.values()) membership.check();
     else this.#memberships.get(room)?.check();
     this.#writes?.decideAgain(room);
+  }
+
+  /** The rooms that were joined last. */
+  describe(): Pick<UserConnection, 'roomCount' | 'rooms'> {
+    const all = this.#memberships.values();
+    const rooms = all.slice(-DESCRIBED_ROOMS_MAX).map((membership) => membership.describe());
+    return { roomCount: all.length, rooms };
   }
 
   /** Undefined while any part has work to do. */
@@ -140,16 +155,15 @@ export class PageRooms implements MembershipOwner {
   }
 
   #join(room: string): void {
-    const { output, allowance, account, services } = this.#page;
+    const { allowance, account, services } = this.#page;
     const problem = problemOfRoom(room);
     if (problem !== undefined)
-      return output.send({ type: 'denied', room, errorName: 'InvalidRoom', reason: problem });
+      return deny(this.#page, { room, errorName: 'InvalidRoom', reason: problem });
     const { connection, user } = services.app.limits;
     const reason = allowance.mayJoin
       ? account.whyFull(COSTS.room)
       : `a connection may join ${connection.rooms} rooms, and a user ${user.rooms}: leave some`;
-    if (reason !== undefined)
-      return output.send({ type: 'denied', room, errorName: 'TooManyRooms', reason });
+    if (reason !== undefined) return deny(this.#page, { room, errorName: 'TooManyRooms', reason });
     this.#add(room).check();
   }
 

@@ -1,6 +1,7 @@
 /** The unanswered writes of one page. They pass its rate limit in order, and then wait in the lanes of their rooms. */
 import type { TimerHandle } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
+import type { WaitingWrite } from '../../operator/user-report.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { DelayName, FromPage, MessageOf, PageLimits } from '../../wire/messages.ts';
 import { decodeContent } from '../../wire/records.ts';
@@ -19,6 +20,7 @@ import type { Page } from './page.ts';
 const HEADERS_MAX = 64;
 /** What a header, or the name of a removed field, needs in memory besides its text. */
 const NAME_BYTES = 160;
+const DESCRIBED_WRITES_MAX = 10;
 
 const REASONS: Readonly<Record<DelayName, string>> = {
   RateLimited: 'you write more records a second than the app allows: they are written more slowly',
@@ -41,6 +43,8 @@ interface Unanswered {
   readonly bytes: number;
   /** What it counts for in the user's account. */
   readonly heldBytes: number;
+  /** A value of `Counters.stamp`. */
+  readonly arrival: number;
   /** Undefined while it waits for the rate. */
   judgement: Judgement | undefined;
   toldDelay: DelayName | undefined;
@@ -49,6 +53,7 @@ interface Unanswered {
 export class PageWrites implements WriteOwner {
   readonly page: Page;
   readonly writer: Writer;
+  writtenCount = 0;
   readonly #memberships: SmallMap<string, Membership>;
   readonly #unanswered = new SmallMap<number, Unanswered>();
   /** Undefined while no write waits for the rate. */
@@ -64,6 +69,31 @@ export class PageWrites implements WriteOwner {
 
   get isEmpty(): boolean {
     return this.#unanswered.size === 0;
+  }
+
+  get waitingCount(): number {
+    return this.#unanswered.size;
+  }
+
+  get longestWaitMs(): number {
+    const [oldest] = this.#unanswered.values();
+    return oldest === undefined ? 0 : this.page.services.counters.ageMs(oldest.arrival);
+  }
+
+  /** The oldest writes that wait. */
+  describe(): WaitingWrite[] {
+    const oldest = this.#unanswered.values().slice(0, DESCRIBED_WRITES_MAX);
+    return oldest.map(({ write: { room, topic }, arrival, judgement, toldDelay }) => {
+      const delay = judgement === undefined ? 'RateLimited' : toldDelay;
+      return {
+        room,
+        topic,
+        waitedMs: this.page.services.counters.ageMs(arrival),
+        reason: delay
+          ? REASONS[delay]
+          : 'it is being judged or stored, or is behind an earlier write',
+      };
+    });
   }
 
   /** Throws `InvalidFrame` or `MalformedFrame`. */
@@ -99,6 +129,7 @@ export class PageWrites implements WriteOwner {
       write,
       bytes: body.length,
       heldBytes,
+      arrival: this.page.services.counters.stamp,
       judgement: undefined,
       toldDelay: undefined,
     };
@@ -137,6 +168,7 @@ export class PageWrites implements WriteOwner {
     if (this.#timer !== undefined) this.page.services.clock.clearTimeout(this.#timer);
     for (const entry of this.#unanswered.values()) {
       entry.judgement?.submitted.cancel();
+      this.page.services.counters.countWrite(entry.write.topic, 'Abandoned');
       this.#release(entry);
     }
   }
@@ -150,6 +182,7 @@ export class PageWrites implements WriteOwner {
     const entry = this.#unanswered.get(sequence);
     if (entry === undefined || entry.toldDelay === errorName) return;
     entry.toldDelay = errorName;
+    this.page.services.counters.delays.add(errorName);
     const { room } = entry.write;
     this.page.output.send({
       type: 'delayed',
@@ -164,12 +197,25 @@ export class PageWrites implements WriteOwner {
     const entry = this.#unanswered.get(sequence);
     assert(entry !== undefined, 'a write is answered once');
     this.#release(entry);
+    this.#count(entry, outcome);
     this.page.output.send(
       'offset' in outcome
         ? { type: 'written', sequence, offset: outcome.offset, acceptedMs: outcome.acceptedMs }
         : { type: 'refused', sequence, ...outcome },
     );
     this.page.changes.notify();
+  }
+
+  #count({ write: { room, topic }, arrival }: Unanswered, outcome: Outcome): void {
+    const { counters, refusals } = this.page.services;
+    if ('offset' in outcome) {
+      this.writtenCount++;
+      counters.countWrite(topic, 'Written');
+      counters.writeDurations.add(counters.msSince(arrival));
+    } else {
+      counters.countWrite(topic, outcome.errorName);
+      refusals.note(this.page.account.id, { action: 'write', room, topic, ...outcome });
+    }
   }
 
   #admit(waiting: Unanswered[]): void {

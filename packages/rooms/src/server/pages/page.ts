@@ -3,6 +3,8 @@ import type { Clock, Random } from '@odradek/ports';
 import type { App } from '../../app/rules.ts';
 import type { PageLimits, PublicUser } from '../../wire/messages.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
+import type { Counters } from '../monitoring/counters.ts';
+import type { Refusals } from '../monitoring/refusals.ts';
 import type { Presence } from '../peers/presence.ts';
 import type { Rechecks } from '../peers/rechecks.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
@@ -23,6 +25,8 @@ export interface Services {
   readonly clock: Clock;
   readonly random: Random;
   readonly warnings: RareWarnings;
+  readonly counters: Counters;
+  readonly refusals: Refusals;
   readonly logs: RoomLogs;
   readonly presence: Presence;
   readonly rechecks: Rechecks;

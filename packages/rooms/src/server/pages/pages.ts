@@ -39,6 +39,22 @@ export class Pages implements PageList {
     return this.#byWriter.size > 0;
   }
 
+  get userCount(): number {
+    return this.#byUser.size;
+  }
+
+  get strangerCount(): number {
+    return this.#strangers.size;
+  }
+
+  welcomed(): Iterable<PageConnection> {
+    return this.#byWriter.values();
+  }
+
+  ofUser(userId: string): readonly PageConnection[] {
+    return this.#byUser.get(userId) ?? [];
+  }
+
   accept(connection: Connection, identify: Identify): PageConnection {
     const page = new PageConnection(this, connection, identify);
     this.#strangers.add(page);

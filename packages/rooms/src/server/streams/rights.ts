@@ -105,7 +105,7 @@ export class Rights {
     const reason =
       rule === undefined
         ? usualReason
-        : await new Asker(this.services, this.userId).whyRefused({
+        : await new Asker(this.services, this.userId).whyRefused('stream', {
             ...{ rule, room, usualReason },
             invoke: () => rule(this.#user!, subject),
           });
@@ -134,7 +134,7 @@ export class Rights {
       throw new StreamError('Unavailable', 'too many clients are signing in');
     const asker = new Asker(this.services, this.#user?.id ?? this);
     try {
-      return await asker.call(app.authenticate, this.#identify);
+      return await asker.call('authenticate', app.authenticate, this.#identify);
     } catch (error) {
       if (!(error instanceof Late)) throw error;
       this.services.warnings.warn('authenticate has failed', { error });

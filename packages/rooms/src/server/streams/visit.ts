@@ -122,6 +122,8 @@ export class Visit implements StreamVisit {
   }
 
   append(request: AppendRequest): Promise<Appended> {
+    const { counters } = this.parts.services;
+    const { topic } = this.#options;
     return this.#run(async () => {
       const { stream, rights, parts } = this;
       if (request.messages.length === 0 && !request.closes)
@@ -133,6 +135,7 @@ export class Visit implements StreamVisit {
       );
       const isDuplicate = !writes(step);
       const isClosed = isDuplicate ? stream.state.note?.closedAt !== undefined : request.closes;
+      if (!isDuplicate) counters.countWrite(topic, 'Written', request.messages.length);
       return { tail: formatPosition(tail), isClosed, isDuplicate, producer: step.producer };
     });
   }
@@ -250,18 +253,30 @@ export class Visit implements StreamVisit {
     return work().catch((error: unknown) => this.#fail(error));
   }
 
-  #fail(error: unknown): never {
-    if (error instanceof StreamError) throw error;
+  #fail(cause: unknown): never {
+    const { counters, refusals } = this.parts.services;
+    const { topic, room, purpose } = this.#options;
+    const error = this.#explained(cause);
+    const { problem: errorName, message: reason } = error;
+    if (purpose === 'write') counters.countWrite(topic, errorName);
+    // A reader that leaves ends its request in this way.
+    if (purpose === 'write' || errorName !== 'Unavailable')
+      refusals.note(this.#account?.id, { action: 'stream', room, topic, errorName, reason });
+    throw error;
+  }
+
+  #explained(error: unknown): StreamError {
+    if (error instanceof StreamError) return error;
     const { topic, room } = this.#options;
     if (error instanceof RuleFailed)
-      throw new StreamError('Unavailable', 'a rule of the app has failed');
+      return new StreamError('Unavailable', 'a rule of the app has failed');
     if (!(error instanceof ClientClosed))
       this.parts.services.warnings.warn('a request for a stream has failed', {
         topic,
         room,
         error,
       });
-    throw new StreamError('Unavailable', 'the server cannot use the stream now');
+    return new StreamError('Unavailable', 'the server cannot use the stream now');
   }
 }
 

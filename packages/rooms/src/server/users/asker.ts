@@ -1,6 +1,7 @@
 /** Asks the app's code about one thing, such as a page's room or a write, for as long as that needs an answer. */
 import type { Clock } from '@odradek/ports';
 import type { App, User, Verdict } from '../../app/rules.ts';
+import type { Counters, RuleKind } from '../monitoring/counters.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Late, andThen, inTime, type Soon } from '../waiting.ts';
 import { RuleFailed } from '../writes/write.ts';
@@ -14,6 +15,7 @@ export interface AskerServices {
   readonly app: App;
   readonly clock: Clock;
   readonly warnings: RareWarnings;
+  readonly counters: Counters;
   readonly ruleCalls: RuleCalls;
 }
 
@@ -54,9 +56,9 @@ export class Asker {
   }
 
   /** Returns the reason of a refusal, or undefined if the rule allows. Fails with `RuleFailed`. */
-  whyRefused(question: Question): Soon<string | undefined> {
+  whyRefused(kind: RuleKind, question: Question): Soon<string | undefined> {
     try {
-      const answer = this.call(question.rule, question.invoke, question.about);
+      const answer = this.call(kind, question.rule, question.invoke, question.about);
       return answer instanceof Promise
         ? this.#reasonLater(question, answer)
         : this.#reasonOf(question, answer);
@@ -72,20 +74,32 @@ export class Asker {
     const { read, params } = rules;
     return andThen(asking.user(), this, (asker, user) => {
       const invoke = (): ReturnType<typeof read> => read(user, params);
-      return asker.whyRefused({ rule: read, room, usualReason: MAY_NOT_READ, about: room, invoke });
+      return asker.whyRefused('read', {
+        rule: read,
+        room,
+        usualReason: MAY_NOT_READ,
+        about: room,
+        invoke,
+      });
     });
   }
 
   /** Calls any function of the app in its turn. Rejects with `Late` after `ruleTimeoutMs`, or with `Withdrawn`. */
-  call<T>(rule: object, invoke: () => T | PromiseLike<T>, about?: unknown): T | Promise<T> {
+  call<T>(
+    kind: RuleKind,
+    rule: object,
+    invoke: () => T | PromiseLike<T>,
+    about?: unknown,
+  ): T | Promise<T> {
     const open = this.#open?.get(rule);
-    if (open !== undefined && open.about === about) return this.#await(rule, open.call as Call<T>);
+    if (open !== undefined && open.about === about)
+      return this.#await(kind, rule, open.call as Call<T>);
     open?.call.withdraw();
     this.#open?.delete(rule);
-    const call = this.#services.ruleCalls.start(rule, this.#who, invoke);
+    const call = this.#services.ruleCalls.start(kind, rule, this.#who, invoke);
     if (!(call instanceof Call)) return call;
     (this.#open ??= new Map()).set(rule, { about, call });
-    return this.#await(rule, call, this.#onLateAnswer);
+    return this.#await(kind, rule, call, this.#onLateAnswer);
   }
 
   /** No call that is open answers a later question. Those that wait for their turn are never made. */
@@ -126,8 +140,13 @@ export class Asker {
     return new RuleFailed('a rule of the app has failed: the server tries again', { cause });
   }
 
-  async #await<T>(rule: object, call: Call<T>, onLateAnswer?: () => void): Promise<T> {
-    const { app, clock, ruleCalls } = this.#services;
+  async #await<T>(
+    kind: RuleKind,
+    rule: object,
+    call: Call<T>,
+    onLateAnswer?: () => void,
+  ): Promise<T> {
+    const { app, clock, ruleCalls, counters } = this.#services;
     const isOpen = (): boolean => this.#open?.get(rule)?.call === call;
     let isKept = false;
     this.#waiterCount++;
@@ -135,6 +154,7 @@ export class Asker {
       return await inTime(clock, app.limits.ruleTimeoutMs, call.answer);
     } catch (error) {
       if (!(error instanceof Late)) throw error;
+      counters.rules[kind].failures.add('Timeout');
       isKept = this.#onLateAnswer !== undefined;
       if (!isKept) call.withdraw();
       // Whoever waits already gets the answer, and would throw it away if they began anew.

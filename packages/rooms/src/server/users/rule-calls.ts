@@ -4,6 +4,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
+import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
 import { isThenable } from '../waiting.ts';
 import { Turns } from './turns.ts';
 
@@ -31,11 +32,13 @@ export class Call<T> {
 export class RuleCalls {
   readonly #limits: Limits;
   readonly #clock: Clock;
+  readonly #counters: Counters;
   readonly #turns = new Map<object, Turns>();
   /** Oldest first. */
   readonly #running = new Set<{ readonly startMs: number; fail(error: Error): void }>();
 
-  constructor(limits: Limits, clock: Clock) {
+  constructor(limits: Limits, clock: Clock, counters: Counters) {
+    this.#counters = counters;
     this.#limits = limits;
     this.#clock = clock;
   }
@@ -45,14 +48,21 @@ export class RuleCalls {
   }
 
   /** `invoke` calls `rule`. Returns its result if that is no promise, and throws if it throws at once. */
-  start<T>(rule: object, who: unknown, invoke: () => T | PromiseLike<T>): T | Call<T> {
+  start<T>(
+    kind: RuleKind,
+    rule: object,
+    who: unknown,
+    invoke: () => T | PromiseLike<T>,
+  ): T | Call<T> {
+    const counters = this.#counters.rules[kind];
     let turns = this.#turns.get(rule);
-    if (turns !== undefined && !turns.isFreeFor(who)) return this.#call(turns, who, invoke);
-    const result = invoke();
+    if (turns !== undefined && !turns.isFreeFor(who))
+      return this.#call(turns, who, invoke, counters);
+    const result = this.#invoke(invoke, counters);
     if (!isThenable(result)) return result;
     const count = Math.floor(this.#limits.ruleCalls);
     this.#turns.set(rule, (turns ??= new Turns(count, Math.ceil(USER_SHARE * count))));
-    return this.#call(turns, who, () => result);
+    return this.#call(turns, who, () => result, counters);
   }
 
   /** Whoever has waited in vain calls this, so it needs no timer. */
@@ -65,15 +75,45 @@ export class RuleCalls {
     }
   }
 
-  #call<T>(turns: Turns, who: unknown, invoke: () => T | PromiseLike<T>): Call<T> {
+  /** Reading the clock allocates. So while calls answer at once, only the first in each millisecond is timed. */
+  #invoke<T>(invoke: () => T | PromiseLike<T>, ofRule: RuleCounters): T | PromiseLike<T> {
+    const counters = this.#counters;
+    const isTimed = ofRule.timedAt !== counters.stamp;
+    if (isTimed) counters.noteTime(this.#clock.monotonicMs());
+    const began = (ofRule.timedAt = counters.stamp);
+    try {
+      const result = invoke();
+      if (!isThenable(result)) ofRule.durations.add(isTimed ? counters.ageMs(began) : 0);
+      return result;
+    } catch (error) {
+      ofRule.failures.add('Error');
+      throw error;
+    }
+  }
+
+  #call<T>(
+    turns: Turns,
+    who: unknown,
+    invoke: () => T | PromiseLike<T>,
+    counters: RuleCounters,
+  ): Call<T> {
+    const askedMs = this.#clock.monotonicMs();
     let withdraw!: () => void;
     const answer = new Promise<T>((resolve, reject) => {
       const leave = turns.take(who, () => {
-        const end = (): void => (this.#running.delete(running) ? turns.give(who) : undefined);
-        const fail = (error: unknown): void => (reject(error), end());
+        const end = (hasFailed: boolean): void => {
+          if (!this.#running.delete(running)) return;
+          counters.durations.add(this.#clock.monotonicMs() - askedMs);
+          if (hasFailed) counters.failures.add('Error');
+          turns.give(who);
+        };
+        const fail = (error: unknown): void => (reject(error), end(true));
         const running = { startMs: this.#clock.monotonicMs(), fail };
         this.#running.add(running);
-        new Promise<T>((done) => done(invoke())).then((value) => (resolve(value), end()), fail);
+        new Promise<T>((done) => done(invoke())).then(
+          (value) => (resolve(value), end(false)),
+          fail,
+        );
       });
       withdraw = () => (leave() ? reject(new Withdrawn()) : undefined);
     });

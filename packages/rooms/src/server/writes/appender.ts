@@ -9,6 +9,7 @@
  * one batch is sent at a time.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { assert } from '../invariants.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { isTooLarge } from '../log/log-port.ts';
@@ -44,6 +45,8 @@ export interface RoomLog {
 }
 
 export class Appender {
+  /** Set while writes wait because appending fails again and again. */
+  failure: string | undefined;
   readonly #partition: FollowedPartition;
   readonly #clock: Clock;
   readonly #options: AppenderOptions;
@@ -151,7 +154,7 @@ export class Appender {
     if (this.#isSending) return;
     this.#isSending = true;
     this.#sendAll().catch((error: unknown) => {
-      this.#isSending = false;
+      [this.#isSending, this.failure] = [false, undefined];
       if (partition.changes.isClosed) return;
       partition.doubt(error);
       this.#work.request();
@@ -230,6 +233,7 @@ export class Appender {
       try {
         await this.#send(batch);
         failures = 0;
+        this.failure = undefined;
       } catch (error) {
         if (isTooLarge(error)) {
           this.#tooLarge(batch, error.message);
@@ -239,7 +243,7 @@ export class Appender {
         await changes.pause(retryPauseMs(client.cluster.host.random, failures, RETRY_MS_MAX));
       }
     }
-    this.#isSending = false;
+    [this.#isSending, this.failure] = [false, undefined];
   }
 
   /** To send its writes again would be safe, but in vain if they are still going to be committed. */
@@ -283,6 +287,7 @@ export class Appender {
 
   #notice({ writes }: Batch, error: unknown): void {
     const { topic, partition } = this.#partition.client;
+    this.failure = messageOf(error);
     this.#options.warnings.warn('writes to rooms wait for the cluster', {
       topic,
       partition,

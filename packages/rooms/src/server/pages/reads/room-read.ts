@@ -2,6 +2,7 @@
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { retryPauseMs } from '../../waiting.ts';
 import type { Membership, Request } from '../membership.ts';
+import { failRequest } from '../refusing.ts';
 import type { SavedRequest } from '../saved-page.ts';
 
 const RETRY_MS_MAX = 2000;
@@ -126,12 +127,8 @@ export abstract class RoomRead implements Request {
       (error: unknown) => {
         if (isOutdated()) return;
         services.warnings.warn('a request of a page has failed', { error });
-        output.send({
-          type: 'failed',
-          id,
-          errorName: 'Unavailable',
-          reason: 'the server cannot read the room now',
-        });
+        const request = { id, room: membership.room, topic: partition.client.topic };
+        failRequest(page, request, 'Unavailable', 'the server cannot read the room now');
         this.end();
       },
     );

@@ -2,6 +2,7 @@
  * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
  * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
  */
+import type { JoinedRoom } from '../../../operator/user-report.ts';
 import type { Position } from '../../../records/room-record.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
@@ -36,6 +37,10 @@ export class Subscription extends RoomRead implements RoomListener {
     return this.#isLive ? { ...this.place, type: 'follow', last: this.#last } : undefined;
   }
 
+  describe(): JoinedRoom['subscriptions'][number] {
+    return { topic: this.parts.partition.client.topic, isLive: this.#isLive };
+  }
+
   override end(): void {
     this.parts.partition.router.remove(this.parts.membership.room, this);
     super.end();
@@ -62,6 +67,8 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   #fallBehind(): void {
+    const { output, services } = this.parts.membership.page;
+    if (output.isBlocked) services.counters.subscriptionsFallenBehind++;
     this.#isLive = false;
     this.begin((attempt) => this.#catchUp(attempt, undefined));
   }

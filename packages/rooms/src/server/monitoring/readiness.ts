@@ -1,0 +1,99 @@
+/** Finds out whether a write to a room could be stored now. It does nothing until somebody asks. */
+import { Admin, BrokerError, type Cluster } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { ErrorCode } from '@odradek/protocol/core';
+import type { DescribedTopic } from '../log/leader-watch.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
+import type { ControlChannel } from '../peers/control-channel.ts';
+import { inTime } from '../waiting.ts';
+import type { RoomLog } from '../writes/appender.ts';
+
+/** Anybody can ask, so a result serves all who come within this time. */
+const FRESH_MS = 1000;
+const PATIENCE_MS = 2000;
+/** After this time, a check that hangs does not keep the next one from beginning. */
+const ABANDON_MS = 5000;
+const PROBLEMS_MAX = 20;
+/** No server listens to it. */
+const PROBE_KEY = 'probe';
+const MIN_IN_SYNC = 'min.insync.replicas';
+
+export class Readiness {
+  readonly #cluster: Cluster;
+  readonly #clock: Clock;
+  readonly #logs: RoomLogs;
+  readonly #probed: ControlChannel | undefined;
+  #check: { readonly problems: Promise<readonly string[]>; usedUntilMs: number } | undefined;
+
+  /**
+   * @param probed - gets a test record, because a broker that has lost its cluster still describes it as it was. A
+   * standalone broker in this process needs none.
+   */
+  constructor(cluster: Cluster, logs: RoomLogs, probed: ControlChannel | undefined) {
+    this.#cluster = cluster;
+    this.#clock = cluster.host.clock;
+    this.#logs = logs;
+    this.#probed = probed;
+  }
+
+  /** The logs must be open. Never rejects. */
+  problems(): Promise<readonly string[]> {
+    const clock = this.#clock;
+    if (this.#check === undefined || clock.monotonicMs() >= this.#check.usedUntilMs) {
+      const problems = this.#find().finally(() => {
+        check.usedUntilMs = clock.monotonicMs() + FRESH_MS;
+      });
+      const check = (this.#check = { problems, usedUntilMs: clock.monotonicMs() + ABANDON_MS });
+    }
+    return inTime(clock, PATIENCE_MS, this.#check.problems).catch((error: unknown) => [
+      `the cluster cannot store records: ${messageOf(error)}`,
+    ]);
+  }
+
+  async #find(): Promise<readonly string[]> {
+    const logs = this.#logs.all();
+    const names = new Set(logs.map(({ partition }) => partition.client.topic));
+    const { topics } = await this.#cluster.metadata({ topics: [...names] });
+    const described = await Promise.all(topics.map((topic) => this.#problemsOf(topic)));
+    const problems = [...described.flat(), ...logs.flatMap(problemsOfLog)];
+    if (problems.length > 0) return problems.slice(0, PROBLEMS_MAX);
+    const byLeader = new Map(
+      logs.map(({ partition: { client } }) => [
+        this.#cluster.leaderOf(client.topic, client.partition),
+        client,
+      ]),
+    );
+    await Promise.all([
+      ...Array.from(byLeader.values(), (client) => client.offsetAt('end')),
+      this.#probed?.append(PROBE_KEY, new Uint8Array(0)),
+    ]);
+    return [];
+  }
+
+  async #problemsOf({ name, errorCode, partitions }: DescribedTopic): Promise<string[]> {
+    const topic = name ?? '';
+    if (errorCode !== ErrorCode.NONE) return [new BrokerError(errorCode, { topic }).message];
+    const used = partitions.filter(
+      (it) => it.partitionIndex < this.#logs.partitionsOf(topic).length,
+    );
+    const isShort = used.some((it) => it.isrNodes.length < it.replicaNodes.length);
+    const [setting] = isShort
+      ? await new Admin(this.#cluster).describeConfig({ topic }, [MIN_IN_SYNC])
+      : [];
+    return used.flatMap(({ partitionIndex, leaderId, isrNodes, replicaNodes, offlineReplicas }) => {
+      const partition = `${topic}-${partitionIndex}`;
+      const needed = Math.min(Number(setting?.value ?? 1), replicaNodes.length);
+      if (leaderId < 0 || offlineReplicas.includes(leaderId)) return `${partition} has no leader`;
+      return isrNodes.length < needed
+        ? `${partition} has ${isrNodes.length} of the ${needed} replicas in sync that a write needs`
+        : [];
+    });
+  }
+}
+
+function problemsOfLog({ partition, appender }: RoomLog): string[] {
+  const name = `${partition.client.topic}-${partition.client.partition}`;
+  if (appender.failure !== undefined) return [`writes to ${name} wait: ${appender.failure}`];
+  return partition.isCurrent ? [] : [`the server has not read ${name} to its end`];
+}

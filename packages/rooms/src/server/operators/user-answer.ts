@@ -1,0 +1,19 @@
+/** What this server knows about one user. */
+import type { UserConnection, UserOnServer } from '../../operator/user-report.ts';
+import type { Pages } from '../pages/pages.ts';
+
+/** Of JSON. A character can take three bytes. */
+const CHARACTERS_MAX = 128 * 1024;
+
+export function describeUser(pages: Pages, user: string): UserOnServer {
+  const all = pages.ofUser(user);
+  const connections: UserConnection[] = [];
+  let characters = 0;
+  for (const page of all) {
+    const connection = page.describe();
+    characters += JSON.stringify(connection).length;
+    if (characters > CHARACTERS_MAX) break;
+    connections.push(connection);
+  }
+  return { connectionCount: all.length, connections, refusals: pages.services.refusals.of(user) };
+}
