@@ -97,7 +97,10 @@ it('partitions and the metadata log continue on their own after space was freed'
   const client = await WireClient.connect(broker.kafka);
   await createTopic(client, 'words');
   expect((await produce(client, 'words', 0, batchOf('before'))).errorCode).toBe(ErrorCode.NONE);
+  const status = async (path: string): Promise<number> => (await fetch(broker.http + path)).status;
+  expect(await status('/readyz')).toBe(200);
   await disk.fill();
+  expect([await status('/readyz'), await status('/readyz?reads')]).toEqual([503, 200]);
   expect((await produce(client, 'words', 0, batchOfBytes(BATCH_BYTES))).errorCode).toBe(
     ErrorCode.KAFKA_STORAGE_ERROR,
   );
@@ -115,6 +118,7 @@ it('partitions and the metadata log continue on their own after space was freed'
     const { problems } = (await (await ready()).json()) as { readonly problems: readonly string[] };
     return problems.length === 0;
   });
+  expect(await status('/readyz')).toBe(200);
   expect((await produce(client, 'words', 0, batchOf('after'))).errorCode).toBe(ErrorCode.NONE);
   for (const [at, value] of ['before', 'after'].entries())
     expect(valuesIn((await fetchOnce(client, 'words', 0, at)).records)).toEqual([value]);

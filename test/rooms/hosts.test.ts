@@ -95,6 +95,28 @@ it('offers only rooms on its HTTP port, and warns if it is told to offer more', 
   await expect(kafkaOf(open.url, 'http://localhost:5173')).rejects.toThrow('403');
 });
 
+it('tells a program its readiness and its metrics, in a broker and in a gateway', async () => {
+  await using broker = await startBroker({ app, logger });
+  await using gateway = await startGateway({ brokers: broker.brokers, app, logger });
+  await gateway.ready;
+  for (const host of [broker, gateway]) {
+    await using site = await siteOf(host);
+    using ann = await HandMadePage.signIn(site.url, 'ann');
+    await ann.write(ROOM, 'messages', { value: 1 });
+    expect(await host.readiness()).toEqual({ isReady: true, problems: [] });
+    expect(await host.metrics()).toMatch(
+      /{topic="messages",outcome="Written"} 1\n.*\nodradek_ready 1\n/s,
+    );
+  }
+  const stopped = broker.stop();
+  expect(await broker.readiness()).toEqual({
+    isReady: false,
+    problems: ['the rooms are stopping'],
+  });
+  await stopped;
+  await until(async () => (await gateway.metrics()).includes('\nodradek_ready 0\n'));
+});
+
 it("does not let JSON's null pass for a deletion, even with a schema that allows it", async () => {
   const validate = async (value: unknown) => ({ value });
   const value = { '~standard': { version: 1, vendor: 'test', validate } } as const;

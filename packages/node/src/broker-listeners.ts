@@ -29,6 +29,7 @@ import type { Clock, Endpoint, Listener, Logger } from '@odradek/ports';
 import { listenHttp } from './entrances/listen-http.ts';
 import { EVERY_INTERFACE, listenPort } from './entrances/listen-port.ts';
 import type { OtherServers } from './entrances/web-listener.ts';
+import type { Monitored } from './monitor.ts';
 import type { ReadBuffers } from './read-buffers.ts';
 import {
   BrokerConfigError,
@@ -51,6 +52,7 @@ export const openListener = async (
     /** Those of all listeners. */
     readonly entrances: readonly Entrance[];
     readonly broker: ServedBroker;
+    readonly monitor: Monitored;
     readonly clock: Clock;
     readonly logger: Logger;
     readonly buffers: ReadBuffers;

@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { silentLogger, TransportError, type Listener, type Logger } from '@odradek/ports';
 import { createHttpServer, text, type HttpServerOptions } from './http.ts';
+import { renderPrometheus } from '@odradek/ports/prometheus';
 import { createBrokerRoutes } from './routes.ts';
 
 const open: Listener[] = [];
@@ -226,18 +227,19 @@ describe('the pages of a broker', () => {
     serve({
       routes: createBrokerRoutes({
         live: () => ({ isHealthy: true, details: {} }),
-        ready: () => ({
+        ready: async () => ({
           isHealthy: isReady,
           details: { state: isReady ? 'running' : 'recovering', nodeId: 1 },
         }),
-        metrics: () => [
-          {
-            name: 'odradek_partitions',
-            help: 'Partitions.',
-            type: 'gauge',
-            samples: [{ labels: {}, value: 3 }],
-          },
-        ],
+        metrics: async () =>
+          renderPrometheus([
+            {
+              name: 'odradek_partitions',
+              help: 'Partitions.',
+              type: 'gauge',
+              samples: [{ labels: {}, value: 3 }],
+            },
+          ]),
       }),
     });
 

@@ -6,6 +6,7 @@ import type { ConfigEntry } from '@odradek/broker';
 import type { Dial, Endpoint, Logger, Volume } from '@odradek/ports';
 import type { JournalOptions } from '@odradek/storage/node';
 import type { App } from '@odradek/rooms/app';
+import type { Monitored } from './monitor.ts';
 import type { HostedRooms } from './rooms/api.ts';
 
 export type { ConfigEntry } from '@odradek/broker';
@@ -47,6 +48,7 @@ export interface RunningBroker {
   };
   /** Undefined without an app. */
   readonly rooms?: HostedRooms | undefined;
+  readonly monitor: Monitored;
   /** Who reaches what without a login, for example "this machine reaches Kafka, /kafka, /metrics". */
   readonly withoutLogin?: readonly string[];
   /** Connects within this process to the first TCP listener, without a login and as `User:ANONYMOUS`. */

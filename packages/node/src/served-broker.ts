@@ -12,7 +12,6 @@ export type ServedBroker = Pick<
   | 'authenticationOf'
   | 'clusterId'
   | 'isReady'
-  | 'metrics'
   | 'nodeId'
   | 'problems'
   | 'settings'

@@ -17,6 +17,7 @@ import {
   withoutLoginIn,
   type OpenListener,
 } from './broker-listeners.ts';
+import { monitorOfBroker } from './broker-monitor.ts';
 import { createServers, type Servers } from './broker-servers.ts';
 import { dataFolder, openStorage } from './data-folder.ts';
 import {
@@ -56,6 +57,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
   let broker: Broker | undefined;
   let servers: Servers = {};
+  let monitor: RunningBroker['monitor'];
   try {
     broker = new Broker({
       entries: entriesWithDefaults(options),
@@ -77,6 +79,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     const parts = { parsed, entrances, broker, clock, random, logger, certificates, peerListener };
     servers = await createServers({ ...parts, dialPeer }, options);
     const { amqp, zookeeper, rooms, peerClients } = servers;
+    monitor = monitorOfBroker(broker, rooms);
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
     // early wait.
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
@@ -94,6 +97,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
           amqp,
           rooms,
           peerClients,
+          monitor,
         }),
       );
     if (broker.isMember) {
@@ -126,6 +130,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   failed.then(started.stop).catch(() => {});
   return {
     ...started,
+    monitor,
     withoutLogin: withoutLoginIn(parsed, 'broker'),
     async dialInProcess() {
       const [near, own] = localConnection('127.0.0.1');
@@ -146,7 +151,7 @@ const running = (
   certificates: ListenerCertificates | undefined,
   { amqp, zookeeper, rooms }: Servers,
   entrances: readonly Entrance[],
-): RunningBroker => {
+): Omit<RunningBroker, 'monitor'> => {
   // Runs after the broker has stopped. The data folder is closed last.
   const closeAll = async (): Promise<void> => {
     certificates?.close();

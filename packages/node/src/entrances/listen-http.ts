@@ -4,6 +4,7 @@ import { ENTRANCES, ruleOf, type Entrance, type EntranceOver } from '@odradek/br
 import type { Listener } from '@odradek/ports';
 import { isLoopback } from '@odradek/transport/websocket';
 import { createHttpServer, refuseUpgrade, send, text, type HttpHandler } from '../http.ts';
+import type { Readiness } from '../monitor.ts';
 import { createBrokerRoutes } from '../routes.ts';
 import { schemasRoute } from '../schemas/schemas-route.ts';
 import { HttpGuard } from './http-guard.ts';
@@ -84,7 +85,7 @@ function routesOf(
   entrances: readonly Entrance[],
   listener: WebListener,
 ): Readonly<Record<string, HttpHandler>> {
-  const { broker, rooms, peerClients } = listener;
+  const { broker, rooms, peerClients, monitor } = listener;
   const guard = new HttpGuard(listener);
   const { broker: config } = broker.settings;
   const registry = config['odradek.schema.registry.url'];
@@ -93,18 +94,26 @@ function routesOf(
     clusterId: broker.clusterId,
     state: broker.state,
   });
+  const forReads = (): Readiness =>
+    rooms?.isReady === false
+      ? { isReady: false, problems: ['the rooms are starting or stopping'] }
+      : { isReady: broker.isReady, problems: [] };
   const handlers: Readonly<Record<string, HttpHandler | undefined>> = {
     ...createBrokerRoutes({
       live: () => ({ isHealthy: broker.state !== 'failed', details: facts() }),
-      ready: () => ({ isHealthy: broker.isReady && rooms?.isReady !== false, details: facts() }),
-      async problems(request) {
+      async ready(request) {
+        const { query } = request;
+        const { isReady, problems } = query.has('reads') ? forReads() : await monitor.readiness();
+        if (!query.has('verbose')) return { isHealthy: isReady, details: {} };
         // The problems name topics and servers.
         const refusal = await guard.refusalOf('metrics', request);
-        return refusal === undefined
-          ? [...broker.problems(), ...(rooms?.isReady === false ? ['the rooms are starting'] : [])]
-          : [`not shown: ${String(refusal.body).trim()}`];
+        const shown =
+          refusal === undefined
+            ? [...new Set([...broker.problems(), ...problems])]
+            : [`not shown: ${String(refusal.body).trim()}`];
+        return { isHealthy: isReady, details: { ...facts(), problems: shown } };
       },
-      metrics: () => broker.metrics(),
+      metrics: monitor.metrics,
     }),
     [ENTRANCES.schemas.paths[0]]: registry
       ? schemasRoute(registry, config['odradek.schema.registry.token'])

@@ -6,6 +6,7 @@ import type { ListenerConfig } from '@odradek/broker';
 import type { Clock, Connection, Logger, PeerCertificate } from '@odradek/ports';
 import type { ServerTls } from '@odradek/transport/tls';
 import { isLoopback, type WebSocketAcceptorOptions } from '@odradek/transport/websocket';
+import type { Monitored } from '../monitor.ts';
 import type { PeerClients } from '../own-cluster/peer-clients.ts';
 import type { ServedBroker } from '../served-broker.ts';
 
@@ -42,6 +43,7 @@ export interface WebListener extends OtherServers {
   readonly config: ListenerConfig;
   readonly host: string;
   readonly broker: ServedBroker;
+  readonly monitor: Monitored;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: ServerTls | undefined;

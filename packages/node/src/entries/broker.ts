@@ -7,12 +7,14 @@ import type { App } from '@odradek/rooms/app';
 import { createClientHost, type ClientTls } from '../client-host.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
+import type { Monitored } from '../monitor.ts';
 import type { HostedRooms } from '../rooms/api.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
 
 export { BrokerConfigError } from '../running-broker.ts';
 export { createNodeLogger } from '../logger.ts';
 export type { LogLevel, NodeLoggerOptions } from '../logger.ts';
+export type { Monitored, Readiness } from '../monitor.ts';
 export type { AttachOptions, AttachableServer, FetchOptions, HostedRooms } from '../rooms/api.ts';
 
 /** The options of `startBroker`. */
@@ -52,7 +54,7 @@ export interface BrokerOptions {
 }
 
 /** A broker within this process. Leaving the scope of `await using` stops it. The functions for rooms need an app. */
-export interface EmbeddedBroker extends HostedRooms {
+export interface EmbeddedBroker extends HostedRooms, Monitored {
   /** The address for clients, for example "127.0.0.1:41234". */
   readonly brokers: string;
   /** The address for HTTP, for example "http://127.0.0.1:9094". Undefined without `httpPort`. */
@@ -141,6 +143,7 @@ export const startBroker = async ({
     room,
     recheck,
     listRooms,
+    ...running.monitor,
     stop: running.stop,
     stopped: running.stopped,
     [Symbol.asyncDispose]: running.stop,
@@ -165,7 +168,7 @@ export interface GatewayOptions {
 }
 
 /** The rooms of an app within this process, in front of a cluster. Leaving the scope of `await using` stops them. */
-export interface EmbeddedGateway extends HostedRooms {
+export interface EmbeddedGateway extends HostedRooms, Monitored {
   /** Resolves when the gateway has read the app's topics. Pages wait until then. If it rejects, the gateway stops. */
   readonly ready: Promise<void>;
   /** Disconnects the pages, and stores the index. Further calls return the same promise. */

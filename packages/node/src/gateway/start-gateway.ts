@@ -17,6 +17,7 @@ import {
   type OpenListener,
 } from '../broker-listeners.ts';
 import { createNodeClock, createNodeCryptography, createNodeRandom } from '../host.ts';
+import { monitorOf } from '../monitor.ts';
 import { ReadBuffers } from '../read-buffers.ts';
 import type { RunningBroker, StartBrokerOptions } from '../running-broker.ts';
 import type { RoomHost } from '../rooms/room-host.ts';
@@ -73,6 +74,9 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
     createTokenVerifier,
     logger,
   });
+  const writeProblems = (): readonly string[] =>
+    gateway.isReady ? [] : [gateway.problems()[0] ?? `the gateway is ${gateway.state}`];
+  const monitor = monitorOf({ writeProblems, metrics: () => gateway.metrics() }, rooms);
   const buffers = new ReadBuffers();
   const listeners: OpenListener[] = [];
   const closeListeners = async (): Promise<void> => {
@@ -87,6 +91,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
         await openListener({
           config,
           broker: gateway,
+          monitor,
           clock,
           logger,
           buffers,

@@ -8,6 +8,7 @@ import type { Cluster } from '@odradek/client';
 import type { HttpHandler } from '@odradek/http';
 import type { LocalBroker, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import { isApp, type App } from '@odradek/rooms/app';
 import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
 import { createOriginCheck } from '@odradek/transport/websocket';
@@ -19,6 +20,7 @@ import type {
   WebListener,
 } from '../entrances/web-listener.ts';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
+import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import type { HostedRooms } from './api.ts';
@@ -41,7 +43,7 @@ export interface RoomHostOptions {
   readonly logger: Logger;
 }
 
-export class RoomHost implements HostedRooms, RoomsAcceptor {
+export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   isReady = false;
   /** Why the rooms could not start. */
   failure: Error | undefined;
@@ -154,6 +156,15 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
     this.#server.listRooms(topic, options);
+
+  metrics(): readonly MetricFamily[] {
+    return this.#server?.metrics() ?? [];
+  }
+
+  async writeProblems(): Promise<readonly string[]> {
+    if (this.#closing !== undefined) return ['the rooms are stopping'];
+    return this.isReady ? this.#server.writeProblems() : ['the rooms are starting'];
+  }
 
   /** Never rejects: the index can be rebuilt, and the broker's own stop must follow. */
   close(): Promise<void> {

@@ -4,6 +4,7 @@ import type { Logger } from '@odradek/ports';
 import { checkConfig } from '../broker-listeners.ts';
 import { createClientHost } from '../client-host.ts';
 import type { EmbeddedGateway, GatewayOptions } from '../entries/broker.ts';
+import { monitorOf } from '../monitor.ts';
 import { ROOMS_CLIENT_ID, RoomHost } from './room-host.ts';
 
 export async function startRoomsGateway(
@@ -43,6 +44,7 @@ export async function startRoomsGateway(
     room,
     recheck,
     listRooms,
+    ...monitorOf(rooms),
     ready,
     stop,
     [Symbol.asyncDispose]: stop,

@@ -24,6 +24,10 @@ function fakeStart(change: Partial<RunningBroker> = {}) {
         websocket: 'ws://127.0.0.1:9094/kafka',
       },
       dataLocation: '/data',
+      monitor: {
+        readiness: async () => ({ isReady: true, problems: [] }),
+        metrics: async () => '',
+      },
       nodeId: 1,
       clusterId: 'c',
       stop: () => {
