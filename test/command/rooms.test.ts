@@ -1,6 +1,9 @@
 /** Tests `odradek room` against a gateway in front of a broker with ACLs. The command runs in this process. */
+import { once } from 'node:events';
 import { createClientHost } from '@odradek/node';
+import { PROTOCOL_VERSION, SUBPROTOCOL, frameHead } from '@odradek/rooms/wire';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import WebSocket from 'ws';
 import { run } from '../../packages/cli/src/run.ts';
 import {
   createFakeWorld,
@@ -9,7 +12,8 @@ import {
 import { startBroker, startGateway } from '../../packages/node/src/entries/broker.ts';
 import type { EmbeddedBroker, EmbeddedGateway } from '../../packages/node/src/entries/broker.ts';
 import { defineApp } from '../../packages/rooms/src/entry.ts';
-import { messages, tasks, teamApp } from '../rooms/hosting/team-site.ts';
+import { HandMadePage, opened } from '../rooms/hosting/hand-made-page.ts';
+import { messages, siteOf, tasks, teamApp } from '../rooms/hosting/team-site.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { plainUsers } from '../support/plain-users.ts';
 import { until } from '../support/until.ts';
@@ -109,6 +113,33 @@ describe('odradek room', () => {
       'none has no records\nno members are online\n',
     );
     expect(await odradek('room describe a|b')).toMatchObject({ code: 2 });
+  });
+
+  it('shows a user, with the text of users as text', async () => {
+    await using site = await siteOf(gateway);
+    using page = await HandMadePage.signIn(site.url, 'eve');
+    await page.write('team/\u009b31m', '\u001b[2J\n', { value: 1 });
+    await page.write('team/eve', 'tasks', { key: 't', value: { owner: 'ann' } });
+    const { code, out, err } = await odradek('room user eve', { terminals: ['stdout'] });
+    expect([code, err]).toEqual([0, '']);
+    expect(out).toMatch(/^User eve, on 1 server\n.*Waiting writes: none\n/s);
+    expect(out).toMatch(/TIME +1 +write +team\/eve +tasks +NotAllowed +not your task\n/);
+    expect(out).toContain('\\u001b[2J\\n');
+    expect(out.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
+    expect(await json('room user eve')).toMatchObject([{ user: 'eve', connectionCount: 1 }]);
+    expect((await odradek('room user ann')).out).toMatch(/team\/ann\+bob +granted/);
+  });
+
+  it('keeps a refused sign-in under the id that the page has expected', async () => {
+    await using site = await siteOf(gateway);
+    const socket = await opened(new WebSocket(site.url, SUBPROTOCOL));
+    socket.send(
+      frameHead({ type: 'hello', version: PROTOCOL_VERSION, writer: 'w', user: 'dan' }, 0),
+    );
+    await once(socket, 'close');
+    expect(await json('room user dan')).toMatchObject([
+      { connections: [], refusals: [{ action: 'sign-in', errorName: 'Unauthenticated' }] },
+    ]);
   });
 
   it('prints the last records, one on each line, and follows the room through its deletion', async () => {

@@ -14,6 +14,7 @@ const EXAMPLES = [
   'odradek room list --online',
   'odradek room describe team/7',
   'odradek room tail team/7 --topic messages --follow',
+  'odradek room user ann',
   'odradek room delete team/7',
   'odradek room recheck --user-id ann',
 ];
@@ -55,6 +56,14 @@ export function addRoomCommands(program: Command, world: World, action: Action):
     .option('-f, --follow', 'then print new records, until Ctrl-C')
     .action((name: string, options: TailOptions) =>
       action(async () => (await import('./tail.ts')).tail(world, name, options)),
+    );
+
+  add('user <id>')
+    .description(
+      "show a user's connections, rooms, waiting writes and last refusals, on all servers",
+    )
+    .action((id: string, options: AppOptions) =>
+      action(async () => (await import('./user.ts')).user(world, id, options)),
     );
 
   add('delete <room...>')
