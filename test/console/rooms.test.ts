@@ -1,8 +1,9 @@
 /** Tests the view of rooms, with a gateway in front of the broker that serves the console. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startGateway, type EmbeddedGateway } from '../../packages/node/src/entries/broker.ts';
-import { defineApp } from '../../packages/rooms/src/entry.ts';
-import { messages, tasks, teamApp } from '../rooms/hosting/team-site.ts';
+import { defineApp, refuse } from '../../packages/rooms/src/entry.ts';
+import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
+import { messages, tasks, siteOf, teamApp } from '../rooms/hosting/team-site.ts';
 import { controlBrokers } from '../support/broker-control-node.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -98,6 +99,13 @@ describe('rooms in the console', () => {
     await button('messages 62').click();
     await page.getByText('just now').waitFor();
 
+    await page.getByRole('link', { name: 'bob', exact: true }).click();
+    await page.getByRole('row', { name: `${ROOM} granted` }).waitFor();
+    await tab('Rooms').click();
+    await page.getByLabel('Id of a user').fill('nobody');
+    await button('Go to user').click();
+    await page.getByText('Not connected, and nothing was refused').waitFor();
+
     await page.goto(page.url().replace(/#.*/, '#/rooms/team%2F7'));
     await page.getByRole('row', { name: 'cat {"text":"hello"}' }).waitFor();
     await button('Delete room').click();
@@ -107,6 +115,38 @@ describe('rooms in the console', () => {
     expect(await gateway.room('team/7').read(messages)).toEqual([]);
     expect(await gateway.room('team/8').read(messages)).toHaveLength(1);
     expect(controls.unused.filter((name) => name.startsWith('odradek-room'))).toEqual([]);
+  });
+
+  it("show a user's refusals, waiting writes, connections and rooms", async () => {
+    const write = {
+      messages: () => refuse(`${MARKUP} looks like spam`),
+      tasks: () => new Promise<boolean>(() => {}),
+    };
+    const { authenticate } = teamApp();
+    const rooms = { 'team/:id': { read: () => true, write } };
+    const app = defineApp({ name: 'strict', topics: [messages, tasks], authenticate, rooms });
+    await using strict = await startGateway({ brokers: address, app, logger });
+    await using site = await siteOf(strict);
+    using ann = await HandMadePage.signIn(site.url, 'ann');
+    await ann.follow(ROOM, 'messages');
+    for (const room of [ROOM, ROOM, MARKUP]) await ann.write(room, 'messages', { value: 1 });
+    ann.write(ROOM, 'tasks', { key: 'k', value: {} }).catch(() => {});
+    for (const [name, look] of Object.entries({
+      light: {},
+      narrow: { isNarrow: true, isDark: true },
+    })) {
+      await using console = await browser.open(broker.webSocket, look);
+      const { page } = console;
+      await console.goTo('/rooms/users/ann?app=strict');
+      await page
+        .getByRole('row', { name: `2 times ${ROOM} messages ${MARKUP} looks like spam` })
+        .waitFor();
+      await page.getByRole('region', { name: 'Waiting writes' }).getByText('tasks').waitFor();
+      await page.getByRole('row', { name: `${ROOM} granted messages` }).waitFor();
+      expect(await page.locator('img').count()).toBe(0);
+      expect(await page.evaluate('document.documentElement.scrollWidth > innerWidth')).toBe(false);
+      await console.expectNoProblems(`user-${name}`);
+    }
   });
 
   it('fit a narrow, dark screen', async () => {

@@ -101,6 +101,17 @@ export class RoomListElement extends RoomsView {
             target.setCustomValidity(problemOfRoom(target.value) ?? '')}
         />
         <button>Go to room</button>
+      </form>
+      <form @submit=${this.#goToUser}>
+        <input
+          required
+          maxlength="255"
+          placeholder="Id of a user"
+          aria-label="Id of a user"
+          autocomplete="off"
+          spellcheck="false"
+        />
+        <button>Go to user</button>
       </form>`;
   }
 
@@ -173,6 +184,12 @@ export class RoomListElement extends RoomsView {
     event.preventDefault();
     const { value } = (event.target as HTMLFormElement).querySelector('input')!;
     this.context.go(formatRoute(['rooms', value], { app: this.route.query['app'] }));
+  }
+
+  #goToUser(event: Event): void {
+    event.preventDefault();
+    const { value } = (event.target as HTMLFormElement).querySelector('input')!;
+    this.context.go(formatRoute(['rooms', 'users', value], { app: this.route.query['app'] }));
   }
 
   #turnTo(places: string[]): void {

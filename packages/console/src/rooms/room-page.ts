@@ -134,6 +134,8 @@ export class RoomPageElement extends RoomsView {
   #page(room: RoomDescription): TemplateResult {
     const { topics, online } = room;
     const lastMs = Math.max(-1, ...topics.map(({ lastTimestampMs }) => lastTimestampMs));
+    const linkOfUser = (id: string): string =>
+      this.link(['rooms', 'users', id], { app: this.route.query['app'] });
     return html`<div class="bar">
         ${figureList([
           ['Records', formatCount(topics.reduce((sum, { count }) => sum + count, 0))],
@@ -142,7 +144,7 @@ export class RoomPageElement extends RoomsView {
         ])}
         <button @click=${() => this.#showDialog(true)}>Delete room</button>
       </div>
-      ${online === 0 ? nothing : memberTable(room)}
+      ${online === 0 ? nothing : memberTable(room, linkOfUser)}
       ${topics.length === 0 ? emptyState({ heading: 'This room has no records' }) : this.#section(room)}
       ${this.#isDeleting ? this.#dialog() : nothing}`;
   }

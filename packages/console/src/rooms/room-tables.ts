@@ -22,7 +22,10 @@ export const shownRecord = ({ value, headers: _, ...record }: StoredRecord): Sho
       : asLine(value.subarray(0, VALUE_BYTES_MAX), value.length > VALUE_BYTES_MAX),
 });
 
-export function memberTable({ members, online }: RoomDescription): TemplateResult {
+export function memberTable(
+  { members, online }: RoomDescription,
+  linkOf: (userId: string) => string,
+): TemplateResult {
   const shown = members.slice(0, MEMBERS_SHOWN);
   return html`<section>
     <h2>Members online</h2>
@@ -39,7 +42,7 @@ export function memberTable({ members, online }: RoomDescription): TemplateResul
             ({ user, state }) =>
               html`<tr>
                 <td>
-                  ${user.name ?? user.id}
+                  <a href=${linkOf(user.id)}>${user.name ?? user.id}</a>
                   ${user.name === undefined ? nothing : html`<span class="hint">${user.id}</span>`}
                 </td>
                 <td class="mono">${state}</td>

@@ -88,6 +88,10 @@ export const views: readonly ViewEntry[] = [
     load: async () => (await import('../rooms/room-page.ts')).RoomPageElement,
   },
   {
+    path: 'rooms/users/:user',
+    load: async () => (await import('../rooms/user-page.ts')).UserPageElement,
+  },
+  {
     path: 'durable',
     title: 'Durable actors',
     isOffered: async ({ cluster }) => (await listKinds(cluster)).length > 0,
