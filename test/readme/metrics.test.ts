@@ -2,41 +2,54 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Bus, Cluster } from '@odradek/client';
-import { createClientHost } from '@odradek/node';
 import { beforeAll, expect, it } from 'vitest';
-import { startInProcess } from '../support/in-process-broker.ts';
+import { createMachine } from 'xstate';
+import { durable, host } from '../../packages/actors/src/entry.ts';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { teamApp } from '../rooms/hosting/team-site.ts';
+import { quietLogger } from '../support/broker-logs.ts';
 import { until } from '../support/until.ts';
 
 const read = (path: string): string =>
   readFileSync(join(import.meta.dirname, '../../docs', path), 'utf8');
 const all = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, found]) => found!);
-const namesIn = (text: string): string[] => all(text, /\b(kafka_\w+)/g);
+const namesIn = (text: string): string[] => all(text, /\b((?:kafka|odradek)_\w+)/g);
 /** Prometheus adds these labels. */
 const OF_TARGET = ['job', 'instance'];
 
 /** The labels of each series' name. */
 const served = new Map<string, readonly string[]>();
 let text = '';
+let ofGroup = '';
 
 // Queues and quotas have samples only after they were used.
 beforeAll(async () => {
-  const broker = await startInProcess({
-    memory: true,
+  const broker = await startBroker({
+    app: teamApp(),
+    httpPort: 0,
+    logger: quietLogger('the broker'),
     config: {
+      'odradek.websocket.rooms.only': false,
+      'transaction.state.log.num.partitions': '1',
       'share.coordinator.state.topic.num.partitions': '1',
       'offsets.topic.num.partitions': '1',
       'quota.window.num': '2',
     },
   });
   try {
-    await using bus = new Bus(
-      new Cluster(createClientHost(), { bootstrap: [broker.addresses.kafka!] }),
-    );
-    const { host, port } = broker.addresses.http!;
+    await using bus = await broker.connect();
+    const fail = (): never => {
+      throw new Error('on purpose');
+    };
+    const kind = durable('order', createMachine({ on: { fail: { actions: fail } } }), {
+      partitions: 1,
+    });
+    await using actors = await host(bus, [kind], { isAlone: true, onError: () => {} });
+    for (const type of ['look', 'fail']) await kind.get(bus, 'one').send({ type });
+    await actors.settled();
     const has = async (name: string): Promise<boolean> => {
-      text = await (await fetch(`http://${host}:${port}/metrics`)).text();
+      text = (await (await fetch(`${broker.url}/metrics`)).text()) + actors.metrics();
       return text.includes(`\n${name}{`);
     };
     await bus.admin.createTopic({ name: 'jobs', partitions: 1 });
@@ -45,6 +58,10 @@ beforeAll(async () => {
       message.reject();
       break;
     }
+    for (const value of [2, 3]) await bus.send('jobs', { value });
+    await bus.admin.setGroupOffsets('readers', [{ topic: 'jobs', partition: 0, offset: 1 }]);
+    await has('kafka_group_lag');
+    ofGroup = text;
     await until(() => has('kafka_share_group_given_up_records_total'));
     await bus.admin.alterQuotas({ user: null }, { producer_byte_rate: 10_000 });
     await until(async () => {
@@ -52,24 +69,39 @@ beforeAll(async () => {
       return has('kafka_client_throttled_seconds_total');
     });
   } finally {
-    await broker.dispose();
+    await broker.stop();
   }
   for (const [, name, labels = ''] of text.matchAll(/^(\w+)(\{.*\})? /gm))
     served.set(name!, all(labels, /(\w+)="/g));
 });
 
 it('the reference lists exactly the served metrics, with their types and labels', () => {
-  const listed = all(read('reference/metrics.md'), /^\| (`kafka_.*?\|.*?\|.*?)\|/gm).map((row) =>
-    all(row, /(\w+)/g).join(' '),
-  );
+  const listed = all(
+    read('reference/metrics.md'),
+    /^\| (`(?:kafka|odradek)_.*?\|.*?\|.*?)\|/gm,
+  ).map((row) => all(row, /(\w+)/g).join(' '));
   const actual = [...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name, type]) =>
     [name, type, ...(served.get(name!) ?? served.get(`${name}_sum`)!)].join(' '),
   );
   expect(listed.toSorted()).toEqual(actual.toSorted());
 });
 
+it('counts the lag of a group, and the steps of actors', () => {
+  expect(ofGroup).toContain(
+    'kafka_group_committed_offset{group="readers",topic="jobs",partition="0"} 1\n',
+  );
+  expect(ofGroup).toContain('kafka_group_lag{group="readers",topic="jobs",partition="0"} 2\n');
+  expect(text).toContain('odradek_actors{kind="order"} 1\n');
+  expect(text).toContain('odradek_actors_steps_total{kind="order"} 2\n');
+  expect(text).toContain('odradek_actors_set_aside_total{kind="order"} 1\n');
+});
+
 it('the alerts and the dashboard name only served metrics', () => {
-  const names = namesIn(read('operating/metrics.md') + read('operating/grafana-dashboard.json'));
+  const names = namesIn(
+    ['metrics.md', 'alerts.yaml', 'grafana-dashboard.json']
+      .map((name) => read(`operating/${name}`))
+      .join(),
+  );
   expect(names).not.toEqual([]);
   expect(names.filter((name) => !served.has(name))).toEqual([]);
 });
@@ -80,7 +112,7 @@ it('each query of the dashboard uses only labels of its metric', () => {
   };
   for (const { expr, legendFormat = '' } of panels.flatMap(({ targets }) => targets)) {
     const used = [
-      ...all(expr, /by \((.*?)\)/g).flatMap((list) => list.split(', ')),
+      ...all(expr, /(?:by|on) \((.*?)\)/g).flatMap((list) => list.split(', ')),
       ...all(expr, /(\w+)[=!]~?=?"/g),
       ...all(legendFormat, /\{\{(\w+)\}\}/g),
     ];
