@@ -5,6 +5,8 @@ import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
+import { Counters } from './monitoring/counters.ts';
+import { Refusals } from './monitoring/refusals.ts';
 import { Outputs } from './pages/output.ts';
 import { pageLimitsOf } from './pages/page-writes.ts';
 import type { Services } from './pages/page.ts';
@@ -36,6 +38,7 @@ export function createServices(
   const { app, cluster, localBroker, indexes, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   const warnings = new RareWarnings(logger, clock);
+  const counters = new Counters(app.topics.keys(), clock);
   const brokers = { leaders: new LeaderWatch(cluster), localBroker };
   const control = new PartitionClient(brokers, controlTopicOf(app.name), 0);
   const channel = new ControlChannel(serverId, control, warnings);
@@ -43,6 +46,7 @@ export function createServices(
   const presence = new Presence(channel, { clock, warnings, rechecks });
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, indexes, budgets, logger, warnings, writerOf },
+    counters,
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {
@@ -56,11 +60,13 @@ export function createServices(
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
     otherTopics: new OtherTopics(app, cluster, logs),
+    counters,
+    refusals: new Refusals(counters, clock, logger),
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     outputs: new Outputs(clock),
     accounts: new Accounts(app.limits, clock),
-    ruleCalls: new RuleCalls(app.limits, clock),
+    ruleCalls: new RuleCalls(app.limits, clock, counters),
   };
   return { services, channel };
 }

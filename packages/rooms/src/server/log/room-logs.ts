@@ -13,7 +13,14 @@ const PARTITION_COUNTS = '\u0000partitions';
 
 export type RoomLogsOptions = Pick<
   FollowOptions,
-  'budgets' | 'logger' | 'warnings' | 'beforeDelivery' | 'mayDeliver' | 'onGap' | 'onSized'
+  | 'budgets'
+  | 'counters'
+  | 'logger'
+  | 'warnings'
+  | 'beforeDelivery'
+  | 'mayDeliver'
+  | 'onGap'
+  | 'onSized'
 > &
   AppenderOptions & {
     readonly brokers: Brokers;
@@ -90,6 +97,10 @@ export class RoomLogs {
       if (!this.#topics.has(name)) await this.#followRooms(await factsOf(name));
       await Promise.all(this.partitionsOf(name).map(({ partition }) => partition.sync()));
     }
+  }
+
+  all(): RoomLog[] {
+    return [...this.#topics.values()].flat();
   }
 
   partitionsOf(topic: string): readonly RoomLog[] {

@@ -6,7 +6,7 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
-import { failUnknown } from './unknown-topic.ts';
+import { failRequest, failUnknown } from './refusing.ts';
 
 const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
@@ -31,10 +31,8 @@ export class PageChecks {
   /** Never rejects. */
   async serve(check: Check, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
-    const { id, topic } = check;
-    const fail = (reason: string): void =>
-      output.send({ type: 'failed', id, errorName: 'Unavailable', reason });
-    if (!services.app.topics.has(topic)) return failUnknown(this.#page, id, topic);
+    const fail = (reason: string): void => failRequest(this.#page, check, 'Unavailable', reason);
+    if (!services.app.topics.has(check.topic)) return failUnknown(this.#page, check);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;
     const bytes = COSTS.request + RECEIPT_BYTES * receipts;
     // A user's writes wait for this, so one check is served even if the account is full.

@@ -4,6 +4,8 @@ import type { App } from '../../app/rules.ts';
 import type { PageLimits, PublicUser } from '../../wire/messages.ts';
 import type { OtherTopics } from '../log/other-topics.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
+import type { Counters } from '../monitoring/counters.ts';
+import type { Refusals } from '../monitoring/refusals.ts';
 import type { Presence } from '../peers/presence.ts';
 import type { Rechecks } from '../peers/rechecks.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
@@ -24,6 +26,8 @@ export interface Services {
   readonly clock: Clock;
   readonly random: Random;
   readonly warnings: RareWarnings;
+  readonly counters: Counters;
+  readonly refusals: Refusals;
   readonly logs: RoomLogs;
   readonly otherTopics: OtherTopics;
   readonly presence: Presence;
