@@ -131,7 +131,7 @@ describe.each(chromiumOrAll)('an app in $name', ({ start }) => {
     const priorityOf = (version: Version): number => (version === 1 ? 0 : version);
     for (const person of people) {
       const written = [...person.written];
-      const isOwn = ({ id }: { id: string }): boolean => id.startsWith(person.name);
+      const isOwn = (it: unknown): boolean => (it as { id: string }).id.startsWith(person.name);
       expect(stored.notes.filter(isOwn)).toEqual(
         written.map(([id, version]) => ({ id, priority: priorityOf(version) })),
       );

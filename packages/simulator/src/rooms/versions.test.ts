@@ -176,6 +176,16 @@ describe('an older server', () => {
     expect(await world.result(roomOn(1).read(second))).toMatchObject([{ key: 'a' }]);
   });
 
+  it('takes the other writes of a page that has written to a newer topic', async () => {
+    const { world, open, deploy } = await start(first, likes);
+    const { room, front } = await open();
+    await world.result(room.publish(likes, { value: 1 }));
+    await world.result(front.flush());
+    await deploy(0, first);
+    const write = await world.result(room.publish(first, { key: 'a', value: { column: '' } }));
+    expect(await world.result(write.settled())).toMatchObject({ state: 'sent' });
+  });
+
   it('describes and deletes what other versions have stored, until their topic is deleted', async () => {
     const { world, bus, roomOn, open, deploy } = await start(first);
     const tags = topic('tags', { keep: 'latest' });

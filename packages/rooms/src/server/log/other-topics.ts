@@ -13,10 +13,15 @@ export class OtherTopics {
   readonly #app: App;
   readonly #cluster: Cluster;
   readonly #logs: RoomLogs;
-  #running: Promise<unknown> = Promise.resolve();
-  /** The search that has not begun. One that runs may have missed what a caller knows of. */
-  #next: Promise<readonly string[]> | undefined;
-  #followed: Promise<unknown> = Promise.resolve();
+  /** Includes all that were declared before the call. */
+  readonly #names = sharingRuns(() => this.#search());
+
+  /** Resolves with the names of the topics of all versions, when the server has read them. */
+  readonly followAll: () => Promise<readonly string[]> = sharingRuns(async () => {
+    const names = await this.#names();
+    await this.#logs.followOthers(names, (name) => this.#factsOf(name));
+    return [...this.#app.topics.keys(), ...names];
+  });
 
   constructor(app: App, cluster: Cluster, logs: RoomLogs) {
     this.#app = app;
@@ -24,31 +29,9 @@ export class OtherTopics {
     this.#logs = logs;
   }
 
-  /** Includes all that were declared before the call. */
-  names(): Promise<readonly string[]> {
-    if (this.#next !== undefined) return this.#next;
-    const next = this.#running.then(() => {
-      this.#next = undefined;
-      return this.#search();
-    });
-    this.#running = next.catch(() => {});
-    return (this.#next = next);
-  }
-
   /** Whether a request for a topic that the app lacks is worth waiting for. In doubt it is. */
   async mayHave(topic: string): Promise<boolean> {
-    return (await this.names().catch(() => [topic])).includes(topic);
-  }
-
-  /** Resolves with the names of the topics of all versions, when the server has read them. */
-  followAll(): Promise<string[]> {
-    const followed = this.#followed.then(async () => {
-      const names = await this.names();
-      await this.#logs.followOthers(names, (name) => this.#factsOf(name));
-      return [...this.#app.topics.keys(), ...names];
-    });
-    this.#followed = followed.catch(() => {});
-    return followed;
+    return (await this.#names().catch(() => [topic])).includes(topic);
   }
 
   async #search(): Promise<readonly string[]> {
@@ -66,4 +49,16 @@ export class OtherTopics {
     const stored = await storedTopic(this.#cluster, new Admin(this.#cluster), name);
     return { ...stored, hasRows: stored.isCompacted };
   }
+}
+
+/** One run after the other. A run that has begun may be too old for a caller, so those who come meanwhile share the next. */
+function sharingRuns<T>(work: () => Promise<T>): () => Promise<T> {
+  let running: Promise<unknown> = Promise.resolve();
+  let next: Promise<T> | undefined;
+  return () => {
+    if (next !== undefined) return next;
+    next = running.then(() => ((next = undefined), work()));
+    running = next.catch(() => {});
+    return next;
+  };
 }

@@ -39,7 +39,7 @@ export async function answer(
     const isKnown = services.app.topics.has(name) || (await all()).includes(name);
     return isKnown ? name : topicOf(services, name).name;
   };
-  const all = (): Promise<string[]> => services.otherTopics.followAll();
+  const all = (): Promise<readonly string[]> => services.otherTopics.followAll();
   switch (question['type']) {
     case 'list': {
       const topics = text('topic') === undefined ? await all() : [await topic()];

@@ -6,7 +6,8 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
-import { failRequest, failUnknown } from './refusing.ts';
+import { failRequest } from './refusing.ts';
+import { noSuchTopic } from './write-form.ts';
 
 const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
@@ -32,7 +33,6 @@ export class PageChecks {
   async serve(check: Check, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
     const fail = (reason: string): void => failRequest(this.#page, check, 'Unavailable', reason);
-    if (!services.app.topics.has(check.topic)) return failUnknown(this.#page, check);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;
     const bytes = COSTS.request + RECEIPT_BYTES * receipts;
     // A user's writes wait for this, so one check is served even if the account is full.
@@ -43,6 +43,10 @@ export class PageChecks {
     const askers = (this.#askers ??= new Set()).add(asker);
     account.heldBytes += bytes;
     try {
+      // The room's writes wait for the answer, so it is given for the topics of other versions, too.
+      const { app, otherTopics } = services;
+      if (!app.topics.has(check.topic) && !(await otherTopics.followAll()).includes(check.topic))
+        return failRequest(this.#page, check, 'UnknownTopic', noSuchTopic(check.topic));
       output.send(await this.#answer(check, await this.#mayRead(check.room, membership, asker)));
     } catch {
       fail('the server cannot check the room now');
