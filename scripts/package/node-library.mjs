@@ -6,6 +6,7 @@ import { rolldown } from 'rolldown';
 import { root } from '../tree.mjs';
 import { dependenciesInNode } from './dependencies.mjs';
 import { NODE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
+import { withQuietLines } from './quiet-lines.mjs';
 import { withMap } from './source-map.mjs';
 
 const ENTRIES = { ...NODE_ENTRIES, command: 'packages/cli/src/main.ts' };
@@ -65,7 +66,7 @@ export async function nodeLibrary() {
       files: chunks.flatMap(({ fileName, code, map }) =>
         map === null
           ? [{ name: fileName, contents: code }]
-          : withMap(fileName, code, map.toString()),
+          : withMap(fileName, withQuietLines(code), map.toString()),
       ),
       exportsOf: Object.fromEntries(
         chunks
