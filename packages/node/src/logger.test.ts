@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { buildSync } from 'esbuild';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNodeLogger, type NodeLoggerOptions } from './logger.ts';
 
 function record(options: NodeLoggerOptions): {
@@ -129,4 +129,12 @@ it('the logger writes to standard error before the call returns, so that the las
   });
   expect(signal).toBe('SIGKILL');
   expect(JSON.parse(stderr)).toMatchObject({ level: 'error', msg: 'last words' });
+});
+
+it('writes through process.stderr under PM2, which collects nothing else from a worker', () => {
+  vi.stubEnv('pm_id', '0');
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => void (vi.unstubAllEnvs(), write.mockRestore()));
+  createNodeLogger({ format: 'json' }).warn('odd');
+  expect(write).toHaveBeenCalledWith(expect.stringContaining('"msg":"odd"'));
 });

@@ -53,7 +53,8 @@ export function createNodeLogger(options: NodeLoggerOptions = {}): Logger {
   return adapt(
     pino(
       configuration,
-      options.write === undefined
+      // In a worker, PM2 collects only what goes through `process.stderr`.
+      options.write === undefined && process.env['pm_id'] === undefined
         ? pino.destination({ dest: standardError, sync: true })
         : { write },
     ),
