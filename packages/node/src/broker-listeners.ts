@@ -54,6 +54,8 @@ export const openListener = async (
     readonly clock: Clock;
     readonly logger: Logger;
     readonly buffers: ReadBuffers;
+    /** As for `listenTcp`. */
+    readonly isShared?: boolean;
     readonly certificates: ListenerCertificates | undefined;
   },
 ): Promise<OpenListener> => {
@@ -70,6 +72,7 @@ export const openListener = async (
         onConnection: (connection) => broker.accept(connection, config.name),
         onSent: (chunk) => buffers.giveBack(chunk),
         portOption: '--port',
+        isShared: options.isShared,
       })
     : await listenHttp(entrances, {
         ...options,

@@ -36,6 +36,8 @@ export interface HttpReply {
 export type HttpHandler = (request: HttpRequest) => HttpReply | Promise<HttpReply>;
 
 export interface HttpServerOptions {
+  /** As for `listenTcp`. */
+  readonly isShared?: boolean | undefined;
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
@@ -258,12 +260,15 @@ export function refuseUpgrade(socket: Socket): void {
   socket.destroySoon();
 }
 
-function listen(server: Server, { host, port, logger }: HttpServerOptions): Promise<Listener> {
+function listen(
+  server: Server,
+  { host, port, logger, isShared }: HttpServerOptions,
+): Promise<Listener> {
   return new Promise((resolve, reject) => {
     const refuse = (cause: unknown): void => reject(listenError(cause, host, port, '--http-port'));
     server.once('error', refuse);
     try {
-      server.listen({ host, port, backlog }, () => {
+      server.listen({ host, port, backlog, exclusive: !isShared }, () => {
         server.off('error', refuse);
         server.on('error', (error) =>
           logger.error('an HTTP connection could not be accepted', { error }),

@@ -77,6 +77,7 @@ export async function startAmqpGateway(options: AmqpGatewayOptions): Promise<Run
           certificates,
           maxConnections: config['max.connections'],
           portOption: '--port',
+          isShared: true,
           logger,
           onConnection: (connection) =>
             server.accept(

@@ -34,6 +34,7 @@ export const listenHttp = async (
   const server = await createHttpServer({
     host,
     port: config.port,
+    isShared: listener.isShared,
     allowedHosts: allowedHostsOf(listener),
     // Load balancers and other brokers use names that the broker does not know.
     pathsForAllHosts: isLoopback(host)

@@ -8,7 +8,7 @@ export const EVERY_INTERFACE = '0.0.0.0';
 
 export interface ListenPortOptions extends Pick<
   ListenTcpOptions,
-  'maxConnections' | 'onConnection' | 'onSent' | 'portOption'
+  'maxConnections' | 'onConnection' | 'onSent' | 'portOption' | 'isShared'
 > {
   readonly certificates: ListenerCertificates | undefined;
   readonly logger: Logger;

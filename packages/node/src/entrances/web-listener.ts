@@ -41,6 +41,8 @@ export interface OtherServers {
 export interface WebListener extends OtherServers {
   readonly config: ListenerConfig;
   readonly host: string;
+  /** As for `listenTcp`. */
+  readonly isShared?: boolean | undefined;
   readonly broker: ServedBroker;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -93,6 +93,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
           certificates,
           entrances,
           rooms,
+          isShared: true,
         }),
       );
   } catch (error) {

@@ -33,6 +33,8 @@ export interface ListenTcpOptions {
   readonly maxConnections?: number;
   /** How many connections the kernel queues until they are accepted. Default: 511. */
   readonly backlog?: number;
+  /** Lets workers of `node:cluster` share the port, which suits only servers without data of their own. */
+  readonly isShared?: boolean | undefined;
   /** How plain TCP sockets are read. Ignored with TLS. */
   readonly reader?: ReaderName;
   /** How long to wait after `close` until the other end has received everything and closes, too. Default: 5 seconds. */
@@ -97,7 +99,7 @@ function listening(server: Server, options: ListenTcpOptions): Promise<Listener>
       reject(listenError(cause, host, port, options.portOption ?? '--port'));
     server.once('error', refuse);
     try {
-      server.listen({ host, port, backlog }, () => {
+      server.listen({ host, port, backlog, exclusive: !options.isShared }, () => {
         server.off('error', refuse);
         server.on('error', (cause) =>
           options.onError(
