@@ -51,7 +51,7 @@ class ScriptedConnection {
   destroy(): void {}
 }
 
-async function start() {
+async function start(onDial: (nowMs: number) => void = () => {}) {
   const clock = new ManualClock();
   const connections: ScriptedConnection[] = [];
   const errors: unknown[] = [];
@@ -59,7 +59,10 @@ async function start() {
   const client = await connectToRooms({
     ...{ clock, random: seededRandom(1), address: 'server' },
     credentials: async () => `token ${++tokens}`,
-    dial: async () => connections[connections.push(new ScriptedConnection()) - 1]!,
+    dial: async () => {
+      onDial(clock.monotonicMs());
+      return connections[connections.push(new ScriptedConnection()) - 1]!;
+    },
     onError: (error) => errors.push(error),
   });
   const wait = async (delayMs = 0): Promise<void> => {
@@ -103,6 +106,29 @@ it('repeats a write on the next connection, and ignores the earlier one', async 
   await wait();
   expect(connections[1]!.all('write')).toMatchObject([{ sequence: 1, isRepeated: true }]);
   expect(client.getSnapshot()).toMatchObject({ connection: 'online', pending: 1, refused: 0 });
+});
+
+it('tries at a steady, random pace for 30 s after a server has stopped, and then ever more rarely', async () => {
+  const attemptsMs: number[] = [];
+  let isDown = false;
+  const { clock, server, wait } = await start((nowMs) => {
+    if (!isDown) return;
+    attemptsMs.push(nowMs);
+    throw new Error('nobody listens');
+  });
+  await wait();
+  isDown = true;
+  const stoppedMs = clock.monotonicMs();
+  server.say({ type: 'bye', errorName: 'Unavailable', reason: 'stopping', returnMs: 4000 });
+  await wait(29_000);
+  const pausesMs = attemptsMs.map((atMs, at) => atMs - (attemptsMs[at - 1] ?? stoppedMs));
+  expect(pausesMs.length).toBeGreaterThan(7);
+  expect(Math.max(...pausesMs)).toBeLessThanOrEqual(4500);
+  expect(Math.max(...pausesMs) - Math.min(...pausesMs)).toBeGreaterThan(2000);
+  await wait(60_000);
+  attemptsMs.length = 0;
+  await wait(60_000);
+  expect(attemptsMs.length).toBeLessThan(12);
 });
 
 it('keeps a silent connection while its upload makes progress', async () => {

@@ -164,6 +164,8 @@ export interface RoomServer {
   readonly hasTopics: Promise<unknown>;
   /** Serves a page. The host has checked its origin. Pages that come before `ready` wait. */
   accept(connection: Connection, identify: Identify): void;
+  /** Disconnects these pages because their entrance closes, and spreads their return. */
+  sendAway(isLeaving: (connection: Connection) => boolean): void;
   /** The rooms as streams, for the handler of HTTP. */
   readonly streams: RoomStreams;
   /** Throws RangeError for an invalid name. */

@@ -91,6 +91,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     hasTopics: topicsExist,
     streams,
     accept: (connection, identify) => void pages.accept(connection, identify),
+    sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
     async recheck(selection = {}) {

@@ -154,6 +154,8 @@ export type FromServer =
         | 'Replaced'
         | 'Unavailable';
       reason: string;
+      /** The server stops, and another is expected soon. For a while, the page's pauses are random up to this, and do not grow. */
+      returnMs?: number;
     }
   /** The token expires soon. */
   | { type: 'renew' }

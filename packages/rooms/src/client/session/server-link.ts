@@ -67,6 +67,8 @@ const WELCOME_MS = 30_000;
 const STABLE_MS = 10_000;
 /** All tabs report the same change of the network. An attempt that is younger than this is not begun again. */
 const FRESH_MS = 1_000;
+/** How long a page expects the successor of a server that has stopped. */
+const HANDOVER_MS = 30_000;
 const UNSENT_BYTES_MAX = 4096;
 const PATIENCE_MAX = 16;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check', 'verify']);
@@ -89,6 +91,8 @@ export class ServerLink {
   #lastId = 0;
   #failures = 0;
   #patience = 1;
+  #returnMs = 0;
+  #handoverEndMs = -Infinity;
 
   constructor(options: ServerLinkOptions) {
     this.#options = options;
@@ -238,6 +242,7 @@ export class ServerLink {
     const { clock, hasUnanswered, onStatus } = this.#options;
     const attempt = this.#attempt!;
     this.#timer.clear();
+    this.#handoverEndMs = -Infinity;
     attempt.onlineAtMs = clock.monotonicMs();
     attempt.liveness = new Liveness({
       clock,
@@ -257,7 +262,14 @@ export class ServerLink {
     onStatus();
   }
 
-  #dismissed(attempt: Attempt, { errorName, reason }: MessageOf<FromServer, 'bye'>): void {
+  #dismissed(
+    attempt: Attempt,
+    { errorName, reason, returnMs }: MessageOf<FromServer, 'bye'>,
+  ): void {
+    if (returnMs) {
+      this.#returnMs = Math.min(returnMs, HANDOVER_MS);
+      this.#handoverEndMs = this.#options.clock.monotonicMs() + HANDOVER_MS;
+    }
     const text = `${reason} (${errorName})`;
     const isHopeless =
       errorName === 'InvalidMessage' || (errorName === 'OtherUser' && this.#isIn('identifying'));
@@ -313,7 +325,12 @@ export class ServerLink {
     if (onlineMs >= PATIENCE_MAX * STABLE_MS) this.#patience = 1;
     this.#end('destroy');
     if (isRetried)
-      this.#timer.set(retryMs(random, this.#failures++), () => this.#state.send('retry.due'));
+      this.#timer.set(
+        clock.monotonicMs() < this.#handoverEndMs
+          ? 1 + (random.uint32() % this.#returnMs)
+          : retryMs(random, this.#failures++),
+        () => this.#state.send('retry.due'),
+      );
     onStatus();
   }
 

@@ -8,6 +8,10 @@ import { PageConnection, frameLimitsOf, type PageList } from './page-connection.
 import type { Services } from './page.ts';
 import type { SavedPage } from './saved-page.ts';
 
+/** Lets the pages return about as fast as the next server can admit them. */
+const RETURN_MS_PER_PAGE = 1;
+const RETURN_MS_MIN = 1_000;
+
 export class Pages implements PageList {
   readonly services: Services;
   readonly ready: Promise<void>;
@@ -121,13 +125,19 @@ export class Pages implements PageList {
   /** The pages connect again, and name their positions. */
   disconnectAll(reason: string): void {
     for (const page of this.#all())
-      if (!this.#strangers.has(page) || this.#isClosed)
-        page.end({ errorName: 'Unavailable', reason });
+      if (!this.#strangers.has(page)) page.end({ errorName: 'Unavailable', reason });
+  }
+
+  sendAway(isLeaving: (connection: Connection) => boolean): void {
+    const pages = this.#all().filter(({ connection }) => isLeaving(connection));
+    const returnMs = Math.max(RETURN_MS_MIN, pages.length * RETURN_MS_PER_PAGE);
+    for (const page of pages)
+      page.end({ errorName: 'Unavailable', reason: 'the server is stopping', returnMs });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.disconnectAll('the server is stopping');
+    this.sendAway(() => true);
   }
 
   #all(): PageConnection[] {
