@@ -88,7 +88,10 @@ describe('the built command', () => {
     await using folder = await temporaryFolder();
     const dataDirectory = join(folder.path, 'data');
     await using broker = await BrokerProcess.start({ dataDirectory });
-    const refusal = await BrokerProcess.start({ dataDirectory }).catch((error: unknown) => error);
+    const refusal = await BrokerProcess.start({
+      dataDirectory,
+      config: { 'odradek.handover.timeout.ms': '0' },
+    }).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(BrokerDidNotStart);
     const { exit, stderr } = refusal as BrokerDidNotStart;
     expect(exit.code).toBe(1);

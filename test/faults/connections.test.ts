@@ -178,7 +178,10 @@ describe('idle connections', () => {
 
 describe('a second broker', () => {
   it('on a data folder in use is refused with the process id of the first one', async () => {
-    const second = BrokerProcess.start({ dataDirectory: folder.path });
+    const second = BrokerProcess.start({
+      dataDirectory: folder.path,
+      config: { 'odradek.handover.timeout.ms': '0' },
+    });
     await expect(second).rejects.toThrow(BrokerDidNotStart);
     await expect(second).rejects.toThrow(String(broker.pid));
   });

@@ -17,6 +17,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { WireClient } from '../support/wire-client.ts';
 import { needsLinux, UNSHARE } from '../support/systems.ts';
 
+const NO_WAIT = { 'odradek.handover.timeout.ms': '0' };
 /** Runs a command in a PID namespace of its own, as a container does. */
 const OTHER_CONTAINER = [...UNSHARE, '--pid', '--fork', '--mount-proc', '--kill-child'];
 
@@ -41,7 +42,7 @@ describe('a data folder', () => {
     await using folder = await temporaryFolder();
     await using broker = await BrokerProcess.start({ dataDirectory: folder.path });
     await using probe = await ProbeClient.start(broker.kafka);
-    const { code, output } = await startFailure({ dataDirectory: folder.path });
+    const { code, output } = await startFailure({ dataDirectory: folder.path, config: NO_WAIT });
     expect(code).toBe(1);
     expect(output).toContain(folder.path);
     expect(output).toContain(String(broker.pid));
@@ -68,7 +69,7 @@ describe('a data folder', () => {
     const first = await BrokerProcess.start(options);
     const client = await WireClient.connect(first.kafka);
     await createTopic(client, 'words');
-    const { code, output } = await startFailure(options);
+    const { code, output } = await startFailure({ ...options, config: NO_WAIT });
     expect(code).toBe(1);
     expect(output).toMatch(/in use by process 1 of another container or machine \(.+\)/);
     expect((await produce(client, 'words', 0, batchOf('a'))).errorCode).toBe(ErrorCode.NONE);

@@ -2,6 +2,7 @@
  * Tests a broker whose disk is full. The test mounts a small file system and fills it while the broker writes.
  * failed-flush.test.ts simulates other errors of a disk.
  */
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Admin, Producer } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';
@@ -22,10 +23,13 @@ const TOPICS_MAX = 500;
 it('a broker with a full disk refuses new records, serves the stored ones and loses no acknowledged record', async () => {
   await using disk = await smallDisk(DISK_BYTES);
   const options = { dataDirectory: join(disk.path, 'data') };
+  const ballast = join(disk.path, 'ballast');
   await using broker = await BrokerProcess.start(options);
   const writer = await WireClient.connect(broker.kafka);
   const reader = await WireClient.connect(broker.kafka);
   await createTopic(writer, 'large');
+  // Takes up space until the end, so that removing it makes room.
+  await writeFile(ballast, Buffer.alloc(4 * 2 ** 20));
   await createTopic(writer, 'other');
   expect((await produce(writer, 'other', 0, batchOf('a', 'b'))).errorCode).toBe(ErrorCode.NONE);
   // Writes more than the disk can hold, four batches at a time. Another client continues to read.
@@ -65,12 +69,15 @@ it('a broker with a full disk refuses new records, serves the stored ones and lo
   reader.close();
   if (!broker.hasExited) await broker.kill('SIGTERM');
 
-  // If the disk is still full at the next start, the broker reports this and waits for free space.
-  await using again = BrokerProcess.spawn(options);
-  await until(() => /ENOSPC; free some space/.test(again.stderr));
-  await disk.freeSpace();
-  await again.up();
+  // If the disk is still full at the next start, the broker serves only readers.
+  await using again = await BrokerProcess.start(options);
   const client = await WireClient.connect(again.kafka);
+  expect((await produce(client, 'other', 0, batchOf('early'))).errorCode).toBe(
+    ErrorCode.KAFKA_STORAGE_ERROR,
+  );
+  expect(await (await fetch(`${again.http}/readyz?verbose`)).text()).toContain(
+    'can be read but not written',
+  );
   expect(valuesIn((await fetchOnce(client, 'other', 0, 0)).records).slice(0, 2)).toEqual([
     'a',
     'b',
@@ -87,6 +94,8 @@ it('a broker with a full disk refuses new records, serves the stored ones and lo
       0,
     );
   }
+  await rm(ballast);
+  await until(() => again.stderr.includes('has room again'));
   expect((await produce(client, 'other', 0, batchOf('c'))).errorCode).toBe(ErrorCode.NONE);
   expect(await again.kill('SIGTERM')).toEqual({ code: 0, signal: null });
 });

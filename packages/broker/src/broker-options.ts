@@ -61,6 +61,8 @@ export interface BrokerOptions {
   readonly bootId?: string;
   /** The limit of the heap. It determines how many partitions the broker accepts. Omitted if unknown. */
   readonly heapBytes?: number;
+  /** While this returns a reason, clients' records for the topic are refused, and it stays readable. Without a topic, it answers for most of them. */
+  readonly whyReadOnly?: (topic?: string) => string | undefined;
   /** For a host with little memory, or one that starts its broker very often. */
   readonly budgets?: BrokerBudgets;
   /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */

@@ -203,6 +203,8 @@ export class Broker {
     const { metadataLog, core } = this.#state;
     const problems: string[] = this.isReady ? [] : [`the broker is ${this.state}`];
     problems.push(...this.#state.parts.problems());
+    const whyReadOnly = this.#state.options.whyReadOnly?.();
+    if (whyReadOnly !== undefined) problems.push(whyReadOnly);
     const fullVolumeError = metadataLog?.fullVolumeError;
     if (fullVolumeError !== undefined)
       problems.push(`topics cannot be created, changed or deleted: ${fullVolumeError.message}`);

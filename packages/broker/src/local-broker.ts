@@ -26,8 +26,12 @@ class RunningBroker implements LocalBroker {
   leaderOf(topic: string, partition: number): LocalLeader | undefined {
     const replica = this.#services.replicas.get(topic, partition);
     if (replica?.leadership === undefined || replica.log === undefined) return undefined;
-    const leader = new LedPartition(this, replica, replica.leadership, replica.log);
+    const leader = new LedPartition(this, topic, replica, replica.leadership, replica.log);
     return leader.isLeading ? leader : undefined;
+  }
+
+  whyReadOnly(topic: string): string | undefined {
+    return this.#services.whyReadOnly?.(topic);
   }
 
   stop(): void {
@@ -38,6 +42,7 @@ class RunningBroker implements LocalBroker {
 class LedPartition implements LocalLeader {
   readonly epoch: number;
   readonly #broker: RunningBroker;
+  readonly #topic: string;
   readonly #replica: PartitionReplica;
   readonly #leadership: Leadership;
   readonly #log: PartitionLog;
@@ -45,12 +50,14 @@ class LedPartition implements LocalLeader {
 
   constructor(
     broker: RunningBroker,
+    topic: string,
     replica: PartitionReplica,
     leadership: Leadership,
     log: PartitionLog,
   ) {
     this.epoch = leadership.assignment.leaderEpoch;
     this.#broker = broker;
+    this.#topic = topic;
     this.#replica = replica;
     this.#leadership = leadership;
     this.#log = log;
@@ -79,6 +86,9 @@ class LedPartition implements LocalLeader {
   }
 
   append(records: Uint8Array, onFlushed: () => void): LocalAppend {
+    const reason = this.#broker.whyReadOnly(this.#topic);
+    if (reason !== undefined)
+      return { status: 'refused', errorCode: ErrorCode.KAFKA_STORAGE_ERROR, message: reason };
     if (!this.#leadership.isUnderMinIsr)
       return this.#replica.append({ records, acks: 1, origin: 'client' }, onFlushed);
     const message = 'fewer replicas are in sync than min.insync.replicas';

@@ -41,6 +41,8 @@ export interface BrokerServices {
   readonly quotas?: Quotas;
   /** From the part `transactions`, which requests with a transactional id wait for. */
   readonly transactionalProducers?: TransactionalProducers;
+  /** As in the broker's options. */
+  readonly whyReadOnly?: ((topic: string) => string | undefined) | undefined;
   /** A standalone broker has none. */
   readonly cluster: ClusterMember | undefined;
   /** Undefined for a standalone broker. */

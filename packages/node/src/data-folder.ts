@@ -3,6 +3,8 @@ import { parseVoters, type BrokerConfig } from '@odradek/broker';
 import type { BufferPool, Clock, Random, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume, type JournalOptions } from '@odradek/storage/node';
+import { DiskReserve } from './disk-reserve.ts';
+import { HANDOVER_KEY, openAfterHandover } from './handover.ts';
 import { BrokerConfigError, type StartBrokerOptions } from './running-broker.ts';
 
 const MEMBER_WARNING =
@@ -12,10 +14,12 @@ export interface BrokerStorage {
   readonly volume: Volume;
   /** Resolves if the broker must stop, so that its next start replays the journal. `volume.close` then rejects. */
   readonly failed: Promise<void>;
+  /** Only for a standalone broker with a folder. In a cluster, other brokers serve the readers. */
+  readonly reserve?: DiskReserve | undefined;
 }
 
 export async function openStorage(
-  { memory, openVolume, logger }: StartBrokerOptions,
+  { memory, openVolume, logger, warnAboutFolder }: StartBrokerOptions,
   config: BrokerConfig,
   host: { readonly clock: Clock; readonly random: Random; readonly buffers: BufferPool },
 ): Promise<BrokerStorage> {
@@ -34,9 +38,17 @@ export async function openStorage(
   const voters = parseVoters(config['controller.quorum.voters']);
   const hasPeers = typeof voters !== 'string' && voters.some(({ id }) => id !== config['node.id']);
   const snapshotWarning = hasPeers ? MEMBER_WARNING : undefined;
-  const volume = await (openVolume?.(directory, journal) ??
-    openNodeVolume({ directory, buffers, journal, snapshotWarning }));
-  return { volume, failed };
+  const warn = warnAboutFolder ?? ((message: string): void => logger.warn(message));
+  const reserve = hasPeers ? undefined : new DiskReserve(directory, warn);
+  // Whatever keeps this from writing also fails the next step, whose error has the remedy.
+  await reserve?.releaseIfFull().catch(() => {});
+  const volume = await openAfterHandover(
+    { timeoutMs: config[HANDOVER_KEY], warn },
+    () =>
+      openVolume?.(directory, journal) ??
+      openNodeVolume({ directory, buffers, journal, snapshotWarning }),
+  );
+  return { volume, failed, reserve };
 }
 
 /** Kafka's `log.dirs` may list several folders. This version supports one. */

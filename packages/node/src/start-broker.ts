@@ -5,7 +5,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
-import type { Dial, Volume } from '@odradek/ports';
+import type { Dial } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';
 import {
   addressesOf,
@@ -18,7 +18,7 @@ import {
   type OpenListener,
 } from './broker-listeners.ts';
 import { createServers, type Servers } from './broker-servers.ts';
-import { dataFolder, openStorage } from './data-folder.ts';
+import { dataFolder, openStorage, type BrokerStorage } from './data-folder.ts';
 import {
   createNodeClock,
   createNodeCrc32c,
@@ -50,7 +50,11 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
   const peerListener = checkedPeerListener(parsed);
   const certificates = await readCertificates(parsed, peerListener, clock, options.logger);
   const peerTls = isEncrypted(peerListener) ? certificates?.of(peerListener.name) : undefined;
-  const { volume, failed } = await openStorage(options, parsed.config, { clock, random, buffers });
+  const { volume, failed, reserve } = await openStorage(options, parsed.config, {
+    clock,
+    random,
+    buffers,
+  });
   const listeners: OpenListener[] = [];
   const dialPeer = (path?: string): Dial =>
     createPeerDial(clock, peerTls && (() => peerTls.material), path);
@@ -69,6 +73,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       compression: createNodeCompression(),
       bootId: readBootId(),
       heapBytes: getHeapStatistics().heap_size_limit,
+      whyReadOnly: reserve?.refusalFor,
       dialPeer: dialPeer(),
       loadsPartsOnDemand: true,
       linkRunners: linkRunners(parsed.config['odradek.link.allowed.token.urls']),
@@ -122,7 +127,8 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     throw error;
   }
   warnAboutLocalhost(listeners, options.logger);
-  const started = running(broker, listeners, volume, certificates, servers, entrances);
+  reserve?.keep();
+  const started = running(broker, listeners, { volume, reserve }, certificates, servers, entrances);
   failed.then(started.stop).catch(() => {});
   return {
     ...started,
@@ -142,7 +148,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
 const running = (
   broker: Broker,
   listeners: readonly OpenListener[],
-  volume: Volume,
+  { volume, reserve }: Omit<BrokerStorage, 'failed'>,
   certificates: ListenerCertificates | undefined,
   { amqp, zookeeper, rooms }: Servers,
   entrances: readonly Entrance[],
@@ -154,6 +160,7 @@ const running = (
     await amqp?.close();
     await zookeeper?.close();
     await Promise.all(listeners.map((it) => it.listener.close()));
+    await reserve?.close();
     await volume.close();
     if (rooms?.failure !== undefined) throw rooms.failure;
   };

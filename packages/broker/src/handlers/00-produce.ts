@@ -116,6 +116,11 @@ const appendTo = (
       partitionResponses.push(response.refused(index, problem.errorCode, problem.message));
       continue;
     }
+    const reason = broker.whyReadOnly?.(found.topic.name);
+    if (reason !== undefined) {
+      partitionResponses.push(response.refused(index, ErrorCode.KAFKA_STORAGE_ERROR, reason));
+      continue;
+    }
     const result: PendingResult = {
       partitionResponses,
       position: partitionResponses.length,

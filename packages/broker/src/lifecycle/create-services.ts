@@ -45,6 +45,7 @@ export const createServices = (broker: BrokerState, given: Components): BrokerSe
   });
   return {
     access: new AccessGate(settings, image),
+    whyReadOnly: options.whyReadOnly,
     nodeId,
     image,
     features: broker.features,

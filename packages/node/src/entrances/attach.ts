@@ -21,13 +21,14 @@ export function checkPath(path: string): void {
   if (!PATH.test(path)) throw new RangeError(`${JSON.stringify(path)} is not a path such as /bus`);
 }
 
-/** Returns a function that undoes it. */
+/** Returns a function that undoes it. `sendAway` tells pages when to return, before their connections are closed. */
 export function attachTo(
   candidate: unknown,
   path: string,
   options: PageAcceptorOptions,
   requests: RequestAcceptor,
   clock: Clock,
+  sendAway: (isLeaving: (connection: Connection) => boolean) => void,
 ): () => void {
   if (!(candidate instanceof NetServer))
     throw new TypeError(
@@ -40,15 +41,24 @@ export function attachTo(
   attached.set(server, paths.add(path));
   if (paths.size === 1) server.on('upgrade', onForeignUpgrade);
   let phase: 'open' | 'closed' | 'detached' = 'open';
+  const connections = new WeakSet<Connection>();
   const acceptor = createWebSocketAcceptor({
     ...options,
     path,
     clock,
     boundHost: '',
     whyUnavailable: () => (phase === 'open' ? options.whyUnavailable?.() : 'the server is closing'),
-    onConnection: (connection: Connection, request) =>
-      phase === 'open' ? options.onConnection(connection, request) : connection.destroy(),
+    onConnection(connection: Connection, request) {
+      if (phase !== 'open') return connection.destroy();
+      connections.add(connection);
+      options.onConnection(connection, request);
+    },
   });
+  const disconnect = (): void => {
+    sendAway((connection) => connections.has(connection));
+    acceptor.closeConnections();
+    requests.closeRequests();
+  };
   const reopen = (): void => void (phase = 'open');
   server.on('listening', reopen);
   const restoreEmit = wrap(server, 'emit', (event, request, ...rest) => {
@@ -71,8 +81,7 @@ export function attachTo(
   });
   const restoreClose = wrap(server, 'close', () => {
     if (phase === 'open') phase = 'closed';
-    acceptor.closeConnections();
-    requests.closeRequests();
+    disconnect();
     return undefined;
   });
   return () => {
@@ -83,8 +92,7 @@ export function attachTo(
     server.off('listening', reopen);
     paths.delete(path);
     if (paths.size === 0) server.off('upgrade', onForeignUpgrade);
-    acceptor.closeConnections();
-    requests.closeRequests();
+    disconnect();
   };
 }
 

@@ -20,8 +20,8 @@ export interface BrokerOptions {
   /** A result of `defineApp` of `odradek/rooms`. The broker then runs its rooms. */
   readonly app?: App;
   /**
-   * The folder for the data. It is created if necessary, and only one broker at a time can use it. Without it all data
-   * is in memory, and is lost when the broker stops.
+   * The folder for the data. It is created if necessary, and only one broker at a time can use it: the start waits
+   * up to 30 s for another process to stop. Without it all data is in memory, and is lost when the broker stops.
    */
   readonly dataDir?: string;
   /**
@@ -46,7 +46,7 @@ export interface BrokerOptions {
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /**
    * The log, for example `createNodeLogger()`, which writes to standard error. Without it only the warnings and errors of
-   * an app's rooms are logged there.
+   * an app's rooms are logged there, and that `dataDir` is in use or full at the start.
    */
   readonly logger?: Logger;
 }
@@ -117,6 +117,7 @@ export const startBroker = async ({
     logger: logger ?? silentLogger,
     app,
     roomsLogger: app && (logger ?? warningsLogger()),
+    warnAboutFolder: (message) => (logger ?? warningsLogger()).warn(message),
   });
   // If `config` has only secured WebSocket listeners, the added port is secured too. The program itself needs no login.
   const isPortSecured =

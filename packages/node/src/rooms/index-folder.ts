@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { DERIVED_FOLDER, openNodeVolume } from '@odradek/storage/node';
+import { openAfterHandover, type Handover } from '../handover.ts';
 import { createNodeRandom } from '../host.ts';
 
 export type IndexPlace = { readonly dataDir: string } | 'memory' | 'temporary';
@@ -14,7 +15,7 @@ export interface IndexFolder {
   close(): Promise<void>;
 }
 
-export async function openIndexFolder(place: IndexPlace): Promise<IndexFolder> {
+export async function openIndexFolder(place: IndexPlace, handover: Handover): Promise<IndexFolder> {
   if (place === 'temporary') {
     const directory = await mkdtemp(join(tmpdir(), 'odradek-rooms-'));
     const volume = await openNodeVolume({ directory });
@@ -24,6 +25,8 @@ export async function openIndexFolder(place: IndexPlace): Promise<IndexFolder> {
   const volume =
     place === 'memory'
       ? createMemoryVolume({ random: createNodeRandom() })
-      : await openNodeVolume({ directory: join(place.dataDir, DERIVED_FOLDER, 'rooms') });
+      : await openAfterHandover(handover, () =>
+          openNodeVolume({ directory: join(place.dataDir, DERIVED_FOLDER, 'rooms') }),
+        );
   return { volume, close: () => volume.close() };
 }

@@ -1,5 +1,6 @@
 /** Runs the room server of an app in a broker or a gateway. This module is loaded only if there is an app. */
 import { hostname } from 'node:os';
+import type { Server } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { configOfListener, type BrokerConfig, type ParsedBrokerConfig } from '@odradek/broker';
 import { ENTRANCES, waysAroundRules, type ServerKind } from '@odradek/broker/entrances';
@@ -18,6 +19,7 @@ import type {
   RoomsAcceptor,
   WebListener,
 } from '../entrances/web-listener.ts';
+import { HANDOVER_KEY, type Handover } from '../handover.ts';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
@@ -30,6 +32,7 @@ import {
   httpHandlerAt,
   type PageSocketsOptions,
 } from './page-sockets.ts';
+import { SharedPortClaim } from './shared-port.ts';
 
 export const ROOMS_CLIENT_ID = 'odradek-rooms';
 
@@ -49,11 +52,14 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   ready!: Promise<void>;
   readonly #options: RoomHostOptions;
   readonly #clock = createNodeClock();
+  readonly #handover: Handover;
   readonly #detachers = new Set<() => void>();
   readonly #handlers = new Set<HttpHandler>();
   /** Those of `fetch`, by path. */
   readonly #fetchers = new Map<string, HttpHandler>();
   #server!: RoomServer;
+  /** Whether no other process can serve the same data. */
+  #isStandalone = false;
   #localUsers: LocalUsers | undefined;
   #folder: IndexFolder | undefined;
   #closing: Promise<void> | undefined;
@@ -70,12 +76,17 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
       throw new BrokerConfigError(`the app's \`origins\`: ${messageOf(cause)}`, { cause });
     }
     this.#options = options;
+    this.#handover = {
+      timeoutMs: parsed.config[HANDOVER_KEY],
+      warn: (message) => logger.warn(message),
+    };
     for (const way of server === undefined ? [] : waysAroundRules(parsed, server))
       logger.warn(`NO RULES: ${way} (docs/guides/rooms-servers.md)`);
   }
 
   /** Without `dataDir` the index is in memory. */
   openInBroker(own: OwnCluster, dataDir: string | undefined): Promise<void> {
+    this.#isStandalone = !own.broker.isMember;
     return this.#open(
       connectToOwnCluster(own, ROOMS_CLIENT_ID),
       dataDir === undefined ? 'memory' : { dataDir },
@@ -130,14 +141,26 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
 
   readonly attach: HostedRooms['attach'] = (server, { path = ENTRANCES.rooms.paths[0] } = {}) => {
     if (this.#closing !== undefined) throw new Error('the rooms have stopped');
-    const options = this.#optionsOf();
-    const detach = attachTo(
+    const common = this.#optionsOf();
+    const options = {
+      ...common,
+      server: () => (claim?.isHeld === false ? undefined : common.server()),
+    };
+    const undo = attachTo(
       server,
       path,
       acceptingPages(options),
       acceptingRequests(path, options, this.#handlers),
       this.#clock,
+      (isLeaving) => this.#server.sendAway(isLeaving),
     );
+    const claim: SharedPortClaim | undefined = this.#isStandalone
+      ? new SharedPortClaim(server as Server, path, this.#handover)
+      : undefined;
+    const detach = (): void => {
+      undo();
+      claim?.release();
+    };
     this.#detachers.add(detach);
     return () => {
       this.#detachers.delete(detach);
@@ -170,7 +193,7 @@ export class RoomHost implements HostedRooms, RoomsAcceptor {
   ): Promise<void> {
     const { app, logger } = this.#options;
     try {
-      this.#folder = await openIndexFolder(place);
+      this.#folder = await openIndexFolder(place, this.#handover);
       const indexes = openIndexStore({
         volume: this.#folder.volume,
         clock: this.#clock,

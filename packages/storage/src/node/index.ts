@@ -11,6 +11,7 @@ import { openFolder } from './node-volume.ts';
 
 export type { JournalOptions } from '../journal/journal.ts';
 export type { NodeFs } from './io.ts';
+export { FolderInUse } from './take-lock.ts';
 
 export interface NodeVolumeOptions {
   /** The folder of the files. It is created if it does not exist, with the folders above it. */

@@ -24,6 +24,19 @@ const ATTEMPTS_MAX = 20;
  */
 const CLAIM_DEPTH_MAX = 3;
 
+/** A running process owns the folder. */
+export class FolderInUse extends VolumeError {
+  /** Names the folder and its owner. */
+  readonly fact: string;
+  readonly isOwnProcess: boolean;
+
+  constructor(fact: string, isOwnProcess: boolean) {
+    super('locked', `${fact}: stop it first, or use another folder`);
+    this.fact = fact;
+    this.isOwnProcess = isOwnProcess;
+  }
+}
+
 /** Whether the name is one of the temporary files that this module creates. */
 export const isTemporaryLock = (name: string): boolean =>
   name.startsWith(draftPrefix) || name.startsWith(claimPrefix);
@@ -128,18 +141,16 @@ async function createWithPid(io: Io, path: string, pid: number): Promise<void> {
 
 function lockedError(holder: Holder, { directory, processes }: LockContext): VolumeError {
   const scope = readOwnerNote(directory, holder);
-  const owner =
-    scope !== undefined && !isSameScope(scope, ownPidScope())
-      ? `process ${holder.pid} of another container or machine (${scope.host})`
-      : holder.pid === processes.pid
-        ? `this process (${holder.pid})`
-        : holder.pid === undefined
-          ? 'a process that is just starting'
-          : `process ${holder.pid}`;
-  return new VolumeError(
-    'locked',
-    `${directory} is in use by ${owner}: stop it first, or use another folder`,
-  );
+  const isForeign = scope !== undefined && !isSameScope(scope, ownPidScope());
+  const isOwn = !isForeign && holder.pid === processes.pid;
+  const owner = isForeign
+    ? `process ${holder.pid} of another container or machine (${scope.host})`
+    : isOwn
+      ? `this process (${holder.pid})`
+      : holder.pid === undefined
+        ? 'a process that is just starting'
+        : `process ${holder.pid}`;
+  return new FolderInUse(`${directory} is in use by ${owner}`, isOwn);
 }
 
 export async function unlinkIfExists(io: Io, path: string): Promise<void> {

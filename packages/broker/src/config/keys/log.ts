@@ -97,6 +97,10 @@ export const logKeys = {
     valid: atLeast(0),
     doc: 'Interval at which the broker writes the recovery points and the log start offsets of its logs to disk, in milliseconds. After a crash, recovery reads each log from its recovery point.',
   }),
+  'odradek.handover.timeout.ms': int(30_000, {
+    valid: atLeast(0),
+    doc: 'Time for which a start in Node waits while another process has the data folder, in milliseconds. With 0 it fails at once.',
+  }),
   'odradek.log.journal.enable': boolean(true, {
     doc: 'Whether a broker in Node makes frequent writes durable in one journal for all logs, and flushes the logs later. Otherwise it flushes each log before it acknowledges records. Acknowledged records survive a power loss in both cases.',
   }),
