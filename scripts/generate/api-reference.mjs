@@ -113,6 +113,12 @@ const ENTRIES = [
     intro: 'A broker for a test, in memory.',
   },
   {
+    title: 'odradek/vite',
+    file: 'vite.md',
+    path: NODE_ENTRIES.vite,
+    intro: 'A plugin for Vite.',
+  },
+  {
     title: 'odradek/broker',
     file: 'broker.md',
     path: NODE_ENTRIES.broker,

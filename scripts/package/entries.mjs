@@ -18,6 +18,7 @@ export const NODE_ENTRIES = {
   'tanstack-db': 'packages/state/src/tanstack/index.ts',
   testing: 'packages/node/src/entries/testing.ts',
   transactions: 'packages/client/src/transactions/index.ts',
+  vite: 'packages/node/src/entries/vite.ts',
   xstate: 'packages/actors/src/entry.ts',
   yjs: 'packages/yjs/src/entry.ts',
 };

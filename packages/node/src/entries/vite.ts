@@ -1,0 +1,43 @@
+/** The module `odradek/vite`. It runs an app's rooms in Vite's server, and hides their data from it. */
+import { resolve } from 'node:path';
+import { hideFromFileServer, isWithin, type ResolvedViteConfig } from '../vite/hidden-folder.ts';
+import { serveRooms, type VitePluginOptions, type ViteServer } from '../vite/rooms-in-vite.ts';
+
+export type { VitePluginOptions };
+
+/** An item of Vite's `plugins`. */
+export interface VitePlugin {
+  readonly name: string;
+}
+
+/**
+ * A plugin for Vite 6 or newer. It keeps the data folder from Vite's file server and watcher. With `app`, it also runs
+ * the rooms in `vite dev` and `vite preview`. Without it, your own server starts the broker.
+ *
+ * @example
+ * ```js
+ * import { defineApp } from 'odradek/rooms';
+ * import { odradek } from 'odradek/vite';
+ *
+ * const app = defineApp({ topics: [], authenticate: () => ({ id: 'guest' }), rooms: {} });
+ * export default { plugins: [odradek({ app })] };
+ * ```
+ */
+export function odradek(options: VitePluginOptions = {}): VitePlugin {
+  const dataDir = resolve(options.dataDir ?? '.odradek');
+  const isData = isWithin(dataDir);
+  const serve = async (server: ViteServer): Promise<void> => {
+    // Vitest reads the same configuration, often while the development server has the folder.
+    const isTest = server.config.plugins.some(({ name }) => name === 'vitest');
+    if (options.app !== undefined && !isTest) await serveRooms(server, { ...options, dataDir });
+  };
+  const plugin = {
+    name: 'odradek',
+    config: ({ server }: { readonly server?: { readonly watch?: unknown } }) =>
+      server?.watch === null ? {} : { server: { watch: { ignored: [isData] } } },
+    configResolved: (config: ResolvedViteConfig) => hideFromFileServer(config, dataDir),
+    configureServer: serve,
+    configurePreviewServer: serve,
+  };
+  return plugin;
+}
