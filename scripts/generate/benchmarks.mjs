@@ -180,6 +180,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
     time lasts from the first new connection until every client has joined and has both messages. A client that is
     refused tries again within a second. Only here, Socket.IO runs with its connection state recovery, and the servers on
     \`ws\` keep all messages in memory.
+- **A deploy** (\`--only deploy\`). 1,000 clients in one process each write once a second, while their server is
+  replaced. It fails if a write is lost, repeated or out of order. The plain start has the same data, and no clients.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a
   message is stored there every 310 ms. All members receive everything, but only 20 decode it and measure the latencies.
   These must get every message, and the last position of every cursor. The CPU time and the bytes include what the server

@@ -15,6 +15,7 @@ import { amqp } from './amqp-scenario.ts';
 import { clients } from './client-scenario.ts';
 import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
+import { deploys } from './deploy-scenario.ts';
 import { encryption } from './encryption-scenario.ts';
 import { follow } from './follow-scenario.ts';
 import { idle } from './idle-scenario.ts';
@@ -89,6 +90,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'rooms-rate': roomsRate,
   'rooms-idle': roomsIdle,
   'rooms-reconnect': roomsReconnect,
+  deploy: deploys,
   'rooms-cursors': roomsCursors,
   'rooms-gateways': roomsGateways,
   'rooms-clients': roomsClients,
