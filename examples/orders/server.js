@@ -47,3 +47,5 @@ web.use(development?.middlewares ?? express.static('dist'));
 if (isDevelopment) await host(await connect({ brokers: broker.brokers }), [orders, stock]);
 broker.attach(server.listen(Number(PORT), '127.0.0.1'), { path: '/bus' });
 server.on('listening', () => process.stdout.write(`Orders: http://127.0.0.1:${PORT}\n`));
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => broker.stop().then(() => process.exit()));

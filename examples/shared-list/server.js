@@ -29,5 +29,8 @@ const vite = isDevelopment ? await import('vite') : undefined;
 const development = await vite?.createServer({ server: { middlewareMode: true, ws: { server } } });
 web.use(development?.middlewares ?? express.static('dist'));
 web.get('/', (_, response) => response.status(503).send('The page is missing: npm run build'));
-(await startBroker({ app, dataDir })).attach(server.listen(PORT, '127.0.0.1'), { path: '/bus' });
+const broker = await startBroker({ app, dataDir });
+broker.attach(server.listen(PORT, '127.0.0.1'), { path: '/bus' });
 server.on('listening', () => process.stdout.write(`Shared list: http://127.0.0.1:${PORT}\n`));
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => broker.stop().then(() => process.exit()));

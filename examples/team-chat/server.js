@@ -26,3 +26,5 @@ web.get('/', (_, response) => response.status(503).send('The page is missing: np
 const odradek = await (KAFKA ? startGateway({ ...options, brokers: KAFKA }) : startBroker(options));
 odradek.attach(server.listen(Number(PORT), '127.0.0.1'), { path: '/bus' });
 server.on('listening', () => process.stdout.write(`Team chat: http://127.0.0.1:${PORT}\n`));
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => odradek.stop().then(() => process.exit()));

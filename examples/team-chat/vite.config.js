@@ -1,13 +1,14 @@
 import { createRequire } from 'node:module';
 import react from '@vitejs/plugin-react';
+import { odradek } from 'odradek/vite';
 
-const odradek = createRequire(import.meta.url).resolve('odradek/package.json');
-// Without this list, the dev server hands out the whole folder, with the broker's data, to anybody.
+const own = createRequire(import.meta.url).resolve('odradek/package.json');
+// Without this list, the dev server hands out the whole folder to anybody.
 // Odradek's workers are in its `dist`, or in `packages` if it is a checkout.
-const allow = ['index.html', 'src', 'node_modules', `${odradek}/../dist`, `${odradek}/../packages`];
+const allow = ['index.html', 'src', 'node_modules', `${own}/../dist`, `${own}/../packages`];
 
 export default {
-  plugins: [react()],
+  plugins: [react(), odradek({ dataDir: process.env.DATA_DIR })],
   build: { manifest: 'files.json' },
-  server: { fs: { allow }, watch: { ignored: ['**/.odradek/**'] } },
+  server: { fs: { allow } },
 };

@@ -56,6 +56,7 @@ async function runScript(app: string, script: string, variables: NodeJS.ProcessE
     output,
     exitCode: child.exitCode,
     text: async (path: string): Promise<string> => (await fetch(url + path)).text(),
+    terminate: async (): Promise<number | null> => (child.kill(), await closed, child.exitCode),
     [Symbol.asyncDispose]: async () => void (child.kill('SIGKILL'), await closed),
   };
 }
@@ -83,6 +84,8 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     expect(await leaksOf(server, app)).toEqual([]);
     rmSync(join(app, 'dist'), { recursive: true });
     if ('build' in scriptsOf(app)) expect(await server.text('/')).toContain('npm run build');
+    expect(await server.terminate()).toBe(0);
+    expect(readdirSync(join(app, 'data'))).toContain('.kafka_cleanshutdown');
   });
 
   it("hands out only the page's sources with `npm run dev`", async () => {

@@ -6,13 +6,13 @@ import type { BrokerOptions, EmbeddedBroker } from '../entries/broker.ts';
 import type { AttachableServer } from '../rooms/api.ts';
 
 /** The options of the plugin. Those of `startBroker` apply only with `app`. */
-export interface VitePluginOptions extends BrokerOptions {
+export interface VitePluginOptions extends Omit<BrokerOptions, 'dataDir'> {
   /**
    * The folder for the data, from the working directory.
    *
    * @defaultValue '.odradek'
    */
-  readonly dataDir?: string;
+  readonly dataDir?: string | undefined;
   /**
    * The path at which pages connect.
    *
