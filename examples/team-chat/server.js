@@ -22,7 +22,6 @@ const vite = isDevelopment ? await import('vite') : undefined;
 const development = await vite?.createServer({ server: { middlewareMode: true, ws: { server } } });
 web.use(development?.middlewares ?? express.static('dist'));
 web.get('/', (_, response) => response.status(503).send('The page is missing: npm run build'));
-
 const odradek = await (KAFKA ? startGateway({ ...options, brokers: KAFKA }) : startBroker(options));
 odradek.attach(server.listen(Number(PORT), '127.0.0.1'), { path: '/bus' });
 server.on('listening', () => process.stdout.write(`Team chat: http://127.0.0.1:${PORT}\n`));

@@ -3,10 +3,8 @@ import react from '@vitejs/plugin-react';
 import { odradek } from 'odradek/vite';
 
 const own = createRequire(import.meta.url).resolve('odradek/package.json');
-// Without this list, the dev server hands out the whole folder to anybody.
-// Odradek's workers are in its `dist`, or in `packages` if it is a checkout.
+// Without this list, the dev server hands out every file. The last two have Odradek's workers.
 const allow = ['index.html', 'src', 'node_modules', `${own}/../dist`, `${own}/../packages`];
-
 export default {
   plugins: [react(), odradek({ dataDir: process.env.DATA_DIR })],
   build: { manifest: 'files.json' },
