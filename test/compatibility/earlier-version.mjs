@@ -40,8 +40,8 @@ export async function takeFiles(folder) {
   const files = {};
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath ?? entry.path, entry.name);
-    // These files name a process of this machine.
-    if (entry.isFile() && !['odradek.pid', '~owner'].includes(entry.name))
+    // The first two name a process of this machine, and the third only takes up space.
+    if (entry.isFile() && !['odradek.pid', '~owner', 'reserve'].includes(entry.name))
       files[relative(folder, path)] = await readFile(path, 'base64');
   }
   await rm(folder, { recursive: true });

@@ -54,7 +54,7 @@ describe.each(seeds)('a broker that gets SIGTERM (seed %d)', (seed) => {
     expect(await broker.kill('SIGTERM')).toEqual({ code: 0, signal: null });
     // The lock file and temporary files are removed, too.
     expect(
-      (await readdir(folder.path)).filter((name) => name.startsWith('~') || name === 'odradek.pid'),
+      (await readdir(folder.path)).filter((name) => /^(~(?!derived)|odradek.pid)/.test(name)),
     ).toEqual([]);
   });
 

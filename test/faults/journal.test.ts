@@ -43,7 +43,9 @@ it('a partition whose folder has never reached the disk is there after a power l
   await cp(data, copy, { recursive: true, filter: isCopied });
   await rm(join(copy, 'words-0'), { recursive: true });
   await run.broker.stop();
-  expect((await readdir(data)).filter((name) => name.startsWith('~'))).toEqual([]);
+  expect(
+    (await readdir(data)).filter((name) => name.startsWith('~') && name !== '~derived'),
+  ).toEqual([]);
 
   await using again = await start(copy, { 'odradek.log.journal.enable': 'false' });
   expect(await again.read()).toEqual(['one', 'two']);

@@ -14,6 +14,7 @@ it('only the code for entrances opens ports and paths', () => {
     'entrances/attach.ts',
     'entrances/listen-http.ts',
     'entrances/listen-port.ts',
+    'entrances/shared-port.ts',
     'entrances/web-sockets.ts',
     'http.ts',
   ]);

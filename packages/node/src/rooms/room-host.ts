@@ -13,6 +13,7 @@ import { isApp, type App } from '@odradek/rooms/app';
 import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
 import { createOriginCheck } from '@odradek/transport/websocket';
 import { attachTo, checkPath } from '../entrances/attach.ts';
+import { SharedPortClaim } from '../entrances/shared-port.ts';
 import type {
   PageAcceptorOptions,
   RequestAcceptor,
@@ -32,7 +33,6 @@ import {
   httpHandlerAt,
   type PageSocketsOptions,
 } from './page-sockets.ts';
-import { SharedPortClaim } from './shared-port.ts';
 
 export const ROOMS_CLIENT_ID = 'odradek-rooms';
 
