@@ -98,6 +98,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
           certificates,
           entrances,
           rooms,
+          isShared: true,
         }),
       );
   } catch (error) {
