@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -482,6 +482,30 @@ const MAKERS = {
       ['ada', 'bob'].map((user) => [storage, user]),
     );
     return fillBrowser(checkout, page, calls);
+  },
+
+  /** The server has a row of each of two versions. A browser has an unsent update of the second. */
+  async versions() {
+    const dataDir = await mkdtemp(join(tmpdir(), 'versions-'));
+    const second = `topic('prices', { keep: 'latest', partitions: 1, version: 2, migrate: { 2: {} } })`;
+    await runProgram(`
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { defineApp, topic } from './packages/rooms/src/entry.ts';
+      for (const [key, prices] of [['first', topic('prices', { keep: 'latest', partitions: 1 })], ['second', ${second}]]) {
+        const app = defineApp({ topics: [prices], authenticate() {}, rooms: { shop: { read: () => true } } });
+        const broker = await startBroker({ app, port: 0, dataDir: '${dataDir}' });
+        await broker.room('shop').publish(prices, { key, value: { price: 1, tax: 1 } });
+        await broker.stop();
+      }
+    `);
+    const page = `
+      import { openRooms, topic } from '@odradek/web/app';
+      globalThis.fill = async () => {
+        const rooms = await openRooms({ name: 'shop', user: 'ada', url: 'ws://127.0.0.1:2/bus' });
+        await rooms.room('shop').update(${second}, 'first', { tax: 5 });
+      };
+    `;
+    return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };
   },
 };
 
