@@ -42,7 +42,7 @@ export interface BrokerServices {
   /** From the part `transactions`, which requests with a transactional id wait for. */
   readonly transactionalProducers?: TransactionalProducers;
   /** As in the broker's options. */
-  readonly whyReadOnly?: ((topic: string) => string | undefined) | undefined;
+  readonly whyReadOnly?: ((topic?: string) => string | undefined) | undefined;
   /** A standalone broker has none. */
   readonly cluster: ClusterMember | undefined;
   /** Undefined for a standalone broker. */

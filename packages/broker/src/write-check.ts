@@ -23,7 +23,8 @@ export class WriteCheck {
     const services = this.#running();
     if (services === undefined) return [`the broker is ${this.#broker.state}`];
     const isFenced = services.image.brokers.get(services.nodeId)?.fenced === true;
-    const ofDisk = await (this.#disk ??= this.#askDisk(services));
+    const whyReadOnly = services.whyReadOnly?.();
+    const ofDisk = whyReadOnly ? [whyReadOnly] : await (this.#disk ??= this.#askDisk(services));
     return isFenced ? ['the cluster has fenced this broker', ...ofDisk] : ofDisk;
   }
 
