@@ -1,4 +1,4 @@
-import { partitionOfKey } from '@odradek/client';
+import { partitionOfKey } from '@odradek/client/murmur2';
 import { utf8Encode } from '@odradek/protocol/utf8';
 
 /** The partition that Kafka's producer chooses for a record whose key is the name of the room. */
