@@ -6,11 +6,10 @@ import {
   type ConnectionHandler,
   type TimerHandle,
 } from '@odradek/ports';
-import { joined } from '@odradek/ports/joined';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { Inbox } from '../inbox.ts';
 import { closeCause } from './close-cause.ts';
-import { cutIntoMessages } from './messages.ts';
+import { cutIntoMessages, sizeOf } from './messages.ts';
 
 /**
  * The standard WebSocket interface, so that callers can pass the browser's own class. The interface has three gaps:
@@ -199,4 +198,12 @@ export class WebSocketClientConnection implements Connection {
     if (this.#graceTimer !== undefined) this.#clock.clearTimeout(this.#graceTimer);
     this.#inbox.handler?.onClose(this.#cause);
   }
+}
+
+/** The function of `@odradek/ports/joined` would be a further file in the first download of a client. */
+function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  if (pieces.length === 1) return pieces[0]!;
+  const whole = new Uint8Array(sizeOf(pieces));
+  pieces.reduce((at, piece) => (whole.set(piece, at), at + piece.length), 0);
+  return whole;
 }
