@@ -2,9 +2,7 @@
  * A `Bus` on the broker in this browser that loads its client and starts its worker (local-bus.ts) at the first use.
  * Only its `cluster` is there from the beginning, because other classes need that at once.
  */
-import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster } from '@odradek/client';
-import type { Consumer, OutgoingMessage, Producer, Topic } from '@odradek/client';
-import { toRecord } from '@odradek/client/outgoing';
+import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster, Producer } from '@odradek/client';
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { createBrowserClientHost } from '../client-host.ts';
@@ -15,18 +13,12 @@ import { loadedAtLast } from './loaded.ts';
 import type { LocalBroker } from './local-bus.ts';
 import type { OpenBusOptions } from './options.ts';
 import { PatientCluster } from './patient-cluster.ts';
-import { standIn } from './stand-in.ts';
+import type { EarlyCalls, earlyCalls } from './stand-in.ts';
 
 /** The status of a client that has not been needed yet. Nothing is wrong with its connection. */
 const UNUSED: BusSnapshot = {
   ...{ connection: 'connected', lastError: undefined },
   ...{ producer: 'idle', consumers: [] },
-};
-
-const UNUSED_CONSUMER: Partial<Consumer> = {
-  ...{ assignment: [], paused: [], membership: undefined, joined: undefined, memberId: '' },
-  ...{ isAssigned: () => false, position: () => undefined, lag: () => undefined },
-  ...{ take: () => undefined, more: () => undefined },
 };
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class defines each member
@@ -43,6 +35,7 @@ export abstract class LateBus {
   protected readonly changes = new Listeners();
   readonly #options: OpenBusOptions;
   readonly #guard: UserGuard;
+  readonly #earlyCalls: typeof earlyCalls | undefined;
   readonly #unusedStatus = {
     getSnapshot: () => this.#client?.status.getSnapshot() ?? UNUSED,
     subscribe: (listener) => {
@@ -54,10 +47,11 @@ export abstract class LateBus {
   #client: Bus | undefined;
 
   /** @internal */
-  protected constructor(options: OpenBusOptions, guard: UserGuard) {
+  protected constructor(options: OpenBusOptions, guard: UserGuard, early?: typeof earlyCalls) {
     const { secure, network } = options;
     this.#options = options;
     this.#guard = guard;
+    this.#earlyCalls = early;
     const dial: Dial = async (endpoint, signal) => {
       void this.open();
       return (await this.#starting!).shared.clientHost.dial(endpoint, signal);
@@ -81,40 +75,31 @@ export abstract class LateBus {
 
   /** Creates topics in this browser, and does everything else that administrators do. */
   get admin(): Bus['admin'] {
-    return this.#use(({ admin }) => admin);
+    return this.#target.admin;
   }
 
   /** The producer behind `send`, for records whose keys and values are bytes. */
   get producer(): Producer {
-    return this.#use(({ producer }) => producer, { bufferedBytes: 0 });
+    return this.#target.producer;
   }
 
   /** Writes to a topic of this origin's broker, as `Bus.send` does. The message does not reach any server. */
   readonly send: Bus['send'] = async (to, message, options) => {
     this.onLocalTopic?.(typeof to === 'string' ? to : to.name);
-    if (this.#client !== undefined) return this.#client.send(to, message, options);
-    // The caller may change the message while the client is loaded.
-    const encoding = toRecord(to, message);
-    const record = encoding instanceof Promise ? await encoding : encoding;
-    return (await this.open()).send(
-      asBytes(to),
-      record as OutgoingMessage<unknown, unknown>,
-      options,
-    );
+    return this.#target.send(to, message, options);
   };
 
   /** Reads a topic of this origin's broker, as `Bus.consume` does. A topic that does not exist is created. */
   readonly consume: Bus['consume'] = (from, options) => {
     this.onLocalTopic?.(typeof from === 'string' ? from : from.name);
-    return this.#use((client) => client.consume(from, { mayCreateTopics: true, ...options }));
+    return this.#target.consume(from, { mayCreateTopics: true, ...options });
   };
 
   /** Reads a topic of this origin's broker as a queue, as `Bus.queue` does. */
-  readonly queue: Bus['queue'] = (from, options) => this.#use((it) => it.queue(from, options));
+  readonly queue: Bus['queue'] = (from, options) => this.#target.queue(from, options);
 
   /** As `Bus.newConsumer`. */
-  readonly newConsumer: Bus['newConsumer'] = (options) =>
-    this.#use((client) => client.newConsumer(options), UNUSED_CONSUMER);
+  readonly newConsumer: Bus['newConsumer'] = (options) => this.#target.newConsumer(options);
 
   /** As `Bus.coordination`. */
   readonly coordination: Bus['coordination'] = async (options) =>
@@ -126,11 +111,9 @@ export abstract class LateBus {
    */
   close(options?: CloseOptions): Promise<void> {
     // The client's own result tells whether a handler awaits it.
-    const close = (client?: Bus): Promise<void> => client?.close(options) ?? this.stop();
+    const close = (): Promise<void> => this.#client?.close(options) ?? this.stop();
     // Calls that wait for the client come first.
-    return this.#client || !this.opening
-      ? close(this.#client)
-      : this.opening.then(close, () => close());
+    return this.#client || !this.opening ? close() : this.opening.then(close, close);
   }
 
   /** For `await using`: the same as `close`. */
@@ -169,8 +152,8 @@ export abstract class LateBus {
     this.#guard.close();
   }
 
-  #use<T extends object>(partOf: (client: Bus) => T, known?: Partial<T>): T {
-    return this.#client ? partOf(this.#client) : standIn(this.open().then(partOf), known);
+  get #target(): EarlyCalls {
+    return this.#client ?? this.#earlyCalls!(this.open(), this.changes.add);
   }
 
   async #start(): Promise<LocalBroker> {
@@ -183,15 +166,4 @@ export abstract class LateBus {
     this.broker.report.subscribe(this.changes.call);
     return this.broker;
   }
-}
-
-/** The same topic, for a record that is encoded already. */
-function asBytes(to: Topic<never, never, unknown, unknown> | string): Topic {
-  const same = { encode: (bytes: unknown) => bytes as Uint8Array, decode: () => {} };
-  return {
-    ...(typeof to === 'string' ? { name: to } : to),
-    key: same,
-    value: same,
-    tombstones: true,
-  };
 }

@@ -39,6 +39,8 @@ export class PatientCluster extends Cluster {
   /** The broker may not know of a wish: it learns of it a moment later, or never if it is of an earlier version. */
   override async metadata(query: MetadataQuery): Promise<MetadataResponse> {
     if (query.mayCreate !== true || query.topics === null) return super.metadata(query);
+    // A bus knows the wishes of other tabs only when its first request has started the broker.
+    if (this.#wanted() === undefined) await super.metadata({ topics: [] });
     await this.#wanted()?.wishes.refresh();
     const copies = query.topics.filter(this.isMirrored);
     if (copies.length === 0) return super.metadata(query);
