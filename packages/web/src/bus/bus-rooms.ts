@@ -1,20 +1,12 @@
 /** What a bus adds to the rooms of a page. `openBus` loads this module only for a room server. */
-import { countUnsent } from '@odradek/rooms/client';
 import type { PageSnapshot } from '../rooms/page-api.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
-import { RoomDatabase } from '../rooms/room-database.ts';
-import type { Unsent } from '../users/user-data.ts';
 import type { UplinkSnapshot } from './uplink.ts';
 
-export { PageRooms } from '../rooms/page-rooms.ts';
+export { PageRooms, countUnsentIn } from '../rooms/page-rooms.ts';
+export { earlyCalls } from './stand-in.ts';
 
 const TOPICS_MAX = 100;
-
-/** For a bus without rooms, whose user has used them in another tab or on another day. */
-export async function countUnsentIn(name: string): Promise<Unsent> {
-  const database = new RoomDatabase(name);
-  return countUnsent(database).finally(() => database.close());
-}
 
 /** Returns a function for each local topic that is used. It warns once if the server's rooms have such a topic. */
 export function watchLocalTopics({ front }: PageRooms): (topic: string) => void {

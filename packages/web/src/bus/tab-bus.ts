@@ -16,6 +16,7 @@ import { originStorage } from '../origin-storage.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
 import { pause } from '../timing.ts';
 import { roomDatabaseOf } from '../users/page-storage.ts';
+import { hasDatabase } from '../users/register-database.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 import { openAsUser } from '../users/user-data.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
@@ -86,7 +87,7 @@ export class TabBus extends LateBus {
   }
 
   private constructor(options: OpenBusOptions, data: UserData, ofRooms?: typeof BusRooms) {
-    super(options, data.guard);
+    super(options, data.guard, ofRooms?.earlyCalls);
     this.name = options.name;
     this.storageName = data.guard.storageName;
     this.#data = data;
@@ -324,7 +325,7 @@ export class TabBus extends LateBus {
   async #unsent(): Promise<Unsent[]> {
     const name = this.storageName;
     await Promise.allSettled(this.#publishing);
-    if (this.#rooms?.getSnapshot().isDurable === false && !this.opening) return [];
+    if (!navigator.locks || (this.#data.guard.options.register.failure && this.#rooms)) return [];
     const database = roomDatabaseOf(name);
     const hasBroker =
       this.opening ??
@@ -332,8 +333,7 @@ export class TabBus extends LateBus {
     const ofTopics = hasBroker
       ? await this.open().then(() => this.broker!.unsent(this.cluster))
       : [];
-    if (this.#rooms || !(await indexedDB.databases()).some((it) => it.name === database))
-      return ofTopics;
+    if (this.#rooms || !(await hasDatabase(database))) return ofTopics;
     const { countUnsentIn } = await loaded('rooms', import('./bus-rooms.ts'));
     return [...ofTopics, await countUnsentIn(database)];
   }

@@ -2,7 +2,7 @@
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
-import { linkDirectly } from '@odradek/rooms/client';
+import { countUnsent, linkDirectly } from '@odradek/rooms/client';
 import type { SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
@@ -10,7 +10,8 @@ import { Composed } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
 import { roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
-import type { UserData } from '../users/user-data.ts';
+import { hasDatabase } from '../users/register-database.ts';
+import type { Unsent, UserData } from '../users/user-data.ts';
 import { LastWrites } from './last-writes.ts';
 import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
 import { dialerOfRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
@@ -25,6 +26,12 @@ const LOSSES = ['StorageCleared', 'RecordsLost'];
 const LOSSES_MAX = 20;
 
 const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, () => {});
+
+/** Counts the writes in a database that this tab does not use. */
+export function countUnsentIn(name: string): Promise<Unsent> {
+  const database = new RoomDatabase(name);
+  return countUnsent(database).finally(() => database.close());
+}
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   readonly name: string;
@@ -48,7 +55,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   /** Throws RangeError for an invalid address or transport. */
   static async open(options: Options, data: UserData): Promise<PageRooms> {
     const { register } = data.guard.options;
-    const database = new RoomDatabase(roomDatabaseOf(data.guard.storageName));
+    const name = roomDatabaseOf(data.guard.storageName);
+    const database = new RoomDatabase(name);
     const lack = navigator.locks
       ? (register.failure ?? (await soon(database.tryWrite())))
       : 'tabs can share a storage only over https or on localhost';
@@ -56,7 +64,14 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const rooms = new PageRooms(options, data, lack === undefined ? database : new MemoryStorage());
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
-    data.parts.push({ unsent: () => rooms.front.outbox.unsent(), stop: () => rooms.stop() });
+    const unsent = async (): Promise<Unsent[]> => [
+      await rooms.front.outbox.unsent(),
+      // A full storage still has the writes of earlier visits.
+      ...(lack && !register.failure && (await hasDatabase(name))
+        ? [await countUnsentIn(name)]
+        : []),
+    ];
+    data.parts.push({ unsent, stop: () => rooms.stop() });
     return rooms;
   }
 

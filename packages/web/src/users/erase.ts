@@ -5,7 +5,8 @@
 import { backoffMs } from '@odradek/ports';
 import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-indexeddb';
 import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
-import { pause } from '../timing.ts';
+import { whenAborted } from '../tabs/tab-channel.ts';
+import { pause, within } from '../timing.ts';
 import { roomDatabaseOf, storageOfPage } from './page-storage.ts';
 import { allRegisters, decideOn } from './register-database.ts';
 import { markErased } from './register.ts';
@@ -37,24 +38,16 @@ export async function eraseStore(name: string, storageName: string): Promise<boo
 
 /**
  * Finishes the sign-outs of all buses of the origin. While data is left, it tries again after growing pauses, for about
- * twenty minutes. Returns a function that stops it.
+ * twenty minutes.
  */
-export function finishSignOuts(report: (hasLeftovers: boolean) => void): () => void {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  let isStopped = false;
-  const attempt = async (failures: number): Promise<void> => {
+export async function finishSignOuts(signal: AbortSignal, report: (hasLeftovers: boolean) => void) {
+  for (let failures = 0; !signal.aborted; failures++) {
     // Without the register nobody can have signed out.
     const isErased = await eraseAll().catch(() => true);
-    if (isStopped) return;
-    report(!isErased);
-    if (!isErased && failures < PAUSES_MAX)
-      timer = setTimeout(() => void attempt(failures + 1), backoffMs(PAUSES, failures));
-  };
-  void attempt(0);
-  return () => {
-    isStopped = true;
-    clearTimeout(timer);
-  };
+    if (!signal.aborted) report(!isErased);
+    if (isErased || failures === PAUSES_MAX) return;
+    await within(backoffMs(PAUSES, failures), whenAborted(signal), () => {});
+  }
 }
 
 /** See rooms/last-writes.ts. */

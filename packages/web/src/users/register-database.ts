@@ -67,10 +67,10 @@ export class BusRegister {
   }
 }
 
-/** False if the browser does not let this page use IndexedDB. */
-export async function hasRegisters(): Promise<boolean> {
+/** By default that of the registers. False if the browser does not let this page use IndexedDB. */
+export async function hasDatabase(wanted = DATABASE): Promise<boolean> {
   try {
-    return (await indexedDB.databases()).some(({ name }) => name === DATABASE);
+    return (await indexedDB.databases()).some(({ name }) => name === wanted);
   } catch {
     return false;
   }

@@ -5,7 +5,7 @@ import { askToKeep } from '../origin-storage.ts';
 import { eraseStore, finishSignOuts } from './erase.ts';
 import { openStore } from './open-store.ts';
 import type { UserOptions } from './open-store.ts';
-import { BusRegister, hasRegisters } from './register-database.ts';
+import { BusRegister, hasDatabase } from './register-database.ts';
 import { UnsentRecords } from './sign-out.ts';
 import type { SignOutOptions, SignedOut } from './sign-out.ts';
 import { UserGuard } from './user-guard.ts';
@@ -18,7 +18,7 @@ export interface Unsent {
 /** The rooms, or the broker. */
 export interface DataPart {
   /** Counts what any tab has stored so far. */
-  unsent(): Promise<Unsent | Unsent[]>;
+  unsent(): Promise<Unsent[]>;
   /** Reads and writes nothing from now on. Resolves when the storage is closed. May be called again. */
   stop(): Promise<unknown>;
 }
@@ -67,8 +67,7 @@ export class UserData {
 
   constructor(guard: UserGuard) {
     this.guard = guard;
-    const stopErasing = finishSignOuts((hasLeftovers) => this.#setLeftovers(hasLeftovers));
-    guard.closed.addEventListener('abort', stopErasing);
+    void finishSignOuts(guard.closed, (hasLeftovers) => this.#setLeftovers(hasLeftovers));
     guard.subscribe(() => {
       if (guard.lockout?.reason === 'signedOut') this.#erase().catch(() => {});
       else if (guard.lockout !== undefined) this.#stop().catch(() => {});
@@ -95,7 +94,7 @@ export class UserData {
       });
     if (guard.lockout?.reason === 'otherUser') throw new ClientClosed(guard.lockout.message);
     // A sign-out that only this tab knows of would leave the data of earlier visits.
-    if (register.failure && (await hasRegisters())) throw register.failure;
+    if (register.failure && (await hasDatabase())) throw register.failure;
     register.mayBeVolatile = false;
     await guard.signOut();
     return this.#erase();
