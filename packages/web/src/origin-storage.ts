@@ -41,10 +41,5 @@ export async function askToKeep({ storage }: StorageNavigator = navigator): Prom
   await answerOf(() => storage?.persist?.());
 }
 
-async function answerOf<T>(ask: () => Promise<T> | undefined): Promise<T | undefined> {
-  try {
-    return await ask();
-  } catch {
-    return undefined;
-  }
-}
+const answerOf = <T>(ask: () => Promise<T> | undefined): Promise<T | undefined> =>
+  (async () => ask())().catch(() => undefined);

@@ -59,19 +59,10 @@ export class BusNetwork {
    */
   through(way: BusWay, dial: Dial): Dial {
     return async (endpoint, signal) => {
-      this.#assertConnected(way);
-      const connection = await dial(endpoint, signal);
-      try {
-        this.#assertConnected(way);
-      } catch (error) {
-        connection.destroy();
-        throw error;
-      }
-      return this.#open.add(connection, way);
+      const connection = this.isCut(way) ? undefined : await dial(endpoint, signal);
+      if (connection !== undefined && !this.isCut(way)) return this.#open.add(connection, way);
+      connection?.destroy();
+      throw new TransportError(`The connection to the ${way} is cut.`);
     };
-  }
-
-  #assertConnected(way: BusWay): void {
-    if (this.isCut(way)) throw new TransportError(`The connection to the ${way} is cut.`);
   }
 }

@@ -13,10 +13,11 @@ export interface LeadingOptions {
 
 /** Resolves when `signal` is aborted and the work has ended. Rejects if the work does. */
 export async function whileLeading({ lock, clock, signal, work }: LeadingOptions): Promise<void> {
-  let leave: (() => Promise<void>) | undefined;
-  let unwatch: (() => void) | undefined;
+  if (signal.aborted) return;
+  let leave!: () => Promise<void>;
   let end!: () => void;
   let failure: { readonly error: unknown } | undefined;
+  const ended = new Promise<void>((resolve) => signal.addEventListener('abort', (end = resolve)));
   const join = (): void => {
     const channel = new TabChannel<string, string>(lock, (message) => {
       if (message === 'leads') election.heard();
@@ -28,21 +29,16 @@ export async function whileLeading({ lock, clock, signal, work }: LeadingOptions
       async work(term, ready) {
         ready();
         channel.post('leads');
-        await work(term).catch((error: unknown) => ((failure = { error }), end()));
+        await (async () => work(term))().catch((error: unknown) => ((failure = { error }), end()));
         await whenAborted(term);
       },
     });
     leave = () => (channel.close(), election.close(true));
   };
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', (end = resolve));
-    // A page that is about to be frozen gives up its lock, so that no other tab has to wait for it.
-    unwatch = watchPageCache({ stored: () => void leave!(), restored: join });
-    join();
-  });
+  join();
+  // A page that is about to be frozen gives up its lock, so that no other tab has to wait for it.
+  await ended.finally(watchPageCache({ stored: () => void leave(), restored: join }));
   signal.removeEventListener('abort', end);
-  unwatch!();
-  await leave!();
+  await leave();
   if (failure !== undefined) throw failure.error;
 }

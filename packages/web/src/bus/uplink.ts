@@ -60,23 +60,20 @@ export class Uplink {
   static async open(options: UplinkOptions): Promise<Uplink> {
     const { name, local, upstream, network, credentials } = options;
     const { bootstrap, ...address } = parseUpstream(upstream);
+    const direct = createBrowserClientHost(address);
+    const host = { ...direct, dial: network?.through('server', direct.dial) ?? direct.dial };
+    const login =
+      credentials && (await loaded('the login', import('../credentials/authenticated-cluster.ts')));
+    const outbox = await Outbox.open(local);
+    // The steps before it may fail, and are then repeated.
     if (address.path?.endsWith('/bus'))
       // oxlint-disable-next-line no-console -- it is for the developer
       console.warn(
         `odradek: \`upstream\` speaks Kafka's protocol. For rooms, pass ${upstream} as \`rooms\`.`,
       );
-    const host = createBrowserClientHost(address);
-    const dial = network?.through('server', host.dial) ?? host.dial;
-    const login =
-      credentials && (await loaded('the login', import('../credentials/authenticated-cluster.ts')));
-    const outbox = await Outbox.open(local);
-    const server =
-      login === undefined
-        ? new Cluster({ ...host, dial }, { bootstrap })
-        : new login.AuthenticatedCluster(
-            { ...host, dial },
-            { bootstrap, credentials: credentials! },
-          );
+    const server = login
+      ? new login.AuthenticatedCluster(host, { bootstrap, credentials })
+      : new Cluster(host, { bootstrap });
     return new Uplink(name, local, server, outbox);
   }
 

@@ -42,7 +42,7 @@ export function whenCopied(
     };
     const unsubscribe = bus.subscribe(check);
     const timer = clock.setTimeout(() => {
-      if (!isConnected(bus.getSnapshot())) end(false);
+      if ((bus.getSnapshot().mirror?.state ?? 'connecting') === 'connecting') end(false);
     }, FIRST_ANSWER_MS);
     signal.addEventListener('abort', abort);
     check();
@@ -56,17 +56,10 @@ export function whenCopied(
   });
 }
 
-/** `mirror` reports the state of the local copies (mirrors). */
-const isConnected = ({ mirror }: Mirroring): boolean =>
-  mirror !== undefined && mirror.state !== 'connecting';
-
 /** Undefined while it is not known. */
-function stateOf(snapshot: Mirroring, topic: string): boolean | undefined {
-  const { mirror } = snapshot;
-  if (!isConnected(snapshot)) return undefined;
-  if (mirror!.state !== 'following') return false;
-  const copy = mirror!.topics.find((each) => each.topic === topic);
-  if (copy === undefined) return undefined;
-  if (copy.state !== 'mirrored') return false;
-  return copy.lag === 0 ? true : undefined;
+function stateOf({ mirror }: Mirroring, topic: string): boolean | undefined {
+  if (mirror === undefined || mirror.state === 'connecting') return undefined;
+  const copy = mirror.topics.find((each) => each.topic === topic);
+  if (mirror.state !== 'following' || (copy && copy.state !== 'mirrored')) return false;
+  return copy?.lag === 0 ? true : undefined;
 }

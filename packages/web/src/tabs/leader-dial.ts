@@ -95,20 +95,14 @@ export class LeaderDial {
       clock: this.#clock,
       remoteAddress: `leader ${epoch}`,
     });
+    const accepted = new Promise<void>((resolve, reject) =>
+      this.#waiting.set(id, { epoch, accepted: resolve, failed: reject }),
+    );
+    const request = { epoch, to: `${host}:${port}`, connection: id, presence: this.#presence };
     try {
-      await new Promise<void>((resolve, reject) => {
-        this.#waiting.set(id, { epoch, accepted: resolve, failed: reject });
-        this.#clock.setTimeout(
-          () => reject(new TransportError('The leading tab did not answer.')),
-          ANSWER_MS,
-        );
-        this.#control.postMessage({
-          type: 'connect',
-          epoch,
-          to: `${host}:${port}`,
-          connection: id,
-          presence: this.#presence,
-        } satisfies ControlMessage);
+      this.#control.postMessage({ type: 'connect', ...request } satisfies ControlMessage);
+      await within(ANSWER_MS, accepted, () => {
+        throw new TransportError('The leading tab did not answer.');
       });
     } catch (error) {
       connection.destroy();
@@ -135,26 +129,17 @@ export class LeaderDial {
   }
 
   #receive(message: ControlMessage): void {
-    switch (message.type) {
-      case 'leading':
-        // A lower epoch comes from a former leader that has not noticed yet that another worker leads.
-        if (message.epoch < this.#highestEpoch) return;
-        this.#lastHeartbeatMs = this.#clock.monotonicMs();
-        if (message.epoch === this.#epoch) return;
-        this.#highestEpoch = message.epoch;
-        this.#epoch = message.epoch;
-        this.#end((epoch) => epoch < message.epoch, 'another tab leads now');
-        return this.#listeners.call();
-      case 'resigned':
-        if (message.epoch === this.#epoch) this.#lost('the leading tab has stopped');
-        return;
-      case 'starting':
-        this.#lastStartingMs = this.#clock.monotonicMs();
-        return;
-      case 'accepted':
-        return this.#waiting.get(message.connection)?.accepted();
-      default:
-    }
+    if (message.type === 'starting') this.#lastStartingMs = this.#clock.monotonicMs();
+    if (message.type === 'accepted') this.#waiting.get(message.connection)?.accepted();
+    if (message.type === 'resigned' && message.epoch === this.#epoch)
+      this.#lost('the leading tab has stopped');
+    // A lower epoch comes from a former leader that has not noticed yet that another worker leads.
+    if (message.type !== 'leading' || message.epoch < this.#highestEpoch) return;
+    this.#lastHeartbeatMs = this.#clock.monotonicMs();
+    if (message.epoch === this.#epoch) return;
+    this.#highestEpoch = this.#epoch = message.epoch;
+    this.#end((epoch) => epoch < message.epoch, 'another tab leads now');
+    this.#listeners.call();
   }
 
   #lost(reason: string): void {
