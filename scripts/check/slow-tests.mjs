@@ -11,7 +11,7 @@ const SLOW_TESTS = [
   'packages/storage/src/node/{killed-owner,lock-file}.test.ts',
   // These tests wait for a browser: for its storage, for workers that hang, or for closed tabs.
   'packages/storage/src/{indexeddb,opfs}/*.test.ts',
-  'packages/web/src/bus/{bus-network,open-bus,sender-election}.test.ts',
+  'packages/web/src/bus/{bus-network,open-bus}.test.ts',
   'packages/web/src/cluster/{shared,start}-cluster.test.ts',
   'packages/web/src/tabs/tabs.test.ts',
   'packages/web/src/worker/{share,start}-broker.test.ts',
