@@ -1,13 +1,25 @@
+import type { Server } from 'node:http';
 import type { Browser } from 'playwright-core';
-import type { SiteFiles, SiteRequest } from './site.mjs';
+import type { Site, SiteFiles, SiteRequest } from './site.mjs';
+
+export interface RoomServer extends AsyncDisposable {
+  attach(server: Server): () => void;
+}
 
 export const FIRST_RECORD_KIB: number;
-export function firstRecordSite(folder: string): Promise<SiteFiles>;
+export const FIRST_MESSAGE_KIB: Readonly<Record<'app' | 'bus', number>>;
+export function firstRecordSite(
+  folder: string,
+  page?: 'record' | 'app' | 'bus',
+): Promise<SiteFiles>;
+export function startRoomServer(folder: string): Promise<RoomServer>;
 export function measureFirstRecord(
   browser: Browser,
   files: SiteFiles,
+  options?: { readonly rooms?: RoomServer; readonly encoding?: Site['encoding'] },
 ): Promise<{
   readonly bytes: number;
   readonly requests: readonly SiteRequest[];
   readonly ms: number;
+  readonly workers: number;
 }>;

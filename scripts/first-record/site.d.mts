@@ -1,3 +1,5 @@
+import type { Server } from 'node:http';
+
 export type SiteFiles = ReadonlyMap<string, string>;
 
 export interface SiteRequest {
@@ -7,6 +9,7 @@ export interface SiteRequest {
 
 export interface Site extends AsyncDisposable {
   readonly origin: string;
+  readonly server: Server;
   readonly requests: readonly SiteRequest[];
   isReachable: boolean;
   policy: string;

@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 
 const PAGE =
-  '<!doctype html><link rel="icon" href="data:,"><script type="module" src="/app.js"></script>';
+  '<!doctype html><link rel="icon" href="data:,"><script type="module" src="app.js"></script>';
 
 /** Resolves to the texts of the files by their paths. `folder` contains node_modules/odradek. */
 export async function bundleSite(folder, source) {
@@ -53,7 +53,7 @@ export async function serveSite(files, onRequest = () => {}) {
     onRequest(url);
     if (body === undefined) return void response.writeHead(204).end();
     response.writeHead(200, {
-      'content-type': url === '/' ? 'text/html' : 'text/javascript; charset=utf-8',
+      'content-type': url.endsWith('/') ? 'text/html' : 'text/javascript; charset=utf-8',
       ...(site.encoding !== 'identity' && { 'content-encoding': site.encoding }),
       'cache-control': 'no-store',
       ...(site.policy && { 'content-security-policy': site.policy }),
@@ -63,6 +63,7 @@ export async function serveSite(files, onRequest = () => {}) {
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
   site.origin = `http://127.0.0.1:${server.address().port}`;
   return Object.assign(site, {
+    server,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
