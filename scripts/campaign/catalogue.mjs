@@ -123,7 +123,9 @@ export const CAMPAIGNS = [
     what: 'pages in Chromium, Firefox and WebKit, with OPFS and with IndexedDB',
     test: [
       ...['packages/storage/', 'packages/transport/', 'packages/web/', 'test/browser/'],
-      ...['browser-failures', 'frozen-tab', 'pieces', 'shared-list'].map(inFolder('test/page')),
+      ...['browser-failures', 'frozen-tab', 'pieces', 'rooms', 'shared-list'].map(
+        inFolder('test/page'),
+      ),
     ],
     project: ['browser', 'firefox', 'webkit', 'system'],
     variables: { TEST_BROWSERS: 'all' },
@@ -324,8 +326,8 @@ export const CAMPAIGNS = [
   },
   {
     name: 'upgrades',
-    what: 'clusters that change from earlier commits to this one, broker by broker; needs the git history and npm',
-    test: 'test/compatibility/upgrades.campaign.ts',
+    what: 'clusters that change from earlier commits to this one, broker by broker, and tabs of two versions; needs the git history and npm',
+    test: ['test/compatibility/upgrades.campaign.ts', 'test/compatibility/tabs.campaign.ts'],
     rounds: 1,
   },
   {

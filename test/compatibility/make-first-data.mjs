@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|rooms-in-page|streams|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -399,6 +399,52 @@ const MAKERS = {
     const server = await takeFiles(backup);
     await rm(folder, { recursive: true });
     return { storage, left, server };
+  },
+
+  /** A page that went offline: a copy of a room, two unsent messages, an unsent row, and a topic of its own broker. */
+  async 'rooms-in-page'() {
+    const product = await import(
+      await writeProgram(`
+        export { startBroker } from './packages/node/src/entries/broker.ts';
+        export { defineApp, topic } from './packages/rooms/src/entry.ts';
+      `)
+    );
+    const app = product.defineApp({
+      topics: [
+        product.topic('messages', { partitions: 1, keep: 'forever' }),
+        product.topic('tasks', { keep: 'latest', partitions: 1 }),
+      ],
+      authenticate: () => ({ id: 'ann' }),
+      origins: ['http://127.0.0.1:*'],
+      rooms: { earlier: { read: () => true, write: { messages: () => true, tasks: () => true } } },
+    });
+    const dataDir = await mkdtemp(join(tmpdir(), 'rooms-in-page-'));
+    const broker = await product.startBroker({ app, port: 0, dataDir });
+    const site = createServer();
+    await once(site.listen(0, '127.0.0.1'), 'listening');
+    broker.attach(site);
+    const page = `
+      import { BusNetwork, openBus, topic } from '@odradek/web/bus';
+      globalThis.fill = async (rooms) => {
+        const network = new BusNetwork();
+        const bus = await openBus({ name: 'chat', user: 'ann', rooms, network });
+        await bus.send(topic('drafts', { keep: 'forever' }), { value: 'a draft' });
+        const room = bus.room('earlier');
+        room.timeline('messages').subscribe(() => {});
+        await (await room.publish('messages', { value: 'sent' })).settled();
+        // The copy is stored after a delay.
+        await new Promise((resolve) => setTimeout(resolve, 3000));
+        network.cut('server');
+        for (const value of ['unsent 1', 'unsent 2']) await room.publish('messages', { value });
+        await room.publish('tasks', { key: 'a', value: 1 });
+      };
+    `;
+    const storage = await fillBrowser(checkout, page, [
+      [`ws://127.0.0.1:${site.address().port}/bus`],
+    ]);
+    await broker.stop();
+    site.close();
+    return { storage, server: await takeFiles(dataDir) };
   },
 
   async rooms() {

@@ -149,7 +149,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     const program = `
       import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url);
-      for (const name of ['odradek', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/rooms', 'odradek/testing', 'odradek/transactions', 'odradek/outbox', 'odradek/assignors', 'odradek/console', 'odradek/kafkajs-socket', 'odradek/kafkajs-page-bundle', 'odradek/xstate']) {
+      for (const name of ['odradek', 'odradek/app', 'odradek/kafkajs', 'odradek/broker', 'odradek/bus', 'odradek/rooms', 'odradek/testing', 'odradek/transactions', 'odradek/outbox', 'odradek/assignors', 'odradek/console', 'odradek/kafkajs-socket', 'odradek/kafkajs-page-bundle', 'odradek/xstate']) {
         const [imported, required] = [await import(name), require(name)];
         for (const key of Object.keys(required))
           if (imported[key] !== required[key]) throw new Error(name + ' exports two different ' + key);
@@ -157,6 +157,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
       }
       const { openBus } = require('odradek/bus');
       await openBus({ name: 'x' }).catch((error) => console.log(error.message));
+      await require('odradek/app').openRooms({ name: 'x' }).catch((error) => console.log(error.message));
     `;
     const { succeeded, output } = installation.run(process.execPath, [
       '--input-type=module',
@@ -165,6 +166,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     ]);
     expect(output).not.toContain('false');
     expect(output).toContain('openBus needs a browser');
+    expect(output).toContain('openRooms needs a browser');
     expect(succeeded).toBe(true);
   });
 
@@ -225,6 +227,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
         '--moduleResolution',
         resolution,
         'typed.ts',
+        'typed-app.ts',
         ...(resolution === 'bundler' ? [] : ['typed.cts']),
       ]);
       expect(output).toBe('');

@@ -14,12 +14,9 @@ import {
 import { bundleSite, serveSite } from '../../scripts/first-record/site.mjs';
 import type { Site, SiteFiles } from '../../scripts/first-record/site.mjs';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
-import { Firefox } from '../support/firefox/firefox.ts';
+import { OTHER_BROWSERS } from '../support/other-browsers.ts';
 import { patientPage } from '../support/patient-context.ts';
-import { needsLinux } from '../support/systems.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { openWebKit } from '../support/webkit.ts';
 
 const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
 /** The module of a piece has the hash of the build, and the text. */
@@ -125,21 +122,6 @@ it('starts the worker with all its pieces if the policy forbids scripts from blo
   expect(missing(site, piecesOfWorker())).toEqual([]);
   expect(await page.evaluate('app.useEverything()')).toEqual(EVERYTHING);
 });
-
-const OTHER_BROWSERS: Readonly<Record<string, (url: string) => Promise<AsyncDisposable>>> = {
-  async Firefox(url) {
-    const profile = await temporaryFolder();
-    const firefox = await Firefox.start(profile.path);
-    await firefox.open(url);
-    return {
-      [Symbol.asyncDispose]: () => firefox.kill().then(() => profile[Symbol.asyncDispose]()),
-    };
-  },
-  WebKit(url) {
-    needsLinux('WebKitGTK');
-    return openWebKit(url);
-  },
-};
 
 if (process.env['TEST_BROWSERS'] === 'all')
   for (const [name, open] of Object.entries(OTHER_BROWSERS))

@@ -4,6 +4,8 @@
  * Chromium may freeze the others or keep pages in the back/forward cache.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContext } from 'playwright-core';
 import { killOnExit } from './broker-process.ts';
 import { chromiumFlags, findWholeChromium } from './chromium.ts';
@@ -28,7 +30,12 @@ export class PersistentBrowser implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #browser: Browser;
 
-  static async start(profile: string): Promise<PersistentBrowser> {
+  /** @param preferences - the user's settings in a new profile */
+  static async start(profile: string, preferences?: object): Promise<PersistentBrowser> {
+    if (preferences !== undefined) {
+      await mkdir(join(profile, 'Default'), { recursive: true });
+      await writeFile(join(profile, 'Default/Preferences'), JSON.stringify(preferences));
+    }
     const child = spawn(
       findWholeChromium(),
       [

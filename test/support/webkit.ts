@@ -22,17 +22,21 @@ export async function openWebKit(url: string): Promise<AsyncDisposable> {
   killOnExit(screen);
   const display = await firstLine(screen.stdio[3] as Readable);
   const profile = await temporaryFolder();
-  const browser = spawn(program, [`--features=${FEATURES}`, url], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-    env: {
-      ...process.env,
-      DISPLAY: `:${display}`,
-      GDK_BACKEND: 'x11',
-      XDG_CACHE_HOME: profile.path,
-      XDG_CONFIG_HOME: profile.path,
-      XDG_DATA_HOME: profile.path,
+  const browser = spawn(
+    program,
+    [`--features=${FEATURES}`, '--javascript-can-open-windows-automatically=true', url],
+    {
+      stdio: ['ignore', 'ignore', 'inherit'],
+      env: {
+        ...process.env,
+        DISPLAY: `:${display}`,
+        GDK_BACKEND: 'x11',
+        XDG_CACHE_HOME: profile.path,
+        XDG_CONFIG_HOME: profile.path,
+        XDG_DATA_HOME: profile.path,
+      },
     },
-  });
+  );
   killOnExit(browser);
   return {
     async [Symbol.asyncDispose]() {

@@ -21,6 +21,7 @@ const PREFERENCES: Readonly<Record<string, string | number | boolean>> = {
   'browser.shell.checkDefaultBrowser': false,
   'browser.startup.homepage_override.mstone': 'ignore',
   'browser.startup.page': 0,
+  'dom.disable_open_during_load': false,
   'dom.ipc.processPrelaunch.enabled': false,
   // Otherwise, after failed connections, Firefox waits up to a minute before it opens a WebSocket to the same address.
   'network.websocket.delay-failed-reconnects': false,
