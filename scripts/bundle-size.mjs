@@ -1,6 +1,7 @@
 // Measures the sizes of the bundles that a web page loads, after minification and compression. Writes the sizes to
 // docs/reference/bundle-size.md for readers, and to scripts/bundle-size/recorded.jsonl for the next comparison. With --check, the script
-// writes nothing, and fails if a bundle has grown too much (bundle-size/growth.mjs).
+// writes nothing, and fails if a bundle has grown too much (bundle-size/growth.mjs). Without --check, it needs the result
+// of `npm run build` and Chromium. With --peers, it first installs the products that the page names for comparison.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGrownBundles } from './bundle-size/growth.mjs';
@@ -17,7 +18,10 @@ const measured = await measure();
 const { builtAhead, fromSources, brokers, workerLoads, consoleLoads } = measured;
 const bundles = [...builtAhead, ...fromSources, ...brokers, ...workerLoads, ...consoleLoads];
 if (!process.argv.includes('--check')) {
-  writeFileSync(PAGE, page(measured));
+  const { installPeers, measurePeers, measureRooms } = await import('./bundle-size/rooms.mjs');
+  if (process.argv.includes('--peers')) installPeers();
+  const rooms = [...(await measureRooms()), ...(await measurePeers())];
+  writeFileSync(PAGE, page(measured, rooms));
   writeFileSync(RECORD, bundles.map((bundle) => `${JSON.stringify(toRecord(bundle))}\n`).join(''));
 }
 

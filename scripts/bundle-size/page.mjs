@@ -14,7 +14,10 @@ const bundleTable = (title, rows) => [
   ...rows.map(row),
 ];
 
-export function page({ builtAhead, later, fromSources, brokers, workerLoads, consoleLoads }) {
+export function page(
+  { builtAhead, later, fromSources, brokers, workerLoads, consoleLoads },
+  rooms,
+) {
   const [{ parts }] = builtAhead;
   const largest = Object.entries(parts)
     .sort(([, a], [, b]) => b - a)
@@ -34,6 +37,17 @@ export function page({ builtAhead, later, fromSources, brokers, workerLoads, con
     '',
     '`node scripts/bundle-size.mjs` writes the current sizes to this page and to scripts/bundle-size/recorded.jsonl. That file also',
     'shows how many bytes each library and each source folder contributes to a bundle.',
+    '',
+    '## A page with rooms',
+    '',
+    'The page sends a message, shows it, and keeps its writes and its copies of rooms in IndexedDB. It starts no worker.',
+    'esbuild bundles it from the built package. `test/page/rooms.test.ts` checks the promised sizes.',
+    '[The time to the first message](browser.md#a-page-with-rooms) is on another page.',
+    '',
+    'The other products are bundled in the same way, and `node scripts/bundle-size.mjs --peers` installs them. Of these,',
+    'only Replicache stores data in the browser.',
+    '',
+    ...bundleTable('page', rooms),
     '',
     '## Built ahead',
     '',
