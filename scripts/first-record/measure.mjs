@@ -56,7 +56,7 @@ export function startRoomServer(folder) {
   const installed = createRequire(join(folder, 'page.js'));
   const { defineApp, topic } = installed('odradek/rooms');
   const app = defineApp({
-    topics: [topic('messages', { partitions: 1 })],
+    topics: [topic('messages', { keep: 'forever', partitions: 1 })],
     authenticate: () => ({ id: 'ann' }),
     rooms: { 'lobby/:id': { read: () => true, write: { messages: () => true } } },
   });
