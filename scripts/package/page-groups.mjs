@@ -13,10 +13,11 @@ const GROUPS = [
       'async-dispose backoff compression errors joined long-timers pooled-numbers transport volume',
     protocol: 'bytes/malformed-frame bytes/reader bytes/utf8 bytes/uuid records/varint',
     client: `errors/client-errors errors/retry machines/lifecycle bus/outgoing bus/same-value bus/schema bus/serde
-      bus/stored-form bus/topic bus/topic-settings outbox/outbox-full`,
+      bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
     transport:
       'inbox websocket/client websocket/client-connection websocket/close-cause websocket/messages',
     web: `host listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
+      users/owner-marks users/register users/register-database
       worker/failure worker/open-connections`,
   },
   {

@@ -6,6 +6,7 @@ export async function preloadClient(): Promise<void> {
   await Promise.all([
     loadAdminFunctions(),
     loadConsumerGroup(),
+    import('./bus/versions.ts'),
     import('./queue/queue-reader.ts'),
     import('./coordination/coordination.ts'),
   ]);

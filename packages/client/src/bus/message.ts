@@ -3,7 +3,6 @@ import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { asCreated } from '../records/created-at.ts';
 import { SchemaMismatch, asError } from '../errors/errors.ts';
 import type { Topic } from './topic.ts';
-import { lifted } from './versions.ts';
 
 /** A message that a consumer has received. */
 export interface Message<K = unknown, V = unknown> {
@@ -28,15 +27,18 @@ export interface Message<K = unknown, V = unknown> {
   readonly headers: ConsumerRecord['headers'];
 }
 
+let versions: typeof import('./versions.ts') | undefined;
+
 /** Throws `SchemaMismatch`. The message names the partition and the offset. */
 export async function decodeMessage<K, V>(
   topic: Topic<never, never, K, V>,
   stored: ConsumerRecord,
 ): Promise<Message<K, V>> {
   const { partition, offset } = stored;
+  // A topic that names no version takes the bytes as they are, as any Kafka program does, and needs no code for it.
+  const loaded = topic.version ? (versions ??= await import('./versions.ts')) : undefined;
   try {
-    // A topic that names no version takes the bytes as they are, as any Kafka program does.
-    const record = topic.version ? lifted(topic, stored) : stored;
+    const record = loaded?.lifted(topic, stored) ?? stored;
     const key = record.key === null ? null : await topic.key.decode(record.key);
     const value =
       record.value === null ? (withoutValue(topic) as V) : await topic.value.decode(record.value);

@@ -8,7 +8,7 @@ import { SchemaMismatch } from '../errors/client-errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
 import { topic as describeTopic } from './topic.ts';
 import type { Topic } from './topic.ts';
-import { withVersion } from './versions.ts';
+import { withVersion } from './version-header.ts';
 
 /** A message to send. */
 export interface OutgoingMessage<K, V> {

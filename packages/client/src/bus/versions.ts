@@ -1,12 +1,12 @@
 /** Lifts the values that earlier versions of a program have written to the version of the reader. */
 import type { HeaderInput } from '@odradek/protocol';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import { SchemaMismatch, messageOf } from '../errors/client-errors.ts';
 import { isPlainObject } from './same-value.ts';
 import type { Serde } from './serde.ts';
+import { VERSION_HEADER, withVersion } from './version-header.ts';
 
-/** The version of the topic in which the value was written, in decimal digits. A record without it has version 1. */
-export const VERSION_HEADER = 'odradek.version';
+export { VERSION_HEADER, withVersion };
 
 // oxlint-disable-next-line typescript/no-explicit-any -- it has the type of an earlier version
 type Earlier = any;
@@ -60,12 +60,6 @@ export function versionOf({ headers }: Pick<Valued, 'headers'>): number {
     if (key === VERSION_HEADER)
       return Number(value ? /^[1-9]\d*$/.exec(utf8Decode(value))?.[0] : NaN);
   return 1;
-}
-
-export function withVersion(headers: Valued['headers'], version: number): HeaderInput[] {
-  const others = headers.filter(({ key }) => key !== VERSION_HEADER);
-  if (version > 1) others.push({ key: VERSION_HEADER, value: utf8Encode(`${version}`) });
-  return others;
 }
 
 /**
