@@ -89,22 +89,9 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     // early wait.
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
     if (!broker.isMember) await broker.recover();
-    for (const listener of parsed.listeners)
-      listeners.push(
-        await openListener({
-          config: listener,
-          broker,
-          clock,
-          logger: options.logger,
-          buffers,
-          certificates,
-          entrances,
-          amqp,
-          rooms,
-          peerClients,
-          monitor,
-        }),
-      );
+    const shared = { broker, clock, logger, buffers, certificates, entrances, monitor };
+    for (const config of parsed.listeners)
+      listeners.push(await openListener({ ...shared, config, amqp, rooms, peerClients }));
     if (broker.isMember) {
       tree = await zookeeper?.open(listeners);
       await broker.recover(listeners.map((it) => it.advertised));

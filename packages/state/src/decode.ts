@@ -3,8 +3,9 @@
  * decoders is asynchronous, for example because it validates against a schema.
  */
 import type { Message, Topic } from '@odradek/client';
+import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { asCreated } from '@odradek/client/created-at';
-import { lifted } from '@odradek/client/versions';
+import { lifted, type Versioned } from '@odradek/client/versions';
 
 export interface EncodedRecord {
   readonly key: Uint8Array | null;
@@ -26,7 +27,7 @@ export function decode<K, V>(
   record: EncodedRecord,
   { partition, offset, timestampMs }: Place,
 ): Decoded<K, V> | Promise<Decoded<K, V>> {
-  const { key, value: bytes, headers } = topic.version ? lifted(topic, record) : record;
+  const { key, value: bytes, headers } = topic.version ? liftedRecord(topic, record) : record;
   const withParts = (decodedKey: K | null, decodedValue: V | null): Decoded<K, V> => ({
     message: {
       topic: topic.name,
@@ -43,4 +44,12 @@ export function decode<K, V>(
   return decodedKey instanceof Promise || decodedValue instanceof Promise
     ? Promise.all([decodedKey, decodedValue]).then((both) => withParts(...both))
     : withParts(decodedKey, decodedValue);
+}
+
+function liftedRecord(topic: Versioned, record: EncodedRecord): EncodedRecord {
+  try {
+    return lifted(topic, record);
+  } catch (cause) {
+    throw new SchemaMismatch(messageOf(cause), { cause });
+  }
 }

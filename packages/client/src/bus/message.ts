@@ -3,6 +3,7 @@ import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { asCreated } from '../records/created-at.ts';
 import { SchemaMismatch, asError } from '../errors/errors.ts';
 import type { Topic } from './topic.ts';
+import type { lifted } from './versions.ts';
 
 /** A message that a consumer has received. */
 export interface Message<K = unknown, V = unknown> {
@@ -27,7 +28,7 @@ export interface Message<K = unknown, V = unknown> {
   readonly headers: ConsumerRecord['headers'];
 }
 
-let versions: typeof import('./versions.ts') | undefined;
+let versions: { readonly lifted: typeof lifted } | undefined;
 
 /** Throws `SchemaMismatch`. The message names the partition and the offset. */
 export async function decodeMessage<K, V>(

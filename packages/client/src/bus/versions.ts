@@ -1,8 +1,8 @@
-/** Lifts the values that earlier versions of a program have written to the version of the reader. */
+/**
+ * Lifts the values that earlier versions of a program have written to the version of the reader. A bus loads this on
+ * demand, and a bundler would make a further file of each shared module that it imports.
+ */
 import type { HeaderInput } from '@odradek/protocol';
-import { utf8Decode } from '@odradek/protocol/utf8';
-import { SchemaMismatch, messageOf } from '../errors/client-errors.ts';
-import { isPlainObject } from './same-value.ts';
 import type { Serde } from './serde.ts';
 import { VERSION_HEADER, withVersion } from './version-header.ts';
 
@@ -58,13 +58,15 @@ export interface Valued {
 export function versionOf({ headers }: Pick<Valued, 'headers'>): number {
   for (const { key, value } of headers)
     if (key === VERSION_HEADER)
-      return Number(value ? /^[1-9]\d*$/.exec(utf8Decode(value))?.[0] : NaN);
+      return Number(
+        /^[1-9]\d{0,15}$/.exec(String.fromCharCode(...(value?.subarray(0, 17) ?? [])))?.[0],
+      );
   return 1;
 }
 
 /**
  * The record with its value in the version `to`, and without the header of its version. The schema has not checked it.
- * Throws `SchemaMismatch` if the record is newer, or a migration fails.
+ * Throws if the record is newer, or a migration fails.
  */
 export function lifted<R extends Valued>(topic: Versioned, record: R, to = topic.version ?? 1): R {
   const from = versionOf(record);
@@ -82,8 +84,8 @@ export function lifted<R extends Valued>(topic: Versioned, record: R, to = topic
       }
       value = serde.serialize(data);
     } catch (cause) {
-      const text = `${topic.name}: version ${from} cannot be read as ${to}: ${messageOf(cause)}`;
-      throw new SchemaMismatch(text, { cause });
+      const text = `${topic.name}: version ${from} cannot be read as ${to}: ${(cause as Error | undefined)?.message ?? String(cause)}`;
+      throw new Error(text, { cause });
     }
   return from === 1 && to === 1
     ? record
@@ -102,7 +104,7 @@ export function withChanges(
   { rename = {}, convert = {}, remove = [] }: FieldChanges,
   add: FieldChanges['add'] = {},
 ): unknown {
-  if (!isPlainObject(data)) return data;
+  if (typeof data !== 'object' || data === null || Array.isArray(data)) return data;
   const before = new Map(Object.entries(data));
   const fields = new Map([...before].filter(([name]) => !Object.hasOwn(rename, name)));
   for (const [name, next] of Object.entries(rename))
