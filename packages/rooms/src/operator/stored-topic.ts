@@ -5,6 +5,7 @@ import type { App } from '../app/rules.ts';
 const DAY_MS = 86_400_000;
 /** For a batch's header, and the key and headers that the server adds. */
 const BATCH_OVERHEAD_BYTES = 4096;
+const USUAL_BATCH_BYTES_MAX = 1024 * 1024;
 const KEYS = [
   'cleanup.policy',
   'delete.retention.ms',
@@ -62,8 +63,11 @@ export interface Difference {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** What the app's largest record needs. */
-export const batchBytesOf = ({ limits }: App): number => limits.recordBytes + BATCH_OVERHEAD_BYTES;
+/** What the app's largest record needs, or 0 if that is usual. A cluster may allow less than is usual on purpose. */
+export function batchBytesOf({ limits }: App): number {
+  const bytes = limits.recordBytes + BATCH_OVERHEAD_BYTES;
+  return bytes > USUAL_BATCH_BYTES_MAX ? bytes : 0;
+}
 
 export function differencesOf(
   stored: StoredTopic,

@@ -21,7 +21,6 @@ const REPLACED_ROWS_MS = 7 * DAY_MS;
 /** As the hosts of durable actors set it. Pages never write states, so replaced ones need not stay. */
 const ACTOR_STATES = { 'segment.bytes': String(128 * 1024 * 1024) };
 const CONTROL_MS = 5 * 60_000;
-const USUAL_BATCH_BYTES_MAX = 1024 * 1024;
 
 /** Waiting does not help: the operator has to change something. */
 export class RoomsConfigError extends Error {
@@ -61,7 +60,7 @@ export async function createTopics(
       configs: {
         // To add a field to a set again, or to remove it again, does no harm.
         ...(keep === 'latest' && !hasSets && { 'min.compaction.lag.ms': String(REPLACED_ROWS_MS) }),
-        ...(batchBytes > USUAL_BATCH_BYTES_MAX && { 'max.message.bytes': String(batchBytes) }),
+        ...(batchBytes > 0 && { 'max.message.bytes': String(batchBytes) }),
       },
     })),
     { name: stateTopicOf(app.name), keep: 'latest', partitions: 1, configs: {} },
