@@ -51,7 +51,9 @@ const NOT_IN = {
   firefox: ['packages/storage/src/opfs/cleared.test.ts'],
   webkit: ['packages/storage/src/opfs/**'],
 };
-const server = { deps: { external: [COMPILED_FILES] } };
+/** Node runs this script itself. Otherwise Vitest would transform each bundle of megabytes that the script imports. */
+const KNOWN_BUGS_LOADER = /\/scripts\/known-bugs\.mjs$/;
+const server = { deps: { external: [COMPILED_FILES, KNOWN_BUGS_LOADER] } };
 /** `expect.poll` waits up to a minute, because the machine may be busy. */
 const patient = { poll: { timeout: 60_000 } };
 /**

@@ -4,10 +4,7 @@
  * in Node or in a web worker.
  */
 import { build } from 'esbuild';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { runInThisContext } from 'node:vm';
 import { chromium } from 'playwright-core';
 import type { SimulationOptions, SimulationResult } from '@odradek/simulator';
 import { describe, expect, it } from 'vitest';
@@ -87,18 +84,12 @@ function pageScript(script: string): string {
 
 /** The hashes of two runs. */
 async function hashesInNode(script: string): Promise<readonly [string[], string[]]> {
-  const folder = mkdtempSync(join(tmpdir(), 'odradek-simulator-'));
-  try {
-    const file = join(folder, 'simulator.mjs');
-    writeFileSync(file, `${script}\nexport const run = globalThis.simulate;`);
-    const { run } = (await import(pathToFileURL(file).href)) as {
-      run: (options: Simulation) => Promise<SimulationResult>;
-    };
-    const hashes: [string[], string[]] = [[], []];
-    for (const round of hashes)
-      for (const options of SIMULATIONS) round.push((await run(options)).hash);
-    return hashes;
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  // With `import`, Vitest would first transform the whole bundle.
+  const run = runInThisContext(`'use strict';${script};globalThis.simulate`, 'simulator.js') as (
+    options: Simulation,
+  ) => Promise<SimulationResult>;
+  const hashes: [string[], string[]] = [[], []];
+  for (const round of hashes)
+    for (const options of SIMULATIONS) round.push((await run(options)).hash);
+  return hashes;
 }
