@@ -69,6 +69,7 @@ export class BrokerDidNotStart extends Error {
 export class BrokerProcess {
   readonly exited: Promise<Exit>;
   readonly #child: ChildProcess;
+  readonly #printedLine: Promise<void>;
   #stdout = '';
   #stderr = '';
   #exit: Exit | undefined;
@@ -117,7 +118,12 @@ export class BrokerProcess {
     keepLog(`the broker of process ${this.#child.pid} logged last`, () =>
       this.#stderr.trimEnd().split('\n'),
     );
-    this.#child.stdout!.setEncoding('utf8').on('data', (text: string) => (this.#stdout += text));
+    this.#printedLine = new Promise((resolve) => {
+      this.#child.stdout!.setEncoding('utf8').on('data', (text: string) => {
+        this.#stdout += text;
+        if (text.includes('\n')) resolve();
+      });
+    });
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr += text;
       if (this.#stderr.length > LOG_BYTES_MAX)
@@ -201,14 +207,15 @@ export class BrokerProcess {
 
   /** Waits until the broker has printed its addresses. */
   async up(): Promise<void> {
-    const end = performance.now() + START_TIMEOUT_MS;
-    while (!this.#stdout.includes('\n')) {
+    let timer: NodeJS.Timeout | undefined;
+    const timedOut = new Promise((resolve) => (timer = setTimeout(resolve, START_TIMEOUT_MS)));
+    await Promise.race([this.#printedLine, this.exited, timedOut]).finally(() =>
+      clearTimeout(timer),
+    );
+    if (!this.#stdout.includes('\n')) {
       if (this.#exit !== undefined) throw new BrokerDidNotStart(this.#exit, this.#stderr);
-      if (performance.now() > end) {
-        await this.kill('SIGKILL');
-        throw new Error(`the broker was not ready after ${START_TIMEOUT_MS} ms:\n${this.#stderr}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 2));
+      await this.kill('SIGKILL');
+      throw new Error(`the broker was not ready after ${START_TIMEOUT_MS} ms:\n${this.#stderr}`);
     }
     const where = JSON.parse(this.#stdout) as {
       kafka: string;
