@@ -87,7 +87,8 @@ export class ConsolePage implements AsyncDisposable {
       await this.page.evaluate(readFileSync(axeFile, 'utf8'));
     return this.page.evaluate(async (serious) => {
       const { axe: check } = globalThis as unknown as { axe: Axe };
-      const { violations } = await check.run();
+      // All rules run. The option only spares the descriptions of the elements that pass.
+      const { violations } = await check.run({ resultTypes: ['violations'] });
       return violations
         .filter(({ impact }) => serious.includes(impact))
         .map(
@@ -103,7 +104,7 @@ export class ConsolePage implements AsyncDisposable {
 }
 
 interface Axe {
-  run(): Promise<{
+  run(options: { readonly resultTypes: readonly string[] }): Promise<{
     readonly violations: readonly {
       readonly id: string;
       readonly impact: string;

@@ -192,7 +192,9 @@ describe('the demo', () => {
         const wide = await page.evaluate(() => document.documentElement.scrollWidth);
         expect(wide).toBeLessThanOrEqual(width);
         const { violations } = await page.evaluate(() =>
-          (globalThis as unknown as { axe: typeof axe }).axe.run(document),
+          (globalThis as unknown as { axe: typeof axe }).axe.run(document, {
+            resultTypes: ['violations'],
+          }),
         );
         expect(
           violations.map(({ id, impact, nodes }) => [id, impact, nodes.map(({ html }) => html)]),
