@@ -39,7 +39,10 @@ export const PACKAGES = {
   node: { imports: ['http', 'amqp', 'zookeeper', 'rooms', ...HOST], uses: ['libraries', 'node'] },
   web: { imports: ['rooms', ...HOST], uses: ['libraries', 'node'] },
   edge: { imports: ['web', 'http', 'actors', 'rooms', ...HOST], uses: ['libraries', 'node'] },
-  cli: { imports: ['node', 'rooms', 'client', ...BASE], uses: ['libraries', 'node'] },
+  cli: {
+    imports: ['node', 'actors/operator', 'rooms', 'client', ...BASE],
+    uses: ['libraries', 'node'],
+  },
   state: { imports: ['rooms', 'client', 'ports'], uses: ['libraries'] },
   react: { imports: ['rooms'], uses: ['libraries'] },
   yjs: { imports: ['rooms', 'client', ...BASE], uses: ['libraries'] },

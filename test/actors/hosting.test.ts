@@ -356,7 +356,7 @@ describe('an invoked promise', () => {
       keys.push(key) === 1 ? new Promise(() => {}) : Promise.resolve(),
     );
     const payment = payments.get(bus, '1');
-    const first = await start([payments]);
+    const first = await start([payments], { closeTimeoutMs: 0 });
     await payment.ask({ type: 'pay' });
     await first.close();
     await start([payments]);

@@ -21,7 +21,7 @@ it('actors of format 1 have their values and children, repeat their promises, an
     states: { new: {}, open: { after: { 1e13: 'expired' } }, expired: {} },
   });
   const orders = durable('order', machine, { partitions: 1 });
-  await using running = await host(bus, [orders], { isAlone: true });
+  await using running = await host(bus, [orders], { isAlone: true, closeTimeoutMs: 0 });
   const { context, children } = await orders.get(bus, '1').load();
   expect(context).toEqual({ kept: new Map([[new Date(5), 7n]]) });
   expect(children['parcel']?.getSnapshot()).toMatchObject({ value: 'packed' });

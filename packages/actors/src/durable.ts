@@ -3,12 +3,20 @@ import { topic } from '@odradek/client/topic';
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { handleOf } from './handle/handles.ts';
 import type { Durable, DurableOptions } from './kind.ts';
-import { checkKind, durableRef } from './records/address.ts';
+import { forPage } from './page/for-page.ts';
+import { Reference, checkKind } from './records/address.ts';
 import type { StoredActor } from './records/stored-actor.ts';
 import { topicsOf } from './records/topics.ts';
 
-const COUNTS = ['version', 'partitions', 'keepEventsMs'] as const;
-const OPTIONS: readonly string[] = [...COUNTS, 'input', 'migrate', 'removeAfterMs'];
+const COUNTS = ['version', 'partitions', 'keepEventsMs', 'keepKeysMs'] as const;
+const OPTIONS: readonly string[] = [
+  ...COUNTS,
+  'input',
+  'migrate',
+  'removeAfterMs',
+  'promises',
+  'view',
+];
 const PARTITIONS = 4;
 const KEEP_EVENTS_MS = 30 * 86_400_000;
 
@@ -38,7 +46,8 @@ export function durable<Machine extends AnyStateMachine>(
       state: topic<string, StoredActor>(names.state, { partitions, keep: 'latest' }),
     },
     get: (bus, id) => handleOf(kind, bus, id),
-    ref: (id) => durableRef(name, id),
+    ref: (id, creation) => new Reference(name, id, creation, options.version) as never,
+    forPage: (topic, record, user) => forPage(kind as Durable, topic, record, user),
   };
   return kind;
 }
@@ -52,6 +61,8 @@ function checkOptions(name: string, options: DurableOptions<AnyStateMachine>): v
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`${name}: \`${key}\` must be a whole number from 1 on`);
   }
+  if (options.view !== undefined && typeof options.view !== 'function')
+    throw new RangeError(`${name}: \`view\` must be a function`);
   const { removeAfterMs = 0 } = options;
   if (!Number.isSafeInteger(removeAfterMs) || removeAfterMs < 0)
     throw new RangeError(`${name}: \`removeAfterMs\` must be a whole number from 0 on`);

@@ -7,3 +7,8 @@ export class ActorError extends Error {
 export class EventSetAside extends ActorError {
   override readonly name: string = 'EventSetAside';
 }
+
+/** `create` has found an actor with this id, and has changed nothing. */
+export class ActorExists extends ActorError {
+  override readonly name: string = 'ActorExists';
+}

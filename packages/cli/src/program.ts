@@ -6,6 +6,7 @@ import { Command } from 'commander';
 import type { OutputConfiguration } from 'commander';
 import type { Action, AddCommands } from './commands/add-commands.ts';
 import { addAclCommands } from './commands/acl/definition.ts';
+import { addActorCommands } from './commands/actor/definition.ts';
 import { addAmqpCommand } from './commands/amqp/definition.ts';
 import { addBackupCommand, addRestoreCommand } from './commands/backup/definition.ts';
 import { addBenchCommands } from './commands/bench/definition.ts';
@@ -81,6 +82,7 @@ const COMMANDS: ReadonlyMap<string, AddCommands> = new Map<string, AddCommands>(
   ['tail', addTailCommand],
   ['group', addGroupCommands],
   ['room', addRoomCommands],
+  ['actor', addActorCommands],
   ['cluster', addClusterCommand],
   ['gateway', addGatewayCommand],
   ['amqp', addAmqpCommand],

@@ -13,6 +13,8 @@ import type { AskOptions, ClusterBus } from './api.ts';
 import { Follower, type KeyListener } from './follower.ts';
 import { ASK_TIMEOUT_MS } from './link.ts';
 
+export type Content = Required<Pick<ProducerRecord, 'value' | 'headers'>>;
+
 export class ClusterAccess {
   readonly bus: ClusterBus;
   readonly kind: Durable;
@@ -36,13 +38,13 @@ export class ClusterAccess {
     return this.#follower(this.#topics.state, partitionOfRoom(room, await this.#count()));
   }
 
-  async send(room: string, event: Uint8Array): Promise<void> {
+  async send(room: string, event: Content): Promise<void> {
     const partition = partitionOfRoom(room, await this.#count());
-    await this.#write({ key: utf8Encode(room), value: event, partition }, undefined);
+    await this.#write({ key: utf8Encode(room), ...event, partition }, undefined);
   }
 
   /** The reply still has its tags. */
-  async ask(room: string, event: Uint8Array, options: AskOptions): Promise<Reply> {
+  async ask(room: string, event: Content, options: AskOptions): Promise<Reply> {
     const { timeoutMs = ASK_TIMEOUT_MS, signal } = options;
     throwIfAborted(signal);
     const { clock } = this.bus.cluster.host;
@@ -70,8 +72,8 @@ export class ClusterAccess {
         const partition = partitionOfRoom(room, count);
         follower = this.#follower(this.#topics.replies, partition);
         const listening = follower.listen(key, { onRecord, onFailure: fail });
-        const headers = [{ key: ASK_HEADER, value: utf8Encode(key) }];
-        const record = { key: utf8Encode(room), value: event, partition, headers };
+        const headers = [...event.headers, { key: ASK_HEADER, value: utf8Encode(key) }];
+        const record = { key: utf8Encode(room), value: event.value, partition, headers };
         return this.#write(record, Promise.race([listening, answered]));
       };
       this.#count().then(write).catch(fail!);

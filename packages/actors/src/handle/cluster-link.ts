@@ -5,28 +5,35 @@ import { AbortSource, abortable, pause } from '@odradek/client/internals';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { SEPARATOR } from '@odradek/rooms/records';
 import type { AnyEventObject } from 'xstate';
-import { EventSetAside } from '../errors.ts';
+import { ActorExists, EventSetAside } from '../errors.ts';
+import type { Durable } from '../kind.ts';
 import { roomOf } from '../records/address.ts';
-import { COMMANDS, RECORD_BYTES_MAX } from '../records/events.ts';
+import { COMMANDS, RECORD_BYTES_MAX, headersOf, withCreation } from '../records/events.ts';
 import { stringify } from '../records/json.ts';
 import { REVISION_HEADER, STATE_KEY, type StoredActor } from '../records/stored-actor.ts';
-import type { AskOptions } from './api.ts';
-import type { ClusterAccess } from './cluster-access.ts';
+import { versionOf } from '../step/restore.ts';
+import type { AskOptions, ClusterBus, SendOptions } from './api.ts';
+import type { ClusterAccess, Content } from './cluster-access.ts';
 import { NOT_READY, type Link, type View } from './link.ts';
 
 const RETRY_MS = 5000;
 
 export class ClusterLink implements Link {
   view: View = NOT_READY;
-  readonly #access: ClusterAccess;
+  readonly #bus: ClusterBus;
+  readonly #version: number;
+  /** Calls keep their order, because they all wait for the same promise. */
+  readonly #access: () => Promise<ClusterAccess>;
   readonly #room: string;
   /** Replies and records of the state can overtake each other. */
   #revision = -1;
   #listener: (() => void) | undefined;
 
-  constructor(access: ClusterAccess, id: string) {
+  constructor(bus: ClusterBus, kind: Durable, id: string, access: () => Promise<ClusterAccess>) {
+    this.#bus = bus;
+    this.#version = versionOf(kind);
     this.#access = access;
-    this.#room = roomOf({ kind: access.kind.name, id });
+    this.#room = roomOf({ kind: kind.name, id });
   }
 
   watch(listener: () => void): () => void {
@@ -39,33 +46,46 @@ export class ClusterLink implements Link {
     };
   }
 
-  send(event: AnyEventObject): Promise<void> {
-    return this.#access.send(this.#room, encode(event));
+  send(event: AnyEventObject, options: SendOptions): Promise<void> {
+    const content = encode(withCreation(event, options), this.#version, options);
+    return this.#access().then((access) => access.send(this.#room, content));
   }
 
-  async ask(event: AnyEventObject, options: AskOptions): Promise<string | undefined> {
-    const { revision, error, actor } = await this.#access.ask(this.#room, encode(event), options);
-    const record = actor === null ? undefined : JSON.stringify(actor);
-    this.#learn(revision, record);
-    if (error === undefined) return record;
-    throw new EventSetAside(
-      `${this.#room} has set the event ${event.type} aside: ${error.message}`,
-      {
-        cause: Object.assign(new Error(error.message), error),
-      },
+  ask(event: AnyEventObject, options: AskOptions & SendOptions): Promise<string | undefined> {
+    return this.#ask(
+      event.type,
+      encode(withCreation(event, options), this.#version, options),
+      options,
     );
   }
 
-  command(name: keyof typeof COMMANDS, options: AskOptions): Promise<string | undefined> {
-    return this.ask({ type: COMMANDS[name] }, options);
+  command(
+    name: keyof typeof COMMANDS,
+    options: AskOptions & SendOptions,
+  ): Promise<string | undefined> {
+    const type = COMMANDS[name];
+    if (name !== 'create') return this.#ask(type, encode({ type }, 1, {}), options);
+    return this.#ask(type, encode({ type, input: options.input }, this.#version, options), options);
   }
 
   report(error: unknown): void {
-    this.#access.bus.cluster.report(error);
+    this.#bus.cluster.report(error);
+  }
+
+  async #ask(type: string, content: Content, options: AskOptions): Promise<string | undefined> {
+    const reply = await this.#access().then((access) => access.ask(this.#room, content, options));
+    const { revision, error, existed, actor } = reply;
+    const record = actor === null ? undefined : JSON.stringify(actor);
+    this.#learn(revision, record);
+    if (existed) throw new ActorExists(`${this.#room} exists already`);
+    if (error === undefined) return record;
+    throw new EventSetAside(`${this.#room} has set the event ${type} aside: ${error.message}`, {
+      cause: Object.assign(new Error(error.message), error),
+    });
   }
 
   async #keepWatching(signal: AbortSource): Promise<void> {
-    const { cluster } = this.#access.bus;
+    const { cluster } = this.#bus;
     while (!signal.aborted)
       try {
         await this.#watch(signal);
@@ -82,7 +102,10 @@ export class ClusterLink implements Link {
   /** Ends only with a failure, or at the signal. */
   async #watch(signal: AbortSource): Promise<void> {
     const key = this.#room + SEPARATOR + STATE_KEY;
-    const follower = await abortable(this.#access.stateFollowerOf(this.#room), signal);
+    const follower = await abortable(
+      this.#access().then((it) => it.stateFollowerOf(this.#room)),
+      signal,
+    );
     const forget = (): void => follower.forget(key);
     signal.addEventListener('abort', forget);
     const failed = new Promise<never>((_, onFailure) => {
@@ -103,7 +126,14 @@ export class ClusterLink implements Link {
   #read({ value, headers }: ConsumerRecord): void {
     if (value !== null) {
       const record = utf8Decode(value);
-      return this.#learn((JSON.parse(record) as StoredActor).revision, record);
+      const stored = JSON.parse(record) as StoredActor;
+      // As in a reply, so that the same state is not shown twice.
+      const waiting = stored.waiting && { ...stored.waiting, events: [] };
+      const isPlain = stored.keys === undefined && waiting === undefined;
+      return this.#learn(
+        stored.revision,
+        isPlain ? record : JSON.stringify({ ...stored, keys: undefined, waiting }),
+      );
     }
     // The deletion of the room has no revision.
     const revision = headers.find(({ key }) => key === REVISION_HEADER)?.value;
@@ -124,8 +154,9 @@ export class ClusterLink implements Link {
   }
 }
 
-function encode(event: AnyEventObject): Uint8Array {
+function encode(event: AnyEventObject, version: number, { idempotencyKey }: SendOptions): Content {
   const bytes = utf8Encode(stringify(event));
-  if (bytes.length <= RECORD_BYTES_MAX) return bytes;
+  if (bytes.length <= RECORD_BYTES_MAX)
+    return { value: bytes, headers: headersOf(version, idempotencyKey) };
   throw new RecordTooLarge(`the event has ${bytes.length} bytes, and may have ${RECORD_BYTES_MAX}`);
 }

@@ -1,11 +1,10 @@
 /** An `ActorRef` for a durable actor, over any link. */
-import { asError } from '@odradek/client/errors';
 import { toObserver } from 'xstate';
 import type { AnyEventObject, AnyMachineSnapshot, Observer, Snapshot, Subscription } from 'xstate';
 import type { Durable } from '../kind.ts';
 import { roomOf } from '../records/address.ts';
-import { checkEvent } from '../records/events.ts';
-import type { ActorStatus, AskOptions } from './api.ts';
+import { KEY_LENGTH_MAX, checkEvent } from '../records/events.ts';
+import type { ActorStatus, AskOptions, SendOptions } from './api.ts';
 import type { Link, View } from './link.ts';
 import { predicted, restored, type Restored } from './snapshots.ts';
 
@@ -44,9 +43,9 @@ export class Handle {
 
   readonly getStatus = (): ActorStatus => this.#show().status;
 
-  readonly send = (event: AnyEventObject): Promise<void> => {
+  readonly send = (event: AnyEventObject, options?: SendOptions): Promise<void> => {
     checkEvent(event);
-    const sent = this.#link.send(event);
+    const sent = this.#link.send(event, checked(options ?? {}));
     sent.catch((error: unknown) => this.#link.report(error));
     return sent;
   };
@@ -56,9 +55,20 @@ export class Handle {
     void this.send(event);
   }
 
-  async ask(event: AnyEventObject, options: AskOptions = {}): Promise<AnyMachineSnapshot> {
+  async ask(
+    event: AnyEventObject,
+    options: AskOptions & SendOptions = {},
+  ): Promise<AnyMachineSnapshot> {
     checkEvent(event);
-    return restored(this.#kind, this.id, await this.#link.ask(event, options)).snapshot;
+    return restored(this.#kind, this.id, await this.#link.ask(event, checked(options))).snapshot;
+  }
+
+  async create(
+    input: unknown,
+    options: AskOptions & SendOptions = {},
+  ): Promise<AnyMachineSnapshot> {
+    const record = await this.#link.command('create', checked({ ...options, input }));
+    return restored(this.#kind, this.id, record).snapshot;
   }
 
   async load(options: AskOptions = {}): Promise<AnyMachineSnapshot> {
@@ -73,21 +83,22 @@ export class Handle {
     await this.#link.command('retry', options);
   }
 
-  /** It never completes, because a finished actor can be removed and created again. */
+  /** Only an observer with `complete` ends with the actor. The others go on, because it can be removed and created again. */
   readonly subscribe = (
     listener: Listener<AnyMachineSnapshot>,
     onError?: (error: unknown) => void,
+    onComplete?: () => void,
   ): Subscription => {
-    const observer = toObserver(listener, onError);
+    const observer = toObserver(listener, onError, onComplete);
     this.#observers.add(observer);
     this.#unwatch ??= this.#link.watch(() => this.#notify());
-    return {
-      unsubscribe: () => {
-        if (!this.#observers.delete(observer) || this.#observers.size > 0) return;
-        this.#unwatch?.();
-        this.#unwatch = undefined;
-      },
-    };
+    // What the handle knows may be old, and the same again would not be announced.
+    if (observer.complete !== undefined && this.#isDone)
+      this.load({ timeoutMs: Infinity }).then(
+        () => this.#complete(),
+        (error: unknown) => this.#observers.has(observer) && observer.error?.(error),
+      );
+    return { unsubscribe: () => this.#forget(observer) };
   };
 
   select<T>(
@@ -135,6 +146,30 @@ export class Handle {
       } catch (error) {
         this.#link.report(error);
       }
+    this.#complete();
+  }
+
+  /** Of the stored snapshot, and not of a prediction. */
+  get #isDone(): boolean {
+    return this.#show().base.stored?.state?.snapshot.status === 'done';
+  }
+
+  #complete(): void {
+    if (!this.#isDone) return;
+    for (const observer of [...this.#observers])
+      try {
+        if (observer.complete === undefined || !this.#observers.has(observer)) continue;
+        this.#forget(observer);
+        observer.complete();
+      } catch (error) {
+        this.#link.report(error);
+      }
+  }
+
+  #forget(observer: Observer<AnyMachineSnapshot>): void {
+    if (!this.#observers.delete(observer) || this.#observers.size > 0) return;
+    this.#unwatch?.();
+    this.#unwatch = undefined;
   }
 
   #show(): Shown {
@@ -152,6 +187,7 @@ export class Handle {
     const status = {
       isReady,
       exists: record !== undefined,
+      isWaiting: base.stored?.waiting !== undefined,
       pending: pending.length,
       recent,
       error,
@@ -160,13 +196,18 @@ export class Handle {
   }
 
   #restore(record: string | undefined): Pick<Shown, 'base' | 'misfit'> {
-    try {
-      return { base: restored(this.#kind, this.id, record), misfit: undefined };
-    } catch (error) {
-      if (record === undefined) throw error;
-      this.#link.report(error);
-      const base = this.#shown?.base ?? restored(this.#kind, this.id, undefined);
-      return { base, misfit: asError(error) };
-    }
+    const base = restored(this.#kind, this.id, record);
+    const { misfit } = base;
+    if (misfit === undefined) return { base, misfit };
+    this.#link.report(misfit);
+    // A page could not render a state that it does not know.
+    return { base: this.#shown?.base ?? restored(this.#kind, this.id, undefined), misfit };
   }
+}
+
+function checked<Options extends SendOptions>(options: Options): Options {
+  const { idempotencyKey: key } = options;
+  if (key === undefined || (typeof key === 'string' && key !== '' && key.length <= KEY_LENGTH_MAX))
+    return options;
+  throw new RangeError(`\`idempotencyKey\` must have 1 to ${KEY_LENGTH_MAX} characters`);
 }

@@ -1,11 +1,12 @@
 /** Returns the same handle for the same actor, so that `get` fits into a render. */
+import { loadClusterAccess } from '#cluster-access';
 import type { FrontRoom } from '@odradek/rooms/client';
 import type { AnyStateMachine } from 'xstate';
 import type { Durable } from '../kind.ts';
 import { checkId, roomOf } from '../records/address.ts';
 import type { DurableActor, HandleBus } from './api.ts';
 import { hasRooms } from './bus-kind.ts';
-import { ClusterAccess } from './cluster-access.ts';
+import type { ClusterAccess } from './cluster-access.ts';
 import { ClusterLink } from './cluster-link.ts';
 import { Handle } from './handle.ts';
 import type { Link } from './link.ts';
@@ -52,6 +53,14 @@ function handlesOf(kind: Durable, bus: HandleBus): Handles {
 function linksOf(kind: Durable, bus: HandleBus): (id: string) => Link {
   if (hasRooms(bus))
     return (id) => new RoomLink(kind, bus.room(roomOf({ kind: kind.name, id })) as FrontRoom);
-  const access = new ClusterAccess(bus, kind);
-  return (id) => new ClusterLink(access, id);
+  let loading: Promise<ClusterAccess> | undefined;
+  const access = (): Promise<ClusterAccess> =>
+    (loading ??= loadClusterAccess().then(
+      (Access) => new Access(bus, kind),
+      (error: unknown) => {
+        loading = undefined;
+        throw error;
+      },
+    ));
+  return (id) => new ClusterLink(bus, kind, id, access);
 }

@@ -1,7 +1,7 @@
 /** How a handle reaches its actor. */
 import type { AnyEventObject } from 'xstate';
 import type { COMMANDS } from '../records/events.ts';
-import type { AskOptions } from './api.ts';
+import type { AskOptions, SendOptions } from './api.ts';
 
 /** What a link knows. It stays the same object until something changes. */
 export interface View {
@@ -20,11 +20,14 @@ export interface Link {
   readonly view: View;
   /** Keeps `view` up to date until the result is called. A handle has at most one listener at a time. */
   watch(listener: () => void): () => void;
-  send(event: AnyEventObject): Promise<void>;
+  send(event: AnyEventObject, options: SendOptions): Promise<void>;
   /** Resolves with the record after the event's step. */
-  ask(event: AnyEventObject, options: AskOptions): Promise<string | undefined>;
+  ask(event: AnyEventObject, options: AskOptions & SendOptions): Promise<string | undefined>;
   /** Resolves with the record after the command. */
-  command(name: keyof typeof COMMANDS, options: AskOptions): Promise<string | undefined>;
+  command(
+    name: keyof typeof COMMANDS,
+    options: AskOptions & SendOptions,
+  ): Promise<string | undefined>;
   /** For errors that no call can reject with. */
   report(error: unknown): void;
 }

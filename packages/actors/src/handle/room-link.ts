@@ -6,10 +6,11 @@ import type { FrontRoom, RoomWrite, Rows, Timeline } from '@odradek/rooms/client
 import type { AnyEventObject } from 'xstate';
 import { ActorError, EventSetAside } from '../errors.ts';
 import type { Durable } from '../kind.ts';
-import type { COMMANDS } from '../records/events.ts';
-import { toPlain } from '../records/json.ts';
+import { headersOf, type COMMANDS } from '../records/events.ts';
+import { isPlainJson } from '../records/json.ts';
 import type { StoredActor } from '../records/stored-actor.ts';
-import type { AskOptions } from './api.ts';
+import { versionOf } from '../step/restore.ts';
+import type { AskOptions, SendOptions } from './api.ts';
 import { ASK_TIMEOUT_MS, type Link, type View } from './link.ts';
 import { RoomView } from './room-view.ts';
 
@@ -45,13 +46,13 @@ export class RoomLink implements Link {
     });
   }
 
-  send(event: AnyEventObject): Promise<void> {
-    return this.#publish(event).then(() => {});
+  send(event: AnyEventObject, options: SendOptions): Promise<void> {
+    return this.#publish(event, options).then(() => {});
   }
 
-  ask(event: AnyEventObject, options: AskOptions): Promise<string | undefined> {
+  ask(event: AnyEventObject, options: AskOptions & SendOptions): Promise<string | undefined> {
     return this.#within(options, async (signal) => {
-      const offset = await this.#accepted(await this.#publish(event), signal);
+      const offset = await this.#accepted(await this.#publish(event, options), signal);
       await this.#until(() => this.#known.takenOffset >= offset, signal);
       const { recent = [], setAside = -1 } = this.#known.stored ?? {};
       const step = recent.find((it) => it.offset === offset);
@@ -77,12 +78,19 @@ export class RoomLink implements Link {
     this.#room.host.report(error);
   }
 
-  #publish(event: AnyEventObject): Promise<RoomWrite> {
-    if (toPlain(event) !== event)
+  #publish(event: AnyEventObject, { input, idempotencyKey }: SendOptions): Promise<RoomWrite> {
+    if (input !== undefined)
+      throw new ActorError(
+        `a page cannot give ${this.#room.name} an input: do it on the app's server`,
+      );
+    if (!isPlainJson(event))
       throw new TypeError(
         `the event ${event.type} goes through a room, so it must be plain JSON: no Date, Map, Set, bigint or reference`,
       );
-    return this.#room.publish(this.#kind.topics.events, { value: event });
+    const headers = Object.fromEntries(
+      headersOf(versionOf(this.#kind), idempotencyKey).map(({ key, value }) => [key, value]),
+    );
+    return this.#room.publish(this.#kind.topics.events, { value: event, headers });
   }
 
   /** Resolves with the offset. The caller learns of a refusal, so the outbox need not keep it. */

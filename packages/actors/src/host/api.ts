@@ -42,6 +42,12 @@ export interface HostOptions {
    * @defaultValue 60000
    */
   readonly idleMs?: number;
+  /**
+   * How long `close` waits for running promises. Then it aborts them, and the next host starts them again.
+   *
+   * @defaultValue 5000
+   */
+  readonly closeTimeoutMs?: number;
   /** Closes the host. */
   readonly signal?: AbortSignalLike;
 }
@@ -54,6 +60,8 @@ export interface HostedPartition {
   readonly isRunning: boolean;
   readonly actors: number;
   readonly actorsInMemory: number;
+  /** Those that this host cannot run, as far as it has met them. */
+  readonly actorsWaiting: number;
   /** Since this host has taken it. */
   readonly storedSteps: number;
 }
@@ -68,6 +76,6 @@ export interface ActorHost extends AsyncDisposable {
   settled(): Promise<void>;
   /** For tests: moves this host's clock forward, from one timer to the next, and resolves as `settled` does. */
   advanceTime(ms: number): Promise<void>;
-  /** Stores the steps that it has begun, and hands its actors to the other hosts. Running promises are aborted. */
+  /** Lets running promises finish, stores their steps, and hands its actors to the other hosts. */
   close(): Promise<void>;
 }

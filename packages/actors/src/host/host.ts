@@ -1,4 +1,5 @@
 /** Runs durable actors over a bus. */
+import { loadClusterAccess } from '#cluster-access';
 import { Producer } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/errors';
 import { AbortSource, pause, runningWorkOf } from '@odradek/client/internals';
@@ -7,15 +8,18 @@ import { checkStatesAreKept, createTopics } from '../create-topics.ts';
 import type { Durable } from '../kind.ts';
 import { ActorError } from '../errors.ts';
 import { hasRooms } from '../handle/bus-kind.ts';
+import { checkPolicies } from '../step/policy.ts';
+import { versionOf } from '../step/restore.ts';
 import type { ActorHost, HostBus, HostOptions, HostedPartition } from './api.ts';
 import { storeChart } from './charts.ts';
-import type { ActorTime } from './context.ts';
+import type { ActorTime, Grace } from './context.ts';
 import { KindHost } from './kind-host.ts';
 import { rarely } from './rarely.ts';
 import type { Rest } from './rest.ts';
 import { Targets } from './targets.ts';
 
 const DURATIONS = ['sessionTimeoutMs', 'memoryBytes', 'idleMs'] as const;
+const CLOSE_TIMEOUT_MS = 5000;
 const SETTLE_POLL_MS = 1;
 /** Actors that keep each other busy never settle. */
 const SETTLE_ROUNDS_MAX = 10_000;
@@ -48,6 +52,11 @@ export async function startHost(
     throw new RangeError('two kinds of actors have the same name');
   for (const key of DURATIONS)
     if (!((options[key] ?? 1) > 0)) throw new RangeError(`\`${key}\` must be above 0`);
+  if (!Number.isSafeInteger(options.closeTimeoutMs ?? 0) || (options.closeTimeoutMs ?? 0) < 0)
+    throw new RangeError('`closeTimeoutMs` must be a whole number from 0 on');
+  for (const kind of kinds) checkPolicies(kind);
+  // A page with a host may be offline at the first use of a handle, which then reports what is missing.
+  loadClusterAccess().catch(() => {});
   const counts = await Promise.all(kinds.map((kind) => createTopics(bus, kind)));
   await Promise.all(kinds.map((kind) => checkStatesAreKept(bus, kind)));
   return new Host(bus, kinds, counts, options);
@@ -57,6 +66,8 @@ export class Host implements ActorHost {
   readonly #bus: HostBus;
   readonly #kinds: readonly KindHost[];
   readonly #time: ActorTime = { aheadMs: 0 };
+  readonly #grace: Grace = { untilMs: -Infinity };
+  readonly #closeTimeoutMs: number;
   readonly #closing = new AbortSource();
   readonly #ended: Promise<void>;
 
@@ -69,10 +80,14 @@ export class Host implements ActorHost {
     const { cluster } = bus;
     const producer = new Producer(cluster);
     const report = rarely(cluster, options.onError ?? cluster.report);
-    const shared = { producer, report, time: this.#time, targets: new Targets(cluster) };
+    const targets = new Targets(cluster, new Map(kinds.map((it) => [it.name, versionOf(it)])));
+    const shared = { producer, report, time: this.#time, grace: this.#grace, targets };
+    this.#closeTimeoutMs = options.closeTimeoutMs ?? CLOSE_TIMEOUT_MS;
     this.#bus = bus;
     this.#kinds = kinds.map((kind, at) => new KindHost(bus, kind, counts[at]!, shared, options));
-    const close = (): void => this.#closing.abort(undefined);
+    // A bus that is closing no longer serves the promises, so they get no time.
+    const close = (): void =>
+      this.#stop(options.signal?.aborted === true ? this.#closeTimeoutMs : 0);
     this.#ended = runningWorkOf(cluster).during('the actors', options.signal, async (signal) => {
       signal.addEventListener('abort', close);
       if (signal.aborted) close();
@@ -119,12 +134,18 @@ export class Host implements ActorHost {
   }
 
   close(): Promise<void> {
-    this.#closing.abort(undefined);
+    this.#stop(this.#closeTimeoutMs);
     return this.#ended;
   }
 
   [asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #stop(graceMs: number): void {
+    if (this.#closing.aborted) return;
+    this.#grace.untilMs = this.#bus.cluster.host.clock.monotonicMs() + graceMs;
+    this.#closing.abort(undefined);
   }
 
   #storedSteps(): string {

@@ -1,23 +1,27 @@
 /** The events of one partition that wait for their steps. */
-import { Consumer, listOffsets, type ConsumerRecord, type TopicPartition } from '@odradek/client';
+import { Consumer, listOffsets, type ReadRecord, type TopicPartition } from '@odradek/client';
 import { abortable } from '@odradek/client/internals';
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import {
+  ACTOR_VERSION_HEADER,
   AUTHOR_HEADER,
   MARK_HEADER,
   REMOVED_HEADER,
   SEPARATOR,
   partitionOfRoom,
   problemOfRoom,
+  versionInHeader,
 } from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';
-import { ASK_HEADER } from '../records/events.ts';
+import { ASK_HEADER, KEY_HEADER } from '../records/events.ts';
+import type { WaitingEvent } from '../records/stored-actor.ts';
 import type { Progress } from './actor-index.ts';
 import type { KindContext } from './context.ts';
 import { readRecords } from './read-records.ts';
 
 const READ_AHEAD = 1000;
+const REREAD_MAX = 64;
 const MAX_WAIT_MS = 5000;
 /** Headers are copied into states and replies. If a broker refused those, the partition would stop. */
 const HEADER_BYTES_MAX = 1024;
@@ -26,10 +30,12 @@ const [LATEST, EARLIEST] = [-1, -2];
 export interface Arrival {
   /** Undefined if the key names no actor of this partition. */
   readonly id: string | undefined;
-  readonly record: ConsumerRecord;
+  readonly record: ReadRecord;
   readonly author: string | undefined;
   /** The key of the reply that is wanted. */
   readonly ask: Uint8Array | undefined;
+  readonly version: number;
+  readonly idempotencyKey: string | undefined;
 }
 
 export class Inbox {
@@ -40,6 +46,8 @@ export class Inbox {
   readonly #keyStart: string;
   #topicId: string | undefined;
   #arrivals: Arrival[] = [];
+  /** By offset. Undefined for one that the topic has lost. */
+  readonly #reread = new Map<number, Arrival | undefined>();
   #next = 0;
   #backlogEnd = 0;
   #backlogMs = 0;
@@ -123,6 +131,25 @@ export class Inbox {
     return this.#arrivals.slice(this.#next, this.#next + count).flatMap(({ id }) => id ?? []);
   }
 
+  /** Resolves with the first of an actor's waiting events, or with undefined if the topic no longer has it. */
+  async reread(id: string, events: readonly WaitingEvent[]): Promise<Arrival | undefined> {
+    const [first] = events[0]!;
+    if (this.#reread.has(first)) return this.#reread.get(first);
+    const { cluster } = this.#context;
+    const { topic, partition } = this.#place;
+    const times = new Map(events.slice(0, REREAD_MAX).map(([offset, timeMs]) => [offset, timeMs]));
+    const start = (await listOffsets(cluster, topic, [partition], EARLIEST)).get(partition)!;
+    this.#reread.clear();
+    for (const offset of times.keys()) this.#reread.set(offset, undefined);
+    const offsets = [...times.keys()].filter((it) => it >= start && it < this.offset);
+    await readRecords(cluster, this.#place, offsets, (record) => {
+      const arrival = this.#arrivalOf(record);
+      if (arrival?.id === id && record.timestampMs === times.get(record.offset))
+        this.#reread.set(record.offset, arrival);
+    });
+    return this.#reread.get(first);
+  }
+
   /** Resolves when `peek` may have something new, or at the signal. */
   wait(signal: AbortSignalLike): Promise<void> {
     return this.#consumer.wait(signal);
@@ -160,15 +187,20 @@ export class Inbox {
   }
 
   /** Undefined for the notes of room servers and hosts. */
-  #arrivalOf(record: ConsumerRecord): Arrival | undefined {
+  #arrivalOf(record: ReadRecord): Arrival | undefined {
     let author: string | undefined;
     let ask: Uint8Array | undefined;
+    let idempotencyKey: string | undefined;
+    let version = 1;
     for (const { key, value } of record.headers)
       if (key === MARK_HEADER || key === REMOVED_HEADER) return undefined;
       else if (key === AUTHOR_HEADER)
         author = value === null ? '' : utf8Decode(value.subarray(0, HEADER_BYTES_MAX));
       else if (key === ASK_HEADER) ask = value?.subarray(0, HEADER_BYTES_MAX);
-    return { id: record.key === null ? undefined : this.#idOf(record.key), record, author, ask };
+      else if (key === KEY_HEADER && value !== null) idempotencyKey = utf8Decode(value);
+      else if (key === ACTOR_VERSION_HEADER) version = versionInHeader(value);
+    const id = record.key === null ? undefined : this.#idOf(record.key);
+    return { id, record, author, ask, version, idempotencyKey };
   }
 
   #idOf(key: Uint8Array): string | undefined {

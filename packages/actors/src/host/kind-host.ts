@@ -1,19 +1,23 @@
 /** Runs the partitions of one kind that this host has been given. */
 import { backoffMs, pause } from '@odradek/client/internals';
 import type { AbortSignalLike } from '@odradek/ports';
+import { ActorError } from '../errors.ts';
 import type { Durable } from '../kind.ts';
 import { PREFIX, topicsOf } from '../records/topics.ts';
 import type { HostBus, HostOptions } from './api.ts';
 import type { KindContext } from './context.ts';
 import { HostGroup } from './host-group.ts';
+import { Lanes } from './lanes.ts';
 import { PartitionRunner } from './partition-runner.ts';
 import { endsOf, type Rest } from './rest.ts';
 
 const MEMORY_BYTES = 64 * 1024 * 1024;
 const IDLE_MS = 60_000;
 const SESSION_TIMEOUT_MS = 6000;
+/** Of the running effects with one name, unless the kind has a limit. */
+const EFFECTS_PER_PARTITION = 10_000;
 
-type Shared = Pick<KindContext, 'producer' | 'report' | 'time' | 'targets'>;
+type Shared = Pick<KindContext, 'producer' | 'report' | 'time' | 'grace' | 'targets'>;
 
 export class KindHost {
   readonly #bus: HostBus;
@@ -32,6 +36,14 @@ export class KindHost {
     options: HostOptions,
   ) {
     const { inspect, memoryBytes = MEMORY_BYTES, idleMs = IDLE_MS } = options;
+    const { random } = bus.cluster.host;
+    const hostId = [0, 1].map(() => random.uint32().toString(36)).join('');
+    const limit = EFFECTS_PER_PARTITION * partitionCount;
+    const lanes = new Lanes(hostId, limit, ({ name }) =>
+      shared.report(
+        new ActorError(`${limit} of ${name} run in ${kind.name}, so further ones wait`),
+      ),
+    );
     this.#bus = bus;
     this.#options = options;
     this.#context = {
@@ -40,6 +52,7 @@ export class KindHost {
       kind,
       topics: topicsOf(kind.name),
       partitionCount,
+      lanes,
       inspect,
       idleMs,
       memoryBytes: () => memoryBytes / Math.max(1, this.#runners.size),
@@ -81,7 +94,8 @@ export class KindHost {
     if (!this.#isIdleAt(ends) || runners.some((runner) => runner.hasRunningEffects))
       return undefined;
     const dueMs = Math.min(...runners.map(({ nextDueMs }) => nextDueMs));
-    return { ends, dueMs: dueMs === Infinity ? null : dueMs };
+    const hasWaiting = runners.some((runner) => runner.describe().actorsWaiting > 0);
+    return { ends, dueMs: dueMs === Infinity ? null : dueMs, ...(hasWaiting && { hasWaiting }) };
   }
 
   async #ends(): Promise<readonly number[]> {

@@ -73,7 +73,7 @@ export class OnDemandHost {
     const { cluster } = this.#bus;
     const signal = this.#waiting;
     const earlier = this.#earlier;
-    if (earlier === undefined) return signal.abort(undefined);
+    if (earlier === undefined || earlier.hasWaiting) return signal.abort(undefined);
     const lane = cluster.newLane('resting actors');
     const ranges = earlier.ends.map((from, partition) => ({ partition, from, until: Infinity }));
     const topic = this.#kind.topics.events.name;

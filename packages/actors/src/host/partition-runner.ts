@@ -42,6 +42,7 @@ export class PartitionRunner {
       isRunning: term !== undefined,
       actors: term?.actors ?? 0,
       actorsInMemory: term?.actorsInMemory ?? 0,
+      actorsWaiting: term?.actorsWaiting ?? 0,
       storedSteps: this.#earlierSteps + (term?.storedSteps ?? 0),
     };
   }

@@ -41,6 +41,10 @@ export class Residents {
     return this.#busy.size;
   }
 
+  get busy(): Iterable<Resident> {
+    return this.#busy.values();
+  }
+
   /** On the monotonic clock. */
   get nextEvictionMs(): number {
     const [oldest] = this.#resting.values();
@@ -75,7 +79,7 @@ export class Residents {
     this.#resting.delete(id);
     this.#busy.delete(id);
     if (actor.born === undefined) return;
-    if (actor.live?.effects.hasRunning === true) return void this.#busy.set(id, actor);
+    if (actor.live?.effects.isBusy === true) return void this.#busy.set(id, actor);
     const bytes = ACTOR_BYTES + BYTES_PER_CHARACTER * actor.sizeBytes;
     this.#resting.set(id, { actor, bytes, usedMs: nowMs });
     this.#bytes += bytes;

@@ -8,6 +8,8 @@ export interface Rest {
   readonly ends: readonly number[];
   /** The first timer, on the wall clock. */
   readonly dueMs: number | null;
+  /** Actors wait for another version, which the next start may have. */
+  readonly hasWaiting?: true;
 }
 
 export async function endsOf(

@@ -5,7 +5,7 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { partitionOfRoom, problemOfKey, problemOfRoom, recordKeyOf } from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';
 import { roomOf } from '../records/address.ts';
-import { RECORD_BYTES_MAX } from '../records/events.ts';
+import { RECORD_BYTES_MAX, headersOf } from '../records/events.ts';
 import { topicsOf } from '../records/topics.ts';
 import type { Sent } from '../step/live-actor.ts';
 import type { Publication } from '../step/outlet.ts';
@@ -31,15 +31,18 @@ type Known = { readonly untilMs: number } & (
 
 export class Targets {
   readonly #cluster: Cluster;
+  readonly #versions: ReadonlyMap<string, number>;
   readonly #known = new Map<string, Known>();
 
-  constructor(cluster: Cluster) {
+  /** `versions` are those of the host's kinds, for references that do not know theirs. */
+  constructor(cluster: Cluster, versions: ReadonlyMap<string, number>) {
+    this.#versions = versions;
     this.#cluster = cluster;
   }
 
   async resolve(outputs: readonly (Sent | Publication)[]): Promise<Outgoing[]> {
     const records = await Promise.all(
-      outputs.map(async (it) => ('to' in it ? toActor(it) : await it.record)),
+      outputs.map(async (it) => ('to' in it ? toActor(it, this.#versions) : await it.record)),
     );
     const resolved: Outgoing[] = [];
     for (const [at, output] of outputs.entries()) {
@@ -81,9 +84,10 @@ export class Targets {
   }
 }
 
-const toActor = ({ to, text }: Sent): ProducerRecord => ({
+const toActor = ({ to, text }: Sent, versions: ReadonlyMap<string, number>): ProducerRecord => ({
   key: utf8Encode(roomOf(to)),
   value: utf8Encode(text),
+  headers: headersOf(to.version ?? versions.get(to.kind) ?? 1),
 });
 
 function placed(record: ProducerRecord, room: string | undefined, count: number): ProducerRecord {

@@ -3,24 +3,26 @@
  * transaction, and only then start their effects.
  */
 import { BrokerError } from '@odradek/client';
-import { AbortSource, isFenced, mayRetryTransaction } from '@odradek/client/internals';
+import { AbortSource, isFenced, mayRetryTransaction, pause } from '@odradek/client/internals';
 import type { AbortSignalLike } from '@odradek/ports';
-import { ActorError } from '../errors.ts';
 import type { Signal } from '../step/live-actor.ts';
-import { NewerSnapshot, type Resident } from '../step/resident.ts';
+import type { Resident } from '../step/resident.ts';
 import type { KindContext } from './context.ts';
 import { Inbox, type Arrival } from './inbox.ts';
+import { PartitionGate } from './lanes.ts';
 import { Residents } from './residents.ts';
 import { Schedule } from './schedule.ts';
 import { StateLog } from './state-log.ts';
-import { Turn, type Outcome, type Refusal } from './turn.ts';
+import { Steps, type Outcome } from './steps.ts';
+import { Turn, type Refusal } from './turn.ts';
 
 const TURN_STEPS_MAX = 2000;
 const TURN_BYTES_MAX = 4 * 1024 * 1024;
 /** Heartbeats and the other partitions need the thread, too. */
 const TURN_MS_MAX = 50;
 const LOAD_AHEAD = 200;
-const BUSY_ACTORS_MAX = 10_000;
+/** A host that stops waits no longer for the brokers to note that it has not crashed. */
+const GIVE_BACK_MS = 2000;
 /** A timer of the host does not notice when the wall clock jumps, or the computer sleeps. */
 const SLEEP_MS_MAX = 60_000;
 
@@ -48,6 +50,9 @@ export class Term {
   readonly #inbox: Inbox;
   readonly #residents: Residents;
   readonly #schedule: Schedule;
+  readonly #gate: PartitionGate;
+  /** The ids of the actors that this host cannot run. */
+  readonly #blocked = new Set<string>();
   readonly #signals = new Set<Signal>();
   /** Signals take turns with events and timers, so that neither can starve the other. */
   #isSignalNext = true;
@@ -81,7 +86,8 @@ export class Term {
     stopping: AbortSignalLike,
     { log, inbox }: { readonly log: StateLog; readonly inbox: Inbox },
   ) {
-    const { kind, inspect } = context;
+    const { kind, inspect, report, lanes } = context;
+    const gate = (this.#gate = new PartitionGate(lanes, this.wake));
     const onSignal = (signal: Signal): void => {
       if (this.#isClosed) return;
       this.#signals.add(signal);
@@ -93,7 +99,7 @@ export class Term {
     this.#stopping = stopping;
     this.#log = log;
     this.#inbox = inbox;
-    this.#residents = new Residents(context, log, { kind, inspect, onSignal });
+    this.#residents = new Residents(context, log, { kind, inspect, gate, onSignal, report });
     this.#schedule = new Schedule(log.index.due);
     stopping.addEventListener('abort', this.wake);
   }
@@ -104,6 +110,10 @@ export class Term {
 
   get actorsInMemory(): number {
     return this.#residents.size;
+  }
+
+  get actorsWaiting(): number {
+    return this.#blocked.size;
   }
 
   get nextDueMs(): number {
@@ -117,6 +127,7 @@ export class Term {
   isIdleAt(eventOffset: number): boolean {
     return (
       this.#sleep?.aborted === false &&
+      this.#gate.next === undefined &&
       this.#inbox.offset >= eventOffset &&
       this.nextDueMs > this.#nowMs()
     );
@@ -134,14 +145,61 @@ export class Term {
       else await this.#inbox.findEnd(nowMs, this.#stopping);
       this.#residents.evict(clock.monotonicMs());
     }
+    await this.#finishPromises();
+    await this.#giveBack();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#stopping.removeEventListener('abort', this.wake);
+    this.#gate.close();
     this.#residents.close();
     this.#log.close();
     await this.#inbox.close();
+  }
+
+  /** Only signals get steps now, and the promises that these invoke are left to the next host. */
+  async #finishPromises(): Promise<void> {
+    const { cluster, grace } = this.#context;
+    const leftMs = (): number => grace.untilMs - cluster.host.clock.monotonicMs();
+    const hasPromises = (): boolean => {
+      for (const { live } of this.#residents.busy) if (live?.effects.hasRunningPromise) return true;
+      return false;
+    };
+    this.#gate.close();
+    while (leftMs() > 0 && hasPromises())
+      if (this.#signals.size > 0) await this.#takeTurn();
+      else await pause(cluster.host, leftMs(), (this.#sleep = new AbortSource())).catch(() => {});
+    this.#sleep = undefined;
+  }
+
+  /** If this fails, the next host counts a crash for the promises that are aborted now. */
+  async #giveBack(): Promise<void> {
+    const { host } = this.#context.cluster;
+    const ended = new AbortSource();
+    const store = async (): Promise<void> => {
+      const actors = [...this.#residents.busy];
+      while (actors.length > 0 && !ended.aborted) {
+        const turn = this.#newTurn();
+        while (actors.length > 0 && turn.bytes < TURN_BYTES_MAX) {
+          const actor = actors.pop()!;
+          const given = actor.live?.effects.all().filter((effect) => effect.giveBack()) ?? [];
+          if (given.length > 0) turn.save(actor);
+        }
+        if (turn.steps === 0) return;
+        await this.#store(turn);
+      }
+    };
+    if (this.#residents.busyCount === 0) return;
+    await Promise.race([store(), pause(host, GIVE_BACK_MS, ended)]).finally(() =>
+      ended.abort(undefined),
+    );
+  }
+
+  #newTurn(): Turn {
+    const { revision } = this.#log.index.progress;
+    const { refusal } = this.#lessons;
+    return new Turn(this.#context, this.#partition, { revision, nowMs: this.#nowMs(), refusal });
   }
 
   #nowMs(): number {
@@ -154,15 +212,17 @@ export class Term {
    */
   #nextWork(nowMs: number): Work | undefined {
     const [signal] = this.#signals;
-    if (signal !== undefined && this.#isSignalNext) return { id: signal.live.address.id, signal };
-    const isPaused = this.#residents.busyCount >= BUSY_ACTORS_MAX;
-    const arrival = isPaused ? undefined : this.#inbox.peek();
+    if (this.#stopping.aborted || (signal !== undefined && this.#isSignalNext))
+      return signal && { id: signal.live.address.id, signal };
+    const arrival = this.#inbox.peek();
     if (arrival !== undefined) {
       const sentMs = Math.min(nowMs, arrival.record.timestampMs + this.#context.time.aheadMs);
       this.#latestEventMs = Math.max(this.#latestEventMs, sentMs);
     }
     const takenMs = Math.max(this.#latestEventMs, this.#inbox.completeMs);
-    const untilMs = isPaused ? nowMs : Math.min(nowMs, takenMs);
+    const untilMs = Math.min(nowMs, takenMs);
+    const admitted = this.#gate.next;
+    if (admitted !== undefined) return { id: admitted, untilMs };
     const due = this.#schedule.first;
     if (due !== undefined && due[0] <= untilMs) return { id: due[1], untilMs };
     if (arrival !== undefined) return { id: arrival.id, arrival };
@@ -170,16 +230,8 @@ export class Term {
   }
 
   async #wait(): Promise<void> {
-    const { cluster, kind, report } = this.#context;
-    const { clock } = cluster.host;
-    const isPaused = this.#residents.busyCount >= BUSY_ACTORS_MAX;
-    if (isPaused)
-      report(
-        new ActorError(
-          `${BUSY_ACTORS_MAX} actors of ${kind.name} in partition ${this.#partition} have running effects, so events wait`,
-        ),
-      );
-    const dueMs = isPaused || !this.#inbox.hasBacklog ? this.nextDueMs : Infinity;
+    const { clock } = this.#context.cluster.host;
+    const dueMs = this.#inbox.hasBacklog ? Infinity : this.nextDueMs;
     const delayMs = Math.min(
       dueMs === Infinity ? dueMs : Math.min(SLEEP_MS_MAX, dueMs - this.#nowMs()),
       this.#residents.nextEvictionMs - clock.monotonicMs(),
@@ -194,16 +246,10 @@ export class Term {
 
   async #takeTurn(): Promise<void> {
     const { cluster, report } = this.#context;
-    const { revision } = this.#log.index.progress;
-    const nowMs = this.#nowMs();
-    const { refusal } = this.#lessons;
-    const turn = new Turn(this.#context, this.#partition, { revision, nowMs, refusal });
-    await this.#fill(turn, nowMs).catch((error: unknown) => {
-      // The steps before it are stored, and the next turn fails at once.
-      if (!(error instanceof NewerSnapshot) || turn.steps === 0) throw error;
-    });
+    const turn = this.#newTurn();
+    await this.#fill(turn, turn.nowMs);
     if (turn.steps > 0) await this.#store(turn);
-    for (const error of turn.setAside) report(error);
+    for (const error of turn.reports) report(error);
     const usedMs = cluster.host.clock.monotonicMs();
     for (const actor of turn.used) {
       actor.live?.startEffects();
@@ -215,23 +261,26 @@ export class Term {
     const { clock } = this.#context.cluster.host;
     const endMs = clock.monotonicMs() + TURN_MS_MAX;
     const stepsMax = this.#lessons.singleSteps > 0 ? 1 : TURN_STEPS_MAX;
+    const steps = new Steps(this.#context, turn, this.#inbox);
     for (let count = 0; count < TURN_STEPS_MAX; count++) {
       const work = this.#nextWork(nowMs);
       if (work === undefined) return;
       let actor = work.id === undefined ? undefined : this.#residents.get(work.id);
       if (work.id !== undefined && actor === undefined) {
         const upcoming = [
+          ...this.#gate.upcoming(LOAD_AHEAD),
           ...this.#inbox.upcoming(LOAD_AHEAD),
           ...this.#schedule.upcoming(nowMs, LOAD_AHEAD),
         ];
         await this.#residents.load([work.id, ...upcoming]);
         actor = this.#residents.get(work.id);
       }
-      const outcome = this.#do(turn, work, actor);
-      if (outcome instanceof Promise) await outcome;
-      actor?.afterUse();
-      if (actor !== undefined) this.#schedule.set(actor.id, actor.wakeMs);
+      if (actor !== undefined) turn.used.add(actor);
+      let outcome = this.#do(steps, work, actor);
+      if (outcome instanceof Promise) outcome = await outcome;
+      if (actor !== undefined) this.#afterWork(actor);
       if (outcome === 'later') return;
+      if ('untilMs' in work) this.#gate.passOn(work.id);
       if ('signal' in work) this.#signals.delete(work.signal);
       else if ('arrival' in work) this.#inbox.shift();
       this.#isSignalNext = !('signal' in work);
@@ -240,10 +289,17 @@ export class Term {
     }
   }
 
-  #do(turn: Turn, work: Work, actor: Resident | undefined): Outcome {
-    if ('signal' in work) return turn.receive(actor!, work.signal);
-    if ('untilMs' in work) return turn.wake(actor!, work.untilMs);
-    return actor === undefined ? turn.misplace(work.arrival) : turn.take(actor, work.arrival);
+  #afterWork(actor: Resident): void {
+    actor.afterUse();
+    this.#schedule.set(actor.id, actor.wakeMs);
+    if (actor.isBlocked) this.#blocked.add(actor.id);
+    else if (this.#blocked.size > 0) this.#blocked.delete(actor.id);
+  }
+
+  #do(steps: Steps, work: Work, actor: Resident | undefined): Outcome {
+    if ('signal' in work) return steps.receive(actor!, work.signal);
+    if ('untilMs' in work) return steps.wake(actor!, work.untilMs);
+    return actor === undefined ? steps.misplace(work.arrival) : steps.take(actor, work.arrival);
   }
 
   async #store({ changed, outgoing, revision, steps, lastStep }: Turn): Promise<void> {

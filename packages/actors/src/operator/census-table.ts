@@ -44,14 +44,3 @@ export class CensusTable {
       if (states[at] !== REMOVED) this.put(hashes[at]!, states[at]!, offsets[at]!, times[at]!);
   }
 }
-
-export function hashOf(key: Uint8Array): number {
-  let [low, high] = [0x811c9dc5, 0x2545f491];
-  for (const byte of key) {
-    low = Math.imul(low ^ byte, 0x9e3779b1);
-    high = Math.imul(high ^ byte, 0x85ebca6b);
-    low ^= low >>> 15;
-    high ^= high >>> 13;
-  }
-  return (high >>> 11) * 2 ** 32 + (low >>> 0) || 1;
-}

@@ -5,9 +5,10 @@ import { utf8Decode } from '@odradek/protocol/core';
 import { SEPARATOR } from '@odradek/rooms/records';
 import type { StateValue } from 'xstate';
 import { readRecords } from '../host/read-records.ts';
-import { STATE_KEY, type StoredActor } from '../records/stored-actor.ts';
+import { hashOf } from '../records/hash.ts';
+import { STATE_KEY, needsRetry as hasSetAside, type StoredActor } from '../records/stored-actor.ts';
 import { topicsOf } from '../records/topics.ts';
-import { CensusTable, REMOVED, hashOf } from './census-table.ts';
+import { CensusTable, REMOVED } from './census-table.ts';
 import { extentOf, readCommitted, type Cursor } from './committed.ts';
 
 const ACTORS_MAX = 3_000_000;
@@ -20,6 +21,8 @@ export interface Combination {
   readonly value: StateValue | null;
   /** A timer or a promise waits for a retry. */
   readonly needsRetry: boolean;
+  /** It waits for a host that can run it. */
+  readonly isWaiting: boolean;
   count: number;
 }
 
@@ -135,20 +138,26 @@ export class Census {
   }
 
   #numberOf(bytes: Uint8Array): number {
-    let [value, needsRetry]: [StateValue | null, boolean] = [null, false];
+    let [value, needsRetry, isWaiting]: [StateValue | null, boolean, boolean] = [
+      null,
+      false,
+      false,
+    ];
     try {
-      const { state, recent } = JSON.parse(utf8Decode(bytes)) as StoredActor;
+      const { state, recent, waiting } = JSON.parse(utf8Decode(bytes)) as StoredActor;
       if (!Array.isArray(recent)) return REMOVED;
       if (state !== null) value = state.snapshot.value ?? null;
-      needsRetry = [...(state?.timers ?? []), ...(state?.effects ?? [])].some(
-        (it) => it.isSetAside,
-      );
+      needsRetry = hasSetAside(state);
+      isWaiting = waiting !== undefined;
     } catch {
       return REMOVED;
     }
-    const name = JSON.stringify([value, needsRetry]);
+    const name = JSON.stringify([value, needsRetry, isWaiting]);
     if (!this.#numbers.has(name) && this.#numbers.size < COMBINATIONS_MAX)
-      this.#numbers.set(name, this.combinations.push({ value, needsRetry, count: 0 }) - 1);
+      this.#numbers.set(
+        name,
+        this.combinations.push({ value, needsRetry, isWaiting, count: 0 }) - 1,
+      );
     return this.#numbers.get(name) ?? REMOVED;
   }
 }

@@ -2,3 +2,4 @@
 export { Census, type Combination, type Listed } from './census.ts';
 export { KindOperator, type FailedStep, type Failures } from './kind-operator.ts';
 export { listKinds } from './kinds.ts';
+export { listActors, retryActors, type ListedActor } from './listing.ts';

@@ -4,18 +4,24 @@ import { readTopic } from '@odradek/client';
 import { AbortSource } from '@odradek/client/internals';
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { AUTHOR_HEADER, SEPARATOR, partitionOfRoom } from '@odradek/rooms/records';
+import {
+  ACTOR_VERSION_HEADER,
+  AUTHOR_HEADER,
+  SEPARATOR,
+  partitionOfRoom,
+} from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';
 import { readRecords } from '../host/read-records.ts';
 import { checkId, checkKind, roomOf } from '../records/address.ts';
 import type { Chart } from '../records/chart.ts';
-import { ASK_HEADER, COMMANDS } from '../records/events.ts';
+import { ASK_HEADER, COMMANDS, KEY_HEADER } from '../records/events.ts';
 import { STATE_KEY, type Reply, type SetAside, type StoredActor } from '../records/stored-actor.ts';
 import { topicsOf, type ActorTopics } from '../records/topics.ts';
 import { backwards, extentOf, readCommitted } from './committed.ts';
 
 const READ_WAIT_MS = 2000;
 const COMMAND_WAIT_MS = 5000;
+const KEPT_HEADERS = [AUTHOR_HEADER, ACTOR_VERSION_HEADER, KEY_HEADER];
 
 export interface FailedStep extends SetAside {
   /** Undefined if the event's key names no actor. */
@@ -136,7 +142,7 @@ export class KindOperator {
         const { value, headers } = record;
         const isSame = event === undefined || (value !== null && utf8Decode(value) === event);
         if (isSame && this.#idOf(record) === id)
-          content = { value, headers: headers.filter(({ key }) => key === AUTHOR_HEADER) };
+          content = { value, headers: headers.filter(({ key }) => KEPT_HEADERS.includes(key)) };
       });
     if (content === undefined) throw new ActorError(`${topic} no longer has this event`);
     return this.#ask(id!, content, COMMAND_WAIT_MS);

@@ -12,6 +12,12 @@ export interface Address {
 export type DurableRef<Event extends EventObject = AnyEventObject> = Address &
   ActorRef<Snapshot<unknown>, Event>;
 
+/** For an event that may be an actor's first. */
+export interface Creation<Input = unknown> {
+  /** The machine's input if the actor does not exist yet. Otherwise it is ignored. */
+  readonly input?: Input;
+}
+
 const KIND = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 export function checkKind(kind: string): void {
@@ -34,12 +40,25 @@ export function checkId(kind: string, id: string): void {
 export class Reference implements Address {
   readonly kind: string;
   readonly id: string;
+  readonly #creation: Creation | undefined;
+  readonly #version: number | undefined;
 
-  constructor(kind: string, id: string) {
+  constructor(kind: string, id: string, creation?: Creation, version?: number) {
     checkKind(kind);
     checkId(kind, id);
     this.kind = kind;
     this.id = id;
+    this.#creation = creation?.input === undefined ? undefined : { input: creation.input };
+    this.#version = version;
+  }
+
+  get creation(): Creation | undefined {
+    return this.#creation;
+  }
+
+  /** Of the kind that has made it. It is not stored. */
+  get version(): number | undefined {
+    return this.#version;
   }
 
   send(): never {
@@ -61,4 +80,5 @@ export class Reference implements Address {
 export const durableRef = <Event extends EventObject = AnyEventObject>(
   kind: string,
   id: string,
-): DurableRef<Event> => new Reference(kind, id) as unknown as DurableRef<Event>;
+  creation?: Creation,
+): DurableRef<Event> => new Reference(kind, id, creation) as unknown as DurableRef<Event>;

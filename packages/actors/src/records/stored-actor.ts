@@ -1,6 +1,7 @@
 /** What hosts store. It is JSON with the tags of `json.ts`. */
 import type { AnyEventObject, StateValue } from 'xstate';
 import type { Address } from './address.ts';
+import type { Same } from './json.ts';
 
 /** An actor is the row with this key in its room, in the topic of states. */
 export const STATE_KEY = 'state';
@@ -9,13 +10,20 @@ export const DUE_HEADER = 'odradek.due';
 /** The revision of a record that removes an actor. */
 export const REVISION_HEADER = 'odradek.revision';
 
+export interface SavedChild {
+  readonly snapshot: unknown;
+  readonly src: string;
+  /** If it is not its key, because a later child has the same. */
+  readonly id?: string | undefined;
+}
+
 /** A snapshot as XState's `getPersistedSnapshot` returns it. */
 export interface SavedSnapshot {
   readonly status: 'active' | 'done';
   readonly value: StateValue;
   // oxlint-disable-next-line typescript/no-explicit-any -- it has the type of an earlier version of the machine
   readonly context: any;
-  readonly children: Readonly<Record<string, { readonly snapshot: unknown; readonly src: string }>>;
+  readonly children: Readonly<Record<string, SavedChild>>;
   readonly [other: string]: unknown;
 }
 
@@ -37,7 +45,37 @@ export interface StoredEffect {
   readonly path: Path;
   /** The step that has started it. */
   readonly step: number;
+  /** Its path in that step, if it had another. */
+  readonly firstPath?: Path | undefined;
+  /** How often a promise was started, and how often it has rejected since it was last set aside. */
+  readonly attempts?: number | undefined;
+  readonly failures?: number | undefined;
+  /** The message of the last rejection, and the time of the next attempt. */
+  readonly error?: string | undefined;
+  readonly retryMs?: number | undefined;
+  /** The hosts that have started it, and have neither seen its end nor given it back. So it may have ended them. */
+  readonly hosts?: readonly string[] | undefined;
   readonly isSetAside?: true | undefined;
+}
+
+/** Stands for the durable actor itself or a descendant, wherever a value refers to one. */
+export interface StoredRef {
+  readonly xstate$$type: 1;
+  /** Its key among the children of its parent. */
+  readonly id: string;
+  /** The path of its parent, or null for the root. Without it, XState looks among the children of the context's owner. */
+  readonly of?: Path | null;
+  /** In place of `of`: a position in `MachineState.ended`. */
+  readonly ended?: number;
+}
+
+/** An actor that is no child any more, but to which a value still refers. */
+export interface EndedActor {
+  readonly id: string;
+  readonly src: string | undefined;
+  /** If it has ended too, it comes earlier in the list. */
+  readonly parent: StoredRef;
+  readonly snapshot: unknown;
 }
 
 export interface MachineState {
@@ -47,6 +85,22 @@ export interface MachineState {
   readonly timers?: readonly StoredTimer[] | undefined;
   readonly effects?: readonly StoredEffect[] | undefined;
   readonly finishedMs?: number | undefined;
+  readonly ended?: readonly EndedActor[] | undefined;
+  /** Whether any value is a `StoredRef`. */
+  readonly hasRefs?: true | undefined;
+  readonly same?: readonly Same[] | undefined;
+  /** The kind has a `view`. So a room server whose version of the kind has none shows nothing. */
+  readonly isPrivate?: true | undefined;
+}
+
+/** An event in the topic of events. Its time tells it from one in a topic that was created again. */
+export type WaitingEvent = readonly [offset: number, timestampMs: number, version: number];
+
+/** Of an actor that a host could not run. */
+export interface Waiting {
+  readonly reason: string;
+  /** The oldest first. */
+  readonly events: readonly WaitingEvent[];
 }
 
 /** One of an actor's last steps. */
@@ -73,6 +127,11 @@ export interface StoredActor {
   readonly recent: readonly RecentEvent[];
   /** The offset of the last event that was set aside and is no longer in `recent`. So a page knows the fate of its own. */
   readonly setAside?: number | undefined;
+  readonly waiting?: Waiting | undefined;
+  /** As `step/taken-keys.ts` writes them. Replies and pages do not get them. */
+  readonly keys?: string | undefined;
+  /** Only for a page: why the server withholds the context. */
+  readonly problem?: string | undefined;
   /** Null if no step has succeeded yet. */
   readonly state: MachineState | null;
 }
@@ -87,6 +146,8 @@ export interface Failure {
 export interface Reply {
   readonly revision: number;
   readonly error?: Failure | undefined;
+  /** The command `create` has found an actor. */
+  readonly existed?: true | undefined;
   readonly actor: StoredActor | null;
 }
 
@@ -101,3 +162,7 @@ export interface SetAside {
   readonly sender?: string | undefined;
   readonly error: Failure;
 }
+
+/** Whether a timer or an effect was set aside. */
+export const needsRetry = (state: MachineState | null): boolean =>
+  [...(state?.timers ?? []), ...(state?.effects ?? [])].some(({ isSetAside }) => isSetAside);

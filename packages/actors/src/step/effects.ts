@@ -1,113 +1,117 @@
-/** Holds back the children that reach outside (promises, callbacks, observables) until their step is stored. */
-import type { AnyActorLogic, AnyActorRef, AnyEventObject } from 'xstate';
-import type { Path, StoredEffect } from '../records/stored-actor.ts';
-import { actorAt } from './tree.ts';
+/** The effects of one durable actor. */
+import type { AnyActorRef } from 'xstate';
+import type { Durable } from '../kind.ts';
+import type { StoredEffect } from '../records/stored-actor.ts';
+import { Effect, type Gate } from './effect.ts';
+import { nameOf } from './persist.ts';
+import { policyOf } from './policy.ts';
+import { actorAt, isMachine, isRunning, type InnerActor, type Paths } from './tree.ts';
 
-/** The parts of XState's `Actor` that its types hide. */
-export interface InnerActor extends AnyActorRef {
-  logic: AnyActorLogic;
-  _send(event: AnyEventObject): void;
-  _stop(): void;
-}
-
-interface Effect {
-  step: number;
-  path: Path;
-  isSetAside: true | undefined;
-  /** Undefined once it has started. */
-  start: (() => void) | undefined;
-}
+type OnError = (effect: Effect, error: unknown) => void;
 
 export class Effects {
+  readonly #kind: Durable;
+  readonly #gate: Gate;
   readonly #effects = new Map<AnyActorRef, Effect>();
+
+  constructor(kind: Durable, gate: Gate) {
+    this.#kind = kind;
+    this.#gate = gate;
+  }
 
   get isEmpty(): boolean {
     return this.#effects.size === 0;
   }
 
-  get hasWaiting(): boolean {
-    return this.#some(({ start }) => start !== undefined);
+  get hasAdmitted(): boolean {
+    return this.#some(({ phase }) => phase === 'admitted');
   }
 
-  get hasRunning(): boolean {
-    return this.#some(({ start }) => start === undefined);
+  get isBusy(): boolean {
+    return this.#some(({ isBusy }) => isBusy);
   }
 
-  get(actor: AnyActorRef): Readonly<StoredEffect> | undefined {
+  get hasRunningPromise(): boolean {
+    return this.#some(({ phase, policy }) => phase === 'running' && policy.isPromise);
+  }
+
+  get wakeMs(): number {
+    let wakeMs = Infinity;
+    for (const effect of this.#effects.values()) wakeMs = Math.min(wakeMs, effect.wakeMs);
+    return wakeMs;
+  }
+
+  get(actor: AnyActorRef): Effect | undefined {
     return this.#effects.get(actor);
+  }
+
+  /** Those that the machine has not stopped. */
+  all(): Effect[] {
+    return this.isEmpty ? [] : [...this.#effects.values()].filter(({ actor }) => isRunning(actor));
   }
 
   /** For each actor that XState is about to start. */
   hold(actor: InnerActor, step: number): void {
     const { logic } = actor;
-    if (logic.start === undefined || 'root' in logic) return;
-    const effect: Effect = { step, path: [], isSetAside: undefined, start: undefined };
-    const early: AnyEventObject[] = [];
-    const held: Pick<AnyActorLogic, 'start' | 'transition'> = {
-      start: (snapshot, scope) => {
-        this.#effects.set(actor, effect);
-        effect.start = () => {
-          logic.start!(snapshot, scope);
-          actor.logic = logic;
-          for (const event of early) actor._send(event);
-        };
-      },
-      transition: (snapshot: object, event: AnyEventObject) => {
-        if (event.type === 'xstate.stop') return { ...snapshot, status: 'stopped' };
-        early.push(event);
-        return snapshot;
-      },
-    };
-    actor.logic = Object.assign(Object.create(logic) as AnyActorLogic, held);
+    if (logic.start === undefined || isMachine(logic) || this.#effects.has(actor)) return;
+    const policy = policyOf(this.#kind, nameOf(actor) ?? '', logic);
+    this.#effects.set(actor, new Effect(actor, policy, this.#gate, step));
   }
 
-  start(onError: (actor: AnyActorRef, error: unknown) => void): void {
-    for (const [actor, effect] of this.#effects) {
-      const { start, isSetAside } = effect;
-      if (start === undefined || isSetAside) continue;
-      effect.start = undefined;
-      try {
-        start();
-      } catch (error) {
-        onError(actor, error);
-      }
-    }
+  start(onError: OnError): void {
+    for (const effect of this.#effects.values())
+      if (effect.phase === 'admitted') attempt(effect, () => effect.start(), onError);
   }
 
-  stop(): void {
-    for (const actor of this.#effects.keys()) (actor as InnerActor)._stop();
-    this.#effects.clear();
+  hideStops(): void {
+    for (const effect of this.#effects.values()) effect.hideStop();
   }
 
-  /** Forgets the effects that have ended. */
-  save(paths: ReadonlyMap<AnyActorRef, Path>): StoredEffect[] {
-    const stored: StoredEffect[] = [];
-    for (const [actor, effect] of this.#effects) {
-      const path = paths.get(actor);
-      if (path === undefined || (actor.getSnapshot() as { status: string }).status !== 'active')
-        this.#effects.delete(actor);
-      else
-        stored.push({
-          path: (effect.path = path),
-          step: effect.step,
-          isSetAside: effect.isSetAside,
-        });
-    }
-    return stored;
+  /** Ends those that the step has stopped, or whose result it has taken. */
+  commit(onError: OnError): void {
+    for (const effect of this.#effects.values())
+      if (isRunning(effect.actor)) effect.commit();
+      else this.#end(effect, onError);
+  }
+
+  /** Call it when the actors are as they were before the step. */
+  undo(onError: OnError): void {
+    for (const effect of this.#effects.values()) effect.undo();
+    this.commit(onError);
+  }
+
+  stop(onError: OnError): void {
+    for (const effect of this.#effects.values()) this.#end(effect, onError);
+  }
+
+  save(paths: Paths): StoredEffect[] | undefined {
+    const stored = this.all().map((effect) => effect.save(paths.get(effect.actor)!));
+    return stored.length > 0 ? stored : undefined;
   }
 
   restore(root: AnyActorRef, stored: readonly StoredEffect[]): void {
-    for (const { path, step, isSetAside } of stored) {
-      const actor = actorAt(root, path);
-      const effect = actor && this.#effects.get(actor);
-      if (effect !== undefined) Object.assign(effect, { step, isSetAside });
+    for (const each of stored) {
+      const actor = actorAt(root, each.path);
+      if (actor !== undefined) this.#effects.get(actor)?.restore(each);
     }
+  }
+
+  #end(effect: Effect, onError: OnError): void {
+    this.#effects.delete(effect.actor);
+    attempt(effect, () => effect.end(), onError);
   }
 
   #some(test: (effect: Effect) => boolean): boolean {
     if (this.isEmpty) return false;
-    for (const effect of this.#effects.values())
-      if (!effect.isSetAside && test(effect)) return true;
+    for (const effect of this.#effects.values()) if (test(effect)) return true;
     return false;
+  }
+}
+
+function attempt(effect: Effect, work: () => void, onError: OnError): void {
+  try {
+    work();
+  } catch (error) {
+    onError(effect, error);
   }
 }

@@ -2,18 +2,22 @@
  * A durable actor in memory: an XState actor and its children, which change only within `step`. Their timers are data,
  * what they send to other durable actors is returned, and what reaches them between steps waits for a step of its own.
  */
-import type { AnyActor, AnyActorRef, AnyEventObject, InspectionEvent } from 'xstate';
+import type { AnyActorRef, AnyEventObject, InspectionEvent } from 'xstate';
 import type { Durable } from '../kind.ts';
 import { ActorError } from '../errors.ts';
-import { Reference, roomOf, type DurableRef } from '../records/address.ts';
-import { checkEvent } from '../records/events.ts';
+import { Reference, roomOf, type Creation, type DurableRef } from '../records/address.ts';
+import { checkEvent, withCreation } from '../records/events.ts';
 import { stringify, type Substitute } from '../records/json.ts';
-import type { MachineState, SavedSnapshot } from '../records/stored-actor.ts';
-import { Effects, type InnerActor } from './effects.ts';
+import type { MachineState, Path } from '../records/stored-actor.ts';
+import { REJECT, type Effect, type Gate } from './effect.ts';
+import { Effects } from './effects.ts';
+import { Family } from './family.ts';
 import { OUTLET, type Outlet, type Publication } from './outlet.ts';
+import { persisted } from './persist.ts';
 import { restore, versionOf, type Inspect } from './restore.ts';
+import { Savepoint } from './savepoint.ts';
 import { Timers, type Timer } from './timers.ts';
-import { pathsOf } from './tree.ts';
+import { ROOT, actorAt, pathsOf, type InnerActor } from './tree.ts';
 
 /** Of the events and transitions of one step. A machine in a loop would stop the whole host. */
 const MOVES_MAX = 100_000;
@@ -35,10 +39,18 @@ export interface Signal {
   readonly source: AnyActorRef | undefined;
   readonly target: AnyActorRef;
   readonly event: AnyEventObject;
+  /** It is from the cleanup of an effect, and so counts although that has ended. */
+  readonly isLast?: boolean;
 }
 
 export type Input =
-  | { readonly cause: 'event'; readonly event: AnyEventObject }
+  | {
+      readonly cause: 'event';
+      /** Undefined if the actor is only created. */
+      readonly event: AnyEventObject | undefined;
+      readonly to?: Path;
+      readonly creation?: Creation | undefined;
+    }
   | { readonly cause: 'timer'; readonly timer: Timer }
   | { readonly cause: 'effect'; readonly signal: Signal };
 
@@ -51,32 +63,45 @@ export interface Sent {
 export interface Surroundings {
   readonly kind: Durable;
   readonly inspect: Inspect | undefined;
+  readonly gate: Gate;
   onSignal(signal: Signal): void;
+  report(error: unknown): void;
 }
 
 export class LiveActor {
   readonly address: Reference;
   readonly born: string;
   readonly timers: Timers = new Timers();
-  readonly effects: Effects = new Effects();
+  readonly effects: Effects;
   finishedMs: number | undefined;
   readonly #surroundings: Surroundings;
-  readonly #root: AnyActor;
+  readonly #root: InnerActor;
+  readonly #family: Family;
   readonly #system: InnerSystem;
-  #phase: 'new' | 'restoring' | 'stepping' | 'waiting' | 'disposed' = 'new';
+  #phase: 'new' | 'restoring' | 'stepping' | 'committing' | 'waiting' | 'disposed' = 'new';
   #step = 0;
   #nowMs = 0;
   #moves = 0;
   #signals = 0;
   #outputs: (Sent | Publication)[] = [];
+  /** Set from the start of a step with running effects until its end. */
+  #before: { readonly actors: Savepoint; readonly timers: () => void } | undefined;
 
   /** Throws if the state does not fit the machine. */
-  constructor(surroundings: Surroundings, id: string, born: string, state: MachineState | null) {
+  constructor(
+    surroundings: Surroundings,
+    id: string,
+    born: string,
+    state: MachineState | null,
+    creation?: Creation,
+  ) {
     const { kind, inspect } = surroundings;
     this.#surroundings = surroundings;
     this.address = new Reference(kind.name, id);
     this.born = born;
-    this.#root = restore(kind, id, state, inspect);
+    this.effects = new Effects(kind, surroundings.gate);
+    this.#root = restore(kind, id, state, inspect, creation) as unknown as InnerActor;
+    this.#family = new Family(this.#root);
     this.#system = this.#root.system as unknown as InnerSystem;
     this.#takeOverSystem();
     // Without this observer XState throws the error from a timer. `step` finds it in the snapshot.
@@ -90,7 +115,11 @@ export class LiveActor {
     this.#phase = 'waiting';
   }
 
-  /** After it has thrown, the actor must be disposed of. */
+  get canUndo(): boolean {
+    return this.#before !== undefined;
+  }
+
+  /** Afterwards call `commit`, `undo` or `dispose`. */
   step(input: Input, step: number, nowMs: number): readonly (Sent | Publication)[] {
     const isNew = this.#phase === 'new';
     this.#phase = 'stepping';
@@ -98,33 +127,79 @@ export class LiveActor {
     this.#nowMs = nowMs;
     this.#moves = 0;
     this.#outputs = [];
-    if (isNew) this.#root.start();
-    if (this.#snapshot.status === 'active') this.#deliver(input);
-    this.#phase = 'waiting';
+    if (this.effects.isBusy)
+      this.#before = { actors: new Savepoint(this.#root), timers: this.timers.savepoint() };
+    // The one listener of a new actor is that of the constructor.
+    const listeners = isNew ? 1 : this.#family.listeners;
+    try {
+      if (isNew) this.#root.start();
+      if (this.#snapshot.status === 'active') this.#deliver(input);
+      this.#family.adoptUnlisted();
+    } finally {
+      this.#phase = 'waiting';
+    }
     this.#count();
     const { status, error } = this.#snapshot;
     if (status === 'error') throw error;
+    if (this.#family.listeners > listeners)
+      throw new ActorError(
+        'an action has called `subscribe` or `on` of an actor, which cannot be stored: use `onSnapshot`, `sendParent`, or do it in `fromCallback`',
+      );
     if (status === 'done') this.finishedMs ??= nowMs;
     return this.#outputs;
   }
 
-  /** Returns a `MachineState` as text. Throws for values that cannot be stored. */
-  save(): string {
-    const { timers, effects } = this;
-    const paths = timers.isEmpty && effects.isEmpty ? undefined : pathsOf(this.#root);
-    const state: MachineState = {
-      version: versionOf(this.#surroundings.kind),
-      snapshot: this.#root.getPersistedSnapshot() as unknown as SavedSnapshot,
-      timers: timers.isEmpty ? undefined : timers.save(paths!),
-      effects: effects.isEmpty ? undefined : effects.save(paths!),
-      finishedMs: this.finishedMs,
+  /** Returns JSON that shares objects with the actor. Throws for values that cannot be stored. */
+  save(finishedChildren: number): MachineState {
+    const { timers, effects, finishedMs } = this;
+    const { kind } = this.#surroundings;
+    const paths = this.#family.forgetFinished(finishedChildren);
+    return {
+      version: versionOf(kind),
+      ...persisted(this.#root, paths, timers.isEmpty ? undefined : timers.save(paths)),
+      effects: effects.save(paths),
+      finishedMs,
+      isPrivate: kind.options.view && true,
     };
-    return stringify(state, this.#substitute);
+  }
+
+  /** The step stays. Only now do the effects end that it has stopped. */
+  commit(): void {
+    this.#before = undefined;
+    if (this.effects.isEmpty) return;
+    this.#phase = 'committing';
+    this.effects.commit(({ actor }, error) =>
+      this.#signal({ ...this.#failureOf(actor, error), isLast: true }),
+    );
+    this.#phase = 'waiting';
+  }
+
+  /** Only if `canUndo`. It takes over the objects of the state before the step. */
+  undo(state: MachineState): void {
+    const { actors, timers } = this.#before!;
+    this.#before = undefined;
+    actors.restore(this.#family.started, state);
+    timers();
+    this.effects.undo(this.#reportCleanup);
+    this.finishedMs = state.finishedMs;
+  }
+
+  /** Stops the effect, if there is one, until the command `retry`. */
+  setAside(path: Path): void {
+    const actor = actorAt(this.#root, path);
+    const effect = actor && this.effects.get(actor);
+    try {
+      effect?.setAside();
+    } catch (error) {
+      this.#reportCleanup(effect!, error);
+    }
   }
 
   /** Call it when the last step is stored. */
   startEffects(): void {
-    this.effects.start((effect, error) => this.#signal(this.#failureOf(effect, error)));
+    this.effects.start(({ actor }, data) =>
+      this.#signal({ live: this, source: actor, target: actor, event: { type: REJECT, data } }),
+    );
   }
 
   /** Call it once for each signal, when it no longer waits. */
@@ -132,14 +207,14 @@ export class LiveActor {
     this.#signals -= 1;
   }
 
-  /** Whether the signal is for the durable actor itself, and so means the same to another instance of it. */
-  isPlainEvent({ source, target }: Signal): boolean {
-    return source === undefined && target === this.#root;
+  /** Undefined for a child that is gone. A path means the same to another instance of the durable actor. */
+  pathOf(actor: AnyActorRef): Path | undefined {
+    return actor === this.#root ? ROOT : pathsOf(this.#root).get(actor as InnerActor);
   }
 
   dispose(): void {
     this.#phase = 'disposed';
-    this.effects.stop();
+    this.effects.stop(this.#reportCleanup);
   }
 
   get #snapshot(): { readonly status: string; readonly error: unknown } {
@@ -147,10 +222,21 @@ export class LiveActor {
   }
 
   /** So `self` can be passed in an event, as XState's own actors do to get an answer. */
-  readonly #substitute: Substitute = (value) => (value === this.#root ? this.address : undefined);
+  readonly #substitute: Substitute = (value) =>
+    value === this.#root
+      ? this.address
+      : 'it is an actor that only its own durable actor can reach: use `addressOf(self)`';
+
+  readonly #reportCleanup = ({ actor }: Effect, cause: unknown): void =>
+    this.#surroundings.report(
+      new ActorError(`the cleanup of ${actor.id} in ${roomOf(this.address)} has thrown`, { cause }),
+    );
 
   #deliver(input: Input): void {
-    if (input.cause === 'event') return this.#system._relay(undefined, this.#root, input.event);
+    if (input.cause === 'event') {
+      const target = input.to === undefined ? this.#root : actorAt(this.#root, input.to);
+      return input.event && target && this.#system._relay(undefined, target, input.event);
+    }
     if (input.cause === 'timer') this.timers.remove((timer) => timer === input.timer);
     const { source, target, event } = input.cause === 'timer' ? input.timer : input.signal;
     this.#system._relay(source, target, event);
@@ -186,6 +272,7 @@ export class LiveActor {
     // XState's ids begin again in each process, and a new child could get the id of a stored one.
     system._bookId = () => `${roomOf(this.address)}:${this.#step}:${ids++}`;
     system._register = (sessionId, actor) => {
+      this.#family.add(actor);
       this.effects.hold(actor, this.#step);
       return register(sessionId, actor);
     };
@@ -196,8 +283,10 @@ export class LiveActor {
     system._relay = (source, target, event) => {
       // Children repeat their snapshots when they are started again.
       if (this.#phase === 'restoring') return;
-      if (this.#phase !== 'stepping')
-        return this.#signal({ live: this, source, target: target as AnyActorRef, event });
+      if (this.#phase !== 'stepping') {
+        const isLast = this.#phase === 'committing';
+        return this.#signal({ live: this, source, target: target as AnyActorRef, event, isLast });
+      }
       this.#count();
       if (!(target instanceof Reference)) return relay(source, target, event);
       checkEvent(event);
@@ -205,12 +294,17 @@ export class LiveActor {
         const actorRef = { id: roomOf(target), sessionId: roomOf(target) } as AnyActorRef;
         inspect({ type: '@xstate.event', sourceRef: source, actorRef, event, rootId: '' });
       }
-      this.#outputs.push({ to: target, text: stringify(event, this.#substitute) });
+      const text = stringify(withCreation(event, target.creation), this.#substitute);
+      this.#outputs.push({ to: target, text });
     };
     this.#root.system.scheduler = {
       schedule: (source, target, event, delayMs, id) => {
         // An endless delay is XState's way to say "never".
         if (delayMs === Infinity) return;
+        if (!(target instanceof Reference) && target.system !== this.#root.system)
+          throw new ActorError(
+            `a delayed event for ${target.id} cannot be stored: send it to a child, or to \`ref(id)\` of a durable actor`,
+          );
         const dueMs = Math.ceil(this.#nowMs + (delayMs > 0 ? delayMs : 0));
         this.timers.add({ id, source, target, event, dueMs, isSetAside: undefined });
       },
@@ -225,9 +319,10 @@ export class LiveActor {
         this.#outputs.push(publication);
       },
       keyOf: (actor) => {
-        const { step = this.#step, path = [] } = this.effects.get(actor) ?? {};
-        return [roomOf(this.address), this.born, step, ...path].join(':');
+        const { step = this.#step, firstPath = [] } = this.effects.get(actor) ?? {};
+        return [roomOf(this.address), this.born, step, ...firstPath].join(':');
       },
+      attemptOf: (actor) => this.effects.get(actor)?.attempts || 1,
     };
   }
 }

@@ -16,6 +16,7 @@ export interface Outlet {
   /** Stores the record with the running step. Throws outside a step. */
   publish(publication: Publication): void;
   keyOf(effect: AnyActorRef): string;
+  attemptOf(effect: AnyActorRef): number;
 }
 
 /** The property of an actor system that has its outlet. An app can have two copies of this module. */
@@ -59,3 +60,11 @@ export function addressOf(self: InSystem): DurableRef {
  */
 export const idempotencyKey = (self: InSystem): string =>
   outletOf(self)?.keyOf(self as AnyActorRef) ?? self.sessionId;
+
+/**
+ * Returns how often an invoked promise has been started, with this time. Outside a durable actor it is 1.
+ *
+ * @param self - as `fromPromise` passes it
+ */
+export const attemptOf = (self: InSystem): number =>
+  outletOf(self)?.attemptOf(self as AnyActorRef) ?? 1;

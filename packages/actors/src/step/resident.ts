@@ -1,18 +1,24 @@
 /** An actor that a host has loaded. It keeps the state after the last good step as text, to undo a step that fails. */
+import { messageOf } from '@odradek/ports/errors';
 import { utf8Length } from '@odradek/protocol/core';
 import { ActorError } from '../errors.ts';
+import type { Creation } from '../records/address.ts';
 import { RECORD_BYTES_MAX } from '../records/events.ts';
-import { parse } from '../records/json.ts';
 import type { MachineState, RecentEvent, StoredActor } from '../records/stored-actor.ts';
-import type { StoredEffect, StoredTimer } from '../records/stored-actor.ts';
+import type { WaitingEvent } from '../records/stored-actor.ts';
+import { FINISHED_CHILDREN_MAX } from './family.ts';
 import { LiveActor, type Surroundings } from './live-actor.ts';
-import { versionOf } from './restore.ts';
+import { revivedState, versionOf } from './restore.ts';
 
 const RECENT_MAX = 8;
 const NO_STATE = 'null';
+const REASON_CHARACTERS_MAX = 500;
 
-/** Stops the partition, because a host with the newer machine can take the step that this one would set aside. */
-export class NewerSnapshot extends ActorError {}
+/** A `MachineState` as text and as JSON. */
+export interface Saved {
+  readonly text: string;
+  readonly json: MachineState | null;
+}
 
 export class Resident {
   readonly id: string;
@@ -21,79 +27,115 @@ export class Resident {
   step = 0;
   revision = 0;
   offset = -1;
+  keys = '';
+  /** Set from the moment that a host could not run the actor, until it has caught up. */
+  waiting: { reason: string; readonly events: WaitingEvent[] } | undefined;
+  /** Whether this host has found that it cannot run the actor. */
+  isBlocked = false;
   live: LiveActor | undefined;
   readonly #surroundings: Surroundings;
   #recent: RecentEvent[] = [];
   #setAside: number | undefined;
   #state = NO_STATE;
+  #version = 0;
+  #isFinished = false;
   #timerMs = Infinity;
-  #hasEffects = false;
+  /** When a new host, and when this one, has to start an effect. */
+  #effectsDueMs = Infinity;
+  #effectsWakeMs = Infinity;
   #wasUsed = false;
 
   constructor(surroundings: Surroundings, id: string, record: string | undefined) {
     this.#surroundings = surroundings;
     this.id = id;
     if (record === undefined) return;
-    const { born, step, revision, offset, recent, setAside, state } = JSON.parse(
-      record,
-    ) as StoredActor;
-    const { kind } = surroundings;
-    if (state !== null && state.version > versionOf(kind))
-      throw new NewerSnapshot(
-        `${kind.name}/${id} has version ${state.version}, and this host has version ${versionOf(kind)}: its partition waits for a newer host`,
-      );
-    Object.assign(this, { born, step, revision, offset });
-    this.#recent = [...recent];
-    this.#setAside = setAside;
-    this.#setState(state);
+    const stored = JSON.parse(record) as StoredActor;
+    const { born, step, revision, offset, keys = '', waiting, state } = stored;
+    Object.assign(this, { born, step, revision, offset, keys, waiting });
+    this.#recent = [...stored.recent];
+    this.#setAside = stored.setAside;
+    this.#setState({ text: JSON.stringify(state), json: state });
   }
 
   get sizeBytes(): number {
-    return this.#state.length;
+    return this.#state.length + this.keys.length;
   }
 
-  /** When a host that takes over has to load the actor. Effects must run again at once. */
+  /** Whether a step has succeeded. */
+  get hasState(): boolean {
+    return this.#state !== NO_STATE;
+  }
+
+  /** When a host that takes over has to load the actor. */
   get dueMs(): number {
-    return this.#hasEffects ? 0 : this.#timerMs;
+    return this.waiting === undefined ? Math.min(this.#timerMs, this.#effectsDueMs) : 0;
   }
 
   /** When this host has to look at the actor. */
   get wakeMs(): number {
-    return this.live === undefined ? this.dueMs : this.#timerMs;
+    if (this.waiting !== undefined) return this.isBlocked ? Infinity : 0;
+    return Math.min(this.#timerMs, this.live?.effects.wakeMs ?? this.#effectsWakeMs);
   }
 
   /** A `StoredActor`, or undefined. */
   get record(): string | undefined {
-    const { born, step, revision, offset } = this;
-    if (born === undefined) return undefined;
-    const numbers = `"step":${step},"revision":${revision},"offset":${offset}`;
-    const setAside = this.#setAside === undefined ? '' : `"setAside":${this.#setAside},`;
-    return `{"born":"${born}",${numbers},${setAside}"recent":${JSON.stringify(this.#recent)},"state":${this.#state}}`;
+    const keys = this.keys === '' ? '' : `"keys":"${this.keys}",`;
+    const waiting = this.waiting === undefined ? '' : `"waiting":${JSON.stringify(this.waiting)},`;
+    return this.#recordWith(keys + waiting);
+  }
+
+  /** The same without what only hosts need. */
+  get reply(): string | undefined {
+    const waiting = this.waiting && { ...this.waiting, events: [] };
+    return this.#recordWith(waiting === undefined ? '' : `"waiting":${JSON.stringify(waiting)},`);
+  }
+
+  /** Undefined if this host can run the actor, and take an event of this version. */
+  whyUnable(eventVersion: number): string | undefined {
+    const version = versionOf(this.#surroundings.kind);
+    if (this.#version > version)
+      return `it has version ${this.#version}, and the host has version ${version}`;
+    if (eventVersion > version)
+      return `it has an event of version ${eventVersion}, and the host has version ${version}`;
+    try {
+      if (this.hasState) this.awaken();
+      return undefined;
+    } catch (error) {
+      this.sleep();
+      return `its snapshot does not fit the machine: ${messageOf(error).slice(0, REASON_CHARACTERS_MAX)}`;
+    }
   }
 
   /** Throws if the state does not fit the machine. */
-  awaken(): LiveActor {
+  awaken(creation?: Creation): LiveActor {
     if (this.live !== undefined) return this.live;
-    const state = parse(this.#state) as MachineState | null;
-    this.live = new LiveActor(this.#surroundings, this.id, this.born!, state);
+    const state = this.hasState ? this.#parsed() : null;
+    this.live = new LiveActor(this.#surroundings, this.id, this.born!, state, creation);
     // A migration may have changed the timers and the effects.
     if (state !== null) this.accept(this.save());
     return this.live;
   }
 
-  save(): string {
-    const state = this.live!.save();
-    if (3 * state.length > RECORD_BYTES_MAX && utf8Length(state) > RECORD_BYTES_MAX)
-      throw new ActorError(`the snapshot is larger than ${RECORD_BYTES_MAX} bytes`);
-    return state;
+  save(): Saved {
+    for (const finishedChildren of [FINISHED_CHILDREN_MAX, 0]) {
+      const json = this.live!.save(finishedChildren);
+      const text = JSON.stringify(json);
+      if (3 * text.length <= RECORD_BYTES_MAX || utf8Length(text) <= RECORD_BYTES_MAX)
+        return { text, json };
+    }
+    throw new ActorError(`the snapshot is larger than ${RECORD_BYTES_MAX} bytes`);
   }
 
   /** Takes the result of `save` as the state to come back to. */
-  accept(state: string): void {
-    const { timers, effects, finishedMs } = this.live!;
-    this.#state = state;
-    this.#timerMs = timers.next?.dueMs ?? this.#removalMs(finishedMs);
-    this.#hasEffects = effects.hasWaiting || effects.hasRunning;
+  accept(saved: Saved): void {
+    this.live!.commit();
+    this.#setState(saved);
+  }
+
+  /** Goes back to the accepted state after a step has failed. Effects that were running go on. */
+  undo(): void {
+    if (this.live?.canUndo === true) this.live.undo(this.#parsed());
+    else this.sleep();
   }
 
   /**
@@ -101,7 +143,10 @@ export class Resident {
    * only the second use keeps one.
    */
   afterUse(): void {
-    if (!this.#wasUsed && !this.#hasEffects) this.sleep();
+    if (!this.#wasUsed && this.live?.effects.isBusy === false) {
+      this.#effectsWakeMs = this.live.effects.wakeMs;
+      this.sleep();
+    }
     this.#wasUsed = true;
   }
 
@@ -117,51 +162,43 @@ export class Resident {
     this.live = undefined;
   }
 
-  /** Decides again which timers and effects are set aside. */
-  mark(
-    isTimerAside: (timer: StoredTimer, isNext: boolean) => boolean | undefined,
-    isEffectAside: (effect: StoredEffect) => boolean | undefined,
-  ): void {
-    this.sleep();
-    const state = JSON.parse(this.#state) as MachineState | null;
-    if (state === null) return;
-    const next = state.timers?.find(({ isSetAside }) => !isSetAside);
-    this.#setState({
-      ...state,
-      timers: state.timers?.map((it) => marked(it, isTimerAside(it, it === next))),
-      effects: state.effects?.map((it) => marked(it, isEffectAside(it))),
-    });
-  }
-
-  /** Whether it has finished, and has been kept for long enough. */
+  /** Whether it has finished, and has been kept for long enough. A newer version may keep it for longer. */
   isExpired(nowMs: number): boolean {
-    if (this.#timerMs > nowMs) return false;
-    const { finishedMs } = this.live ?? (JSON.parse(this.#state) as MachineState | null) ?? {};
-    return finishedMs !== undefined;
+    const isOurs = this.#version <= versionOf(this.#surroundings.kind);
+    return isOurs && this.#isFinished && this.#timerMs <= nowMs && !this.waiting?.events.length;
   }
 
   remove(): void {
     this.sleep();
-    Object.assign(this, { born: undefined, step: 0, offset: -1 });
+    Object.assign(this, { born: undefined, step: 0, offset: -1, keys: '', waiting: undefined });
+    this.isBlocked = false;
     this.#recent = [];
     this.#setAside = undefined;
-    this.#setState(null);
+    this.#setState({ text: NO_STATE, json: null });
   }
 
-  /** The state still has its tags. */
-  #setState(state: MachineState | null): void {
-    const next = state?.timers?.find(({ isSetAside }) => !isSetAside);
-    this.#state = JSON.stringify(state);
-    this.#timerMs = next?.dueMs ?? this.#removalMs(state?.finishedMs);
-    this.#hasEffects = state?.effects?.some(({ isSetAside }) => !isSetAside) ?? false;
+  #parsed(): MachineState {
+    return revivedState(JSON.parse(this.#state) as MachineState);
   }
 
-  #removalMs(finishedMs: number | undefined): number {
-    return (finishedMs ?? Infinity) + (this.#surroundings.kind.options.removeAfterMs ?? Infinity);
+  #recordWith(more: string): string | undefined {
+    const { born, step, revision, offset } = this;
+    if (born === undefined) return undefined;
+    const numbers = `"step":${step},"revision":${revision},"offset":${offset}`;
+    const setAside = this.#setAside === undefined ? '' : `"setAside":${this.#setAside},`;
+    return `{"born":"${born}",${numbers},${setAside}${more}"recent":${JSON.stringify(this.#recent)},"state":${this.#state}}`;
+  }
+
+  #setState({ text, json }: Saved): void {
+    const { removeAfterMs = Infinity } = this.#surroundings.kind.options;
+    const next = json?.timers?.find(({ isSetAside }) => !isSetAside);
+    this.#state = text;
+    this.#version = json?.version ?? 0;
+    this.#isFinished = json?.finishedMs !== undefined;
+    this.#timerMs = next?.dueMs ?? (json?.finishedMs ?? Infinity) + removeAfterMs;
+    this.#effectsDueMs = Infinity;
+    for (const { isSetAside, retryMs = 0 } of json?.effects ?? [])
+      if (!isSetAside) this.#effectsDueMs = Math.min(this.#effectsDueMs, retryMs);
+    this.#effectsWakeMs = this.#effectsDueMs;
   }
 }
-
-const marked = <T>(item: T, isSetAside: boolean | undefined): T => ({
-  ...item,
-  isSetAside: isSetAside === true || undefined,
-});

@@ -36,6 +36,21 @@ export class Timers {
     if (this.#timers.some(isRemoved)) this.#timers = this.#timers.filter((it) => !isRemoved(it));
   }
 
+  setAsideNext(): void {
+    const { next } = this;
+    this.#timers = this.#timers.map((it) => (it === next ? { ...it, isSetAside: true } : it));
+  }
+
+  retry(): void {
+    this.#timers = this.#timers.map((it) => ({ ...it, isSetAside: undefined }));
+  }
+
+  /** Returns a function that brings back the timers of this moment. */
+  savepoint(): () => void {
+    const timers = [...this.#timers];
+    return () => void (this.#timers = timers);
+  }
+
   /** Forgets the timers of children that are gone. */
   save(paths: ReadonlyMap<AnyActorRef, Path>): StoredTimer[] {
     const placeOf = (actor: Timer['target']): Path | Reference | undefined =>

@@ -84,7 +84,7 @@ export class DurablePageElement extends KindView {
       ></progress>`;
   }
 
-  #page({ state, step, recent }: StoredActor): TemplateResult {
+  #page({ state, step, recent, waiting: blocked }: StoredActor): TemplateResult {
     const { timers = [], effects = [], snapshot } = state ?? {};
     const aside = (it: { readonly isSetAside?: true | undefined }): unknown =>
       it.isSetAside &&
@@ -106,6 +106,7 @@ export class DurablePageElement extends KindView {
         ${[...timers, ...effects].some((it) => it.isSetAside) ? html`<button @click=${() => this.proposeRetry(this.#id)}>Retry</button>` : nothing}
         <button @click=${() => this.#showRemoval(true)}>Remove actor</button>
       </div>
+      ${blocked ? html`<p class="panel">This actor waits for another host, because ${blocked.reason}.</p>` : nothing}
       <div class="two">
         <section>
           <h2>Statechart</h2>
@@ -114,7 +115,7 @@ export class DurablePageElement extends KindView {
         <div class="page">
           ${table('Last events', ['Event', 'Sender', 'Time'], recent.toReversed(), (it) => [html`${eventName(it.type) || '—'}${aside(it)}`, it.sender ?? '—', formatSeconds(it.atMs)])}
           ${table('Timers', ['Event', 'Due'], timers, (it) => [html`${[...it.from, eventName(it.event.type)].join(' / ')}${aside(it)}`, formatSeconds(it.dueMs)])}
-          ${table('Running promises', ['Id', 'Since step'], effects, (it) => [html`${it.path.join(' / ')}${aside(it)}`, it.step])}
+          ${table('Running promises', ['Id', 'Since step', 'Attempts', 'Next attempt', 'Last error'], effects, (it) => [html`${it.path.join(' / ')}${aside(it)}`, it.step, it.attempts ?? '—', it.retryMs ? formatSeconds(it.retryMs) : '—', it.error ?? '—'])}
           ${table('Children', ['Id', 'State', 'Context'], children, (it) => [it.id, it.value === undefined ? '—' : nameOfState(it.value), html`<span class="mono">${formatValue(it.context).slice(0, 500)}</span>`])}
           ${
             snapshot?.context === undefined

@@ -19,14 +19,16 @@ import { eventName, nameOfState } from './names.ts';
 const [ROWS_MIN, ROWS_MAX] = [50, 800];
 const KEEP_MS = 600_000;
 const NEEDS_RETRY = '(needs a retry)';
+const WAITS = '(waits for another host)';
 
 /** So the way back from an actor needs no new count. */
 const kept = new WeakMap<Bus, { readonly census: Census; readonly untilMs: number }>();
 
-const groupsOf = ({ value, needsRetry }: Combination): readonly string[] => [
+const groupsOf = ({ value, needsRetry, isWaiting }: Combination): readonly string[] => [
   '',
   ...(value === null ? ['(not started)'] : activePaths(value as StateValue)),
   ...(needsRetry ? [NEEDS_RETRY] : []),
+  ...(isWaiting ? [WAITS] : []),
 ];
 
 export class KindPageElement extends KindView {
@@ -200,6 +202,7 @@ export class KindPageElement extends KindView {
       <td class="text">
         ${nameOfState(combination.value)}
         ${combination.needsRetry ? html`<span class="badge bad">needs a retry</span>` : nothing}
+        ${combination.isWaiting ? html`<span class="badge bad">waits</span>` : nothing}
       </td>
       <td class="text wide">${eventName(lastEvent ?? '')}</td>
       <td class="number wide">${formatCount(steps)}</td>

@@ -5,7 +5,8 @@ import type { ActorEvent, ActorKind, Params, Rule, Sending, User, Write } from '
 
 export function checkedKinds(actors: readonly ActorKind[]): readonly ActorKind[] {
   const isKind = (kind: ActorKind | undefined): boolean =>
-    kind?.topics?.events?.name === `${ACTOR_TOPICS}${kind?.name}.events`;
+    kind?.topics?.events?.name === `${ACTOR_TOPICS}${kind?.name}.events` &&
+    typeof kind.forPage === 'function';
   if (!Array.isArray(actors) || !actors.every(isKind))
     throw new RangeError('`actors` must be a list of results of durable()');
   if (new Set(actors.map(({ name }: ActorKind) => name)).size !== actors.length)

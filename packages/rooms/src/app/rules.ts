@@ -1,6 +1,7 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
 import type { LimitOptions, Limits } from './limits.ts';
+import type { ActorRecord, ShownRecord } from '../records/actors.ts';
 
 /** A user, as `authenticate` returns it. Rules get the whole object. Other users see only `id` and `name`. */
 export interface User {
@@ -72,6 +73,9 @@ export interface Sending<P> {
 export interface ActorKind {
   readonly name: string;
   readonly topics: { readonly events: AnyTopic; readonly state: AnyTopic };
+  readonly options: { readonly version?: number; readonly view?: unknown };
+  /** Never throws. It needs the user only if the kind has a view. */
+  readonly forPage: (topic: string, record: ActorRecord, user: User | undefined) => ShownRecord;
 }
 
 /** What a rule for signals decides about. */

@@ -4,6 +4,7 @@ import { RoomError } from '../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../preload/format.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from './log/log-record.ts';
+import { kindOfTopic, shownTo } from './pages/actor-records.ts';
 import type { Services } from './pages/page.ts';
 import { Asker } from './users/asker.ts';
 import { RuleFailed } from './writes/write.ts';
@@ -36,11 +37,13 @@ export async function preload(services: Services, request: PreloadRequest): Prom
   const tooLarge = (limit: string): RoomError =>
     new RoomError({ errorName: 'TooLarge', reason: `at most ${limit} can be preloaded` }, room);
   if (offsets.length > ROWS_MAX) throw tooLarge(`${ROWS_MAX} rows of ${topic}`);
+  const kind = kindOfTopic(services.app, topic);
+  const show = kind && shownTo(services, kind, topic, user);
   const records: Preloaded['records'][number][] = [];
   for (let [at, bytes] = [0, 0]; at < offsets.length;) {
     const read = await partition.read(room, offsets.slice(at));
     at += read.count;
-    for (const record of read.records) {
+    for (const record of show ? read.records.map(show) : read.records) {
       bytes += record.sizeBytes;
       if (bytes > BYTES_MAX) throw tooLarge(`${BYTES_MAX} bytes of ${topic}`);
       records.push(packed(record, originOf(record, user)));

@@ -152,7 +152,7 @@ describe('a host', () => {
     const older = startHost(orders, { isAlone: true });
     expect((await world.result(before)).value).toBe('paid');
     await world.wait(10_000);
-    expect(older.errors).toEqual([expect.stringContaining('waits for a newer host')]);
+    expect(older.errors).toEqual([expect.stringContaining('order/new waits for another host')]);
     older.kill();
     startHost(newer, { isAlone: true });
     expect(await notesOf('new')).toEqual(['paid', 'added']);

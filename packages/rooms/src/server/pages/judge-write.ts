@@ -13,6 +13,7 @@ import type { Asker, Asking } from '../users/asker.ts';
 import type { Quotas } from '../users/quotas.ts';
 import { andThen, inTime, type Soon } from '../waiting.ts';
 import { RuleFailed, ServerOutdated, type Accepted, type Refused } from '../writes/write.ts';
+import { checkActorVersion } from './actor-records.ts';
 import { showsAll, whyHidden } from './hidden-fields.ts';
 import type { Services } from './page.ts';
 import { isJson, refused, type PageWrite } from './write-form.ts';
@@ -66,6 +67,7 @@ export function judgeWrite(judge: Judge, write: UserWrite, row: LogRecord | unde
   // First, because the newer version may also have other rules.
   if (versionOf(write) > version || (row !== undefined && versionOf(row) > version))
     throw new ServerOutdated(`${topic.name} has version ${version} on this server`);
+  checkActorVersion(app, write);
   if (!rules.write.has(topic.name)) return refused('NotAllowed', MAY_NOT_WRITE);
   const shape = write.value && isJson(topic) ? shapeOf(write.value) : undefined;
   const ofRow = row?.value ? workOf(topic, row.value) : 0;

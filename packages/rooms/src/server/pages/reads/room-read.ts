@@ -1,6 +1,8 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
 import type { FollowedPartition } from '../../log/followed-partition.ts';
-import { retryPauseMs } from '../../waiting.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import { retryPauseMs, type Soon } from '../../waiting.ts';
+import { kindOfTopic, shownTo } from '../actor-records.ts';
 import type { Membership, Request } from '../membership.ts';
 import type { SavedRequest } from '../saved-page.ts';
 
@@ -59,6 +61,18 @@ export abstract class RoomRead implements Request {
     return { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
   }
 
+  /** Undefined if the page gets the records as they are. */
+  protected get showing(): Soon<(record: LogRecord) => LogRecord> | undefined {
+    const { page } = this.parts.membership;
+    const { topic } = this.parts.partition.client;
+    const kind = kindOfTopic(page.services.app, topic);
+    if (kind === undefined) return undefined;
+    const user = kind.options.view === undefined ? undefined : page.user();
+    return user instanceof Promise
+      ? user.then((it) => shownTo(page.services, kind, topic, it))
+      : shownTo(page.services, kind, topic, user);
+  }
+
   /** Begins the work anew. An earlier attempt sends nothing more. */
   protected begin(work: (attempt: Attempt) => Promise<void>): void {
     const { id, membership, partition } = this.parts;
@@ -114,8 +128,10 @@ export abstract class RoomRead implements Request {
           at += await step(async () => {
             const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
             const { records, count } = await partition.read(membership.room, some);
+            const { showing } = this;
+            const show = showing && (await showing);
             if (isOutdated() || membership.state !== 'granted') return 0;
-            output.sendRecords(id, records);
+            output.sendRecords(id, show ? records.map(show) : records);
             return count;
           });
       } finally {

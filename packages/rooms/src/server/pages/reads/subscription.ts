@@ -43,9 +43,14 @@ export class Subscription extends RoomRead implements RoomListener {
 
   onRecord(record: LogRecord): void {
     const { id, membership } = this.parts;
-    if (this.#isLive && membership.maySend) {
+    const show = this.#isLive && membership.maySend ? this.showing : undefined;
+    if (show instanceof Promise) {
+      // Catching up waits for the user again.
+      show.catch(() => {});
+      this.#fallBehind();
+    } else if (this.#isLive && membership.maySend) {
       assert(record.offset > this.#after, 'a page gets each record once, and in order');
-      membership.page.output.sendRecord(id, record);
+      membership.page.output.sendRecord(id, show ? show(record) : record);
       this.#after = record.offset;
     } else if (this.#isLive) this.#fallBehind();
     else if (this.#held !== undefined) {
@@ -120,11 +125,13 @@ export class Subscription extends RoomRead implements RoomListener {
       await attempt.sendAll(offsets);
       this.#after = reached;
       if (!isAll) continue;
+      const { showing } = this;
+      const show = showing && (await showing);
       await attempt.whenAllowed(() => {
         if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows });
         live = undefined;
         if (this.#held === undefined) return;
-        output.sendRecords(id, this.#held.records);
+        output.sendRecords(id, show ? this.#held.records.map(show) : this.#held.records);
         this.#after = this.#held.records.at(-1)?.offset ?? reached;
         [isDone, this.#isLive, this.#held] = [true, true, undefined];
       });
