@@ -301,6 +301,12 @@ export const CAMPAIGNS = [
     rounds: 10,
   },
   {
+    name: 'actor-machines',
+    what: 'random machines run as durable actors that are loaded after each step, and with `createActor`',
+    test: 'test/actors/same-as-xstate.test.ts',
+    rounds: 2000,
+  },
+  {
     name: 'actor-kills',
     what: 'the same with real processes: kill -9 and SIGSTOP of three hosts and three brokers',
     test: 'test/actors/kills.campaign.ts',

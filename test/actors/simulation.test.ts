@@ -40,7 +40,13 @@ describe('the audit', () => {
   it.each<readonly [string, RegExp]>([
     ['actors.noFencing', /the sum has grown|was \w+ \d times/],
     ['actors.noTransaction', /the sum has grown|was \w+ \d times|was never credited/],
-    ...(isCampaign ? [['actors.earlyEffect', /a step that was not stored/] as const] : []),
+    ...(isCampaign
+      ? ([
+          ['actors.earlyEffect', /a step that was not stored/],
+          ['actors.noKeys', /was taken \d times/],
+          ['actors.noWaiting', /was never (taken|credited)|steps that its account does not have/],
+        ] as const)
+      : []),
   ])('fails with %s', async (bug, finding) => {
     const [{ simulateActors }] = await loadWithKnownBugs<[typeof actors]>(
       ['packages/simulator/src/actors/index.ts'],

@@ -36,6 +36,8 @@ export interface StoredTimer {
   readonly to: Path | Address;
   readonly event: AnyEventObject;
   readonly dueMs: number;
+  /** Another timer had the same id. As in XState, `cancel` no longer reaches this one. */
+  readonly isShadowed?: true | undefined;
   /** Its step has failed, and it waits for a retry. */
   readonly isSetAside?: true | undefined;
 }

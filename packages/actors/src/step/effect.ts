@@ -126,7 +126,11 @@ export class Effect {
     this.#earlyAccepted = 0;
     this.#logic.start!(this.actor._snapshot, this.#scope!);
     this.#hasBegun = true;
-    for (const event of early) this.actor._send(event);
+    for (const event of early)
+      // XState's own logic keeps its snapshot, which `onSnapshot` has had for this event already.
+      if (typeof this.#logic.config === 'function')
+        this.#logic.transition(this.actor._snapshot, event, this.#scope!);
+      else this.actor._send(event);
   }
 
   /** After a rejection. */

@@ -29,17 +29,24 @@ export class Family {
     for (const actor of this.#started) {
       const key = paths.get(actor)?.at(-1);
       const parent = actor._parent as InnerActor;
-      if (!isRunning(actor)) this.#started.delete(actor);
-      else if (key !== undefined && (key !== 'undefined' || actor.id === key)) continue;
-      else if (!paths.has(parent) || !isRunning(parent)) actor._stop();
-      else {
-        const children = { ...childrenOf(parent) };
-        if (key !== undefined) delete children[key];
-        let free = actor.id;
-        for (let count = 2; free in children; count++) free = `${actor.id}#${count}`;
-        parent._snapshot = { ...parent._snapshot, children: { ...children, [free]: actor } };
-        paths = pathsOf(this.#root);
-      }
+      const isOrphan = !paths.has(parent) || !isRunning(parent);
+      if (key === undefined && isOrphan) actor._stop();
+      const runs = isRunning(actor);
+      if (!runs) this.#started.delete(actor);
+      // `stopChild` knows a child only by its id, and the logic of `fromTransition` stays active when it is stopped.
+      const isWrong = runs
+        ? key === undefined || (key === 'undefined' && actor.id !== key)
+        : key !== undefined && actor._snapshot.status === 'active';
+      if (!isWrong || isOrphan) continue;
+      const children = { ...childrenOf(parent) };
+      if (key !== undefined) delete children[key];
+      let free = actor.id;
+      for (let count = 2; free in children; count++) free = `${actor.id}#${count}`;
+      parent._snapshot = {
+        ...parent._snapshot,
+        children: runs ? { ...children, [free]: actor } : children,
+      };
+      paths = pathsOf(this.#root);
     }
   }
 

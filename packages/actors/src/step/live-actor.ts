@@ -237,7 +237,7 @@ export class LiveActor {
       const target = input.to === undefined ? this.#root : actorAt(this.#root, input.to);
       return input.event && target && this.#system._relay(undefined, target, input.event);
     }
-    if (input.cause === 'timer') this.timers.remove((timer) => timer === input.timer);
+    if (input.cause === 'timer') this.timers.fire(input.timer);
     const { source, target, event } = input.cause === 'timer' ? input.timer : input.signal;
     this.#system._relay(source, target, event);
   }
@@ -308,7 +308,7 @@ export class LiveActor {
         const dueMs = Math.ceil(this.#nowMs + (delayMs > 0 ? delayMs : 0));
         this.timers.add({ id, source, target, event, dueMs, isSetAside: undefined });
       },
-      cancel: (source, id) => this.timers.remove((it) => it.source === source && it.id === id),
+      cancel: (source, id) => this.timers.cancel(source, id),
       cancelAll: (source) => this.timers.remove((it) => it.source === source),
     };
     system[OUTLET] = {

@@ -10,6 +10,7 @@ export interface Timer {
   readonly target: AnyActorRef | Reference;
   readonly event: AnyEventObject;
   readonly dueMs: number;
+  readonly isShadowed?: true | undefined;
   readonly isSetAside: true | undefined;
 }
 
@@ -28,8 +29,18 @@ export class Timers {
   }
 
   add(timer: Timer): void {
+    this.#shadow(timer);
     const before = this.#timers.findLastIndex(({ dueMs }) => dueMs <= timer.dueMs);
     this.#timers.splice(before + 1, 0, timer);
+  }
+
+  fire(timer: Timer): void {
+    this.remove((it) => it === timer);
+    this.#shadow(timer);
+  }
+
+  cancel(source: AnyActorRef, id: string): void {
+    this.remove((it) => it.source === source && it.id === id && !it.isShadowed);
   }
 
   remove(isRemoved: (timer: Timer) => boolean): void {
@@ -56,23 +67,24 @@ export class Timers {
     const placeOf = (actor: Timer['target']): Path | Reference | undefined =>
       actor instanceof Reference ? actor : paths.get(actor);
     this.remove(({ source, target }) => !paths.has(source) || placeOf(target) === undefined);
-    return this.#timers.map(({ id, source, target, event, dueMs, isSetAside }) => ({
+    return this.#timers.map(({ id, source, target, event, dueMs, isShadowed, isSetAside }) => ({
       id,
       from: paths.get(source)!,
       to: placeOf(target)!,
       event,
       dueMs,
+      isShadowed,
       isSetAside,
     }));
   }
 
   restore(root: AnyActorRef, stored: readonly StoredTimer[]): void {
     const taken = new Set(stored.map(({ from, event }) => `${from.join()} ${event.type}`));
-    for (const { id, from, to, event, dueMs, isSetAside } of stored) {
+    for (const { id, from, to, event, dueMs, isShadowed, isSetAside } of stored) {
       const source = actorAt(root, from);
       const target = to instanceof Reference ? to : actorAt(root, to as Path);
       if (source === undefined || target === undefined) continue;
-      const timer = { id, source, target, event, dueMs, isSetAside };
+      const timer = { id, source, target, event, dueMs, isShadowed, isSetAside };
       if (!event.type.startsWith(AFTER)) {
         this.#timers.push(timer);
         continue;
@@ -82,6 +94,12 @@ export class Timers {
       taken.add(`${from.join()} ${type}`);
       this.#timers.push({ ...timer, id: type, event: { type } });
     }
+  }
+
+  #shadow({ source, id }: Timer): void {
+    if (id === undefined) return;
+    for (const [at, it] of this.#timers.entries())
+      if (it.source === source && it.id === id) this.#timers[at] = { ...it, isShadowed: true };
   }
 }
 

@@ -84,9 +84,11 @@ function* wrongEntries(
     next.atMs < order.sentMs + order.delayMs - EARLY_MS_MAX
   )
     yield `the timer of ${id} has fired early`;
+  if (order.refusal !== undefined) yield `the caller of ${id} was told: ${order.refusal}`;
   if (answer === undefined) return;
   const stored = accounts.get(order.from)!.journal.slice(0, answer.length);
-  if (answer.at(-1)?.id !== id || JSON.stringify(answer) !== JSON.stringify(stored))
+  const hasStep = order.isRepeated ? answer.some((it) => it.id === id) : answer.at(-1)?.id === id;
+  if (!hasStep || JSON.stringify(answer) !== JSON.stringify(stored))
     yield `the answer to ${id} has steps that its account does not have`;
 }
 
@@ -134,7 +136,9 @@ function* reordered(orders: readonly Order[], booked: Bookings): Generator<strin
     ),
   ];
   const isAcknowledged = new Set(
-    orders.flatMap(({ id, outcome }) => (outcome === 'acknowledged' ? id : [])),
+    orders.flatMap(({ id, outcome, isRepeated }) =>
+      outcome === 'acknowledged' && !isRepeated ? id : [],
+    ),
   );
   for (const line of lines) {
     const last = new Map<string, Booked>();

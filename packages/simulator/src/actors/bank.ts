@@ -3,7 +3,7 @@
  * that is lost or repeated shows in the audit. Tests with real processes use the same machine.
  */
 import { durable, durableRef, idempotencyKey, type Durable } from '@odradek/actors';
-import { assign, enqueueActions, fromPromise, sendParent, setup } from 'xstate';
+import { assign, enqueueActions, fromPromise, raise, sendParent, setup } from 'xstate';
 import type { AnyStateMachine } from 'xstate';
 
 export const ACCOUNTS = 1000;
@@ -78,15 +78,25 @@ const waitingMachineOf = (outside: Outside) =>
     },
   });
 
-export function accountsOf(outside: Outside): Accounts {
+/** Version 1 would ignore the events of version 2, and cannot restore its state. */
+export const EVENT_TYPES = {
+  1: { transfer: 'transfer', credit: 'credit' },
+  2: { transfer: 'wire', credit: 'deposit' },
+} as const;
+
+export type Version = keyof typeof EVENT_TYPES;
+
+export function accountsOf(outside: Outside, version: Version = 1): Accounts {
+  const types = EVENT_TYPES[version];
   const noted = ({ journal }: Account, what: Entry['what'], { id }: Transfer): Entry[] => [
     ...journal,
     { what, id, atMs: outside.nowMs() },
   ];
+  const as = (type: string): never => raise(({ event }) => ({ ...event, type })) as never;
   const machine = setup({
     types: {
       context: {} as Account,
-      events: {} as { type: 'transfer' | 'release' | 'credit'; transfer: Transfer },
+      events: {} as { type: string; transfer: Transfer },
     },
     actors: { waiting: waitingMachineOf(outside) },
   }).createMachine({
@@ -95,7 +105,12 @@ export function accountsOf(outside: Outside): Accounts {
       journal: [],
       ballast: 'x'.repeat(outside.ballastBytes ?? 0),
     },
+    ...(version === 2 && { initial: 'open', states: { open: {} } }),
     on: {
+      ...(version === 2 && {
+        wire: { actions: as('transfer') },
+        deposit: { actions: as('credit') },
+      }),
       transfer: {
         actions: enqueueActions(({ context, event: { transfer }, enqueue }) => {
           const { id, to, amount, way, delayMs } = transfer;
@@ -107,14 +122,14 @@ export function accountsOf(outside: Outside): Accounts {
           if (way === 'held' || way === 'cleared')
             return enqueue.spawnChild('waiting', { id: id as never, input });
           const options = way === 'delayed' ? { id, delay: delayMs } : {};
-          enqueue.sendTo(durableRef(KIND, to), { type: 'credit', transfer }, options);
+          enqueue.sendTo(durableRef(KIND, to), { type: types.credit, transfer }, options);
         }),
       },
       release: {
         actions: enqueueActions(({ context, event: { transfer }, enqueue }) => {
           enqueue.assign({ journal: noted(context, 'released', transfer) });
           enqueue.stopChild(transfer.id);
-          enqueue.sendTo(durableRef(KIND, transfer.to), { type: 'credit', transfer });
+          enqueue.sendTo(durableRef(KIND, transfer.to), { type: types.credit, transfer });
         }),
       },
       credit: {
@@ -125,5 +140,8 @@ export function accountsOf(outside: Outside): Accounts {
       },
     },
   });
-  return durable<AnyStateMachine>(KIND, machine);
+  return durable<AnyStateMachine>(KIND, machine, {
+    version,
+    migrate: (it) => ({ ...it, value: 'open' }),
+  });
 }

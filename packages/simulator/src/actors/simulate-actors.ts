@@ -1,6 +1,6 @@
 /**
  * One simulation of durable actors: money moves between a thousand accounts while three brokers and two or three hosts
- * fail. docs/internals/simulator.md lists the rules that it checks.
+ * fail, versions are deployed and rolled back, and callers crash. docs/internals/simulator.md lists the rules that it checks.
  */
 import { Bus } from '@odradek/client';
 import { ClusterWorld, type ClusterWorldOptions } from '../cluster-world.ts';
@@ -9,7 +9,7 @@ import { machineOf } from '../nodes/cluster-settings.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import { describeError, startClient, type ClientRun } from '../workload/client-host.ts';
 import { audit, type Audit } from './audit.ts';
-import { KIND, accountsOf, type Accounts, type Clearing } from './bank.ts';
+import { KIND, accountsOf, type Accounts, type Clearing, type Version } from './bank.ts';
 import { Customers } from './customers.ts';
 import { HostNode } from './host-node.ts';
 
@@ -22,6 +22,8 @@ const OTHERS: readonly FaultKind[] = [
 const TRANSFERS_AT_ONCE = 10;
 const ORDER_INTERVAL_MS = 500;
 const DEPLOYMENT_INTERVAL_MS = 20_000;
+const ROLLOUT_INTERVAL_MS = 6000;
+const CALLER_CRASH_INTERVAL_MS = 4000;
 const INTERRUPT_INTERVAL_MS = 5000;
 /** Longer than the session of a host, and shorter than the timeout of its requests. */
 const FROZEN_MS = 9000;
@@ -37,7 +39,8 @@ export interface ActorsResult {
   readonly violation: string | undefined;
   readonly hash: string;
   readonly counts: Partial<Audit['counts']> &
-    Readonly<Record<'hostFaults' | 'brokerFaults' | 'otherFaults', number>>;
+    Readonly<Record<'hostFaults' | 'brokerFaults' | 'otherFaults', number>> &
+    Partial<Record<'rollouts' | 'rollbacks' | 'callerCrashes' | 'repeats' | 'waits', number>>;
 }
 
 export type ActorsSimulationOptions = Pick<ClusterWorldOptions, 'seed' | 'jobs' | 'print'> & {
@@ -57,6 +60,11 @@ class ActorsSimulation {
   readonly #hosts: readonly HostNode[];
   readonly #clearings: Clearing[] = [];
   #counts: ActorsResult['counts'] = { hostFaults: 0, brokerFaults: 0, otherFaults: 0 };
+  /** What a host or a caller has when it starts now. */
+  #version: Version = 1;
+  readonly #versions = new Map<HostNode, Version>();
+  readonly #callers = new Map<Customers, ClientRun>();
+  readonly #releases = { rollouts: 0, rollbacks: 0, callerCrashes: 0 };
   #hasFaults = true;
   #interruptMs = Infinity;
   #interruptions = 0;
@@ -70,7 +78,10 @@ class ActorsSimulation {
       { length: random.pick([2, 3]) },
       (_, index) =>
         new HostNode(this.#world.environment, `h${index + 1}`, {
-          kindsOf: (run) => [this.#accountsOf(run)],
+          kindsOf: (run) => {
+            this.#versions.set(this.#hosts[index]!, this.#version);
+            return [this.#accountsOf(run)];
+          },
           onRequest: (...request) => void this.#interrupt(this.#hosts[index]!, ...request),
           memoryBytes: random.pick([1, 500_000, 64_000_000]),
         }),
@@ -118,6 +129,7 @@ class ActorsSimulation {
     for (const injector of injectors) injector.start();
     this.#interruptMs = world.scheduler.nowMs + this.#random.waitAround(2000);
     for (const sender of senders) void this.#order(sender);
+    void this.#crash(senders[1]!, 'c2');
     let isDeploying = true;
     void this.#deploy().then(() => (isDeploying = false));
     for (let second = 0; second < this.#options.seconds; second++) {
@@ -126,6 +138,7 @@ class ActorsSimulation {
         if (broker.state === 'down' && broker.failure !== undefined) broker.start();
     }
     this.#hasFaults = false;
+    this.#version = 2;
     for (const injector of injectors) injector.stop();
     const [hostFaults = 0, brokerFaults = 0, otherFaults = 0] = injectors.map(({ counts }) =>
       [...counts.values()].reduce((sum, count) => sum + count, 0),
@@ -136,8 +149,17 @@ class ActorsSimulation {
       for (const host of hosts) if (host.process === undefined) host.start();
       if (isDeploying) return '`close` of a host does not end';
       if (hosts.some(({ host }) => host === undefined)) return 'a host does not start';
+      const old = hosts.find((host) => this.#versions.get(host) !== 2);
+      old?.kill();
+      if (old !== undefined) return 'a host has the old version';
+      for (const sender of senders) sender.repeat(({ outcome }) => outcome === 'failed');
       return senders.some(({ isWaiting }) => isWaiting) ? 'a transfer has no outcome' : undefined;
     });
+    const repeats = senders.reduce((sum, sender) => sum + sender.repeats, 0);
+    const waits = hosts.flatMap(({ errors }) =>
+      errors.filter((it) => it.includes('waits for')),
+    ).length;
+    this.#counts = { ...this.#counts, ...this.#releases, repeats, waits };
   }
 
   async #check(senders: readonly Customers[]): Promise<void> {
@@ -198,12 +220,20 @@ class ActorsSimulation {
     });
   }
 
-  /** Now and then a host is closed and started again. */
+  /** Now and then a host is closed and started again, and so are all, one by one, after a change of the version. */
   async #deploy(): Promise<void> {
     const { scheduler, trace } = this.#world;
+    let changeMs = scheduler.nowMs + this.#random.waitAround(ROLLOUT_INTERVAL_MS / 3);
     for (; this.#hasFaults; await scheduler.sleep(1000)) {
+      if (scheduler.nowMs >= changeMs) {
+        changeMs = scheduler.nowMs + this.#random.waitAround(ROLLOUT_INTERVAL_MS);
+        this.#version = this.#version === 1 ? 2 : 1;
+        this.#releases[this.#version === 2 ? 'rollouts' : 'rollbacks'] += 1;
+        trace.milestone('operator', `deploys version ${this.#version}`);
+      }
       const node = this.#random.pick(this.#hosts);
-      if (!this.#random.happens(1000 / DEPLOYMENT_INTERVAL_MS)) continue;
+      const isCurrent = this.#versions.get(node) === this.#version;
+      if (isCurrent && !this.#random.happens(1000 / DEPLOYMENT_INTERVAL_MS)) continue;
       if (node.host === undefined || node.process!.isPaused) continue;
       trace.milestone(node.machine, 'is closed');
       await node.stop();
@@ -211,22 +241,45 @@ class ActorsSimulation {
     }
   }
 
+  async #crash(sender: Customers, machine: string): Promise<void> {
+    const { scheduler, trace } = this.#world;
+    for (;;) {
+      await scheduler.sleep(this.#random.waitAround(CALLER_CRASH_INTERVAL_MS));
+      if (!this.#hasFaults) return;
+      trace.milestone(machine, 'crashes');
+      this.#callers.get(sender)!.process.end();
+      const run = this.#startCaller(machine, `${machine} run ${++this.#releases.callerCrashes}`);
+      this.#callers.set(sender, run);
+      sender.restart(new Bus(run.cluster), this.#accountsOf(run));
+    }
+  }
+
   #customersAt(machine: string): Customers {
+    const run = this.#startCaller(machine, machine);
+    const { seed } = this.#world.environment;
+    const customers = new Customers(new Bus(run.cluster), this.#accountsOf(run), machine, seed);
+    this.#callers.set(customers, run);
+    return customers;
+  }
+
+  #startCaller(machine: string, name: string): ClientRun {
     const { environment, trace } = this.#world;
     const onError = (error: unknown): void => void trace.add(machine, describeError(error));
-    const run = startClient({ ...environment, onError }, machine, machine);
-    return new Customers(new Bus(run.cluster), this.#accountsOf(run), machine, environment.seed);
+    return startClient({ ...environment, onError }, machine, name);
   }
 
   #accountsOf({ cluster, process, randomness }: ClientRun): Accounts {
-    return accountsOf({
-      nowMs: () => cluster.host.clock.wallTimeMs(),
-      clear: (clearing) => {
-        if (process.isAlive) this.#clearings.push(clearing);
-        return this.#world.scheduler.sleep(randomness.waitAround(CLEARING_MS), process);
+    return accountsOf(
+      {
+        nowMs: () => cluster.host.clock.wallTimeMs(),
+        clear: (clearing) => {
+          if (process.isAlive) this.#clearings.push(clearing);
+          return this.#world.scheduler.sleep(randomness.waitAround(CLEARING_MS), process);
+        },
+        ballastBytes: this.#options.ballastBytes ?? 0,
       },
-      ballastBytes: this.#options.ballastBytes ?? 0,
-    });
+      this.#version,
+    );
   }
 }
 
