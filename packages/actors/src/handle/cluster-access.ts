@@ -38,9 +38,9 @@ export class ClusterAccess {
     return this.#follower(this.#topics.state, partitionOfRoom(room, await this.#count()));
   }
 
-  async send(room: string, event: Content): Promise<void> {
+  async send(room: string, { value, headers }: Content): Promise<void> {
     const partition = partitionOfRoom(room, await this.#count());
-    await this.#write({ key: utf8Encode(room), ...event, partition }, undefined);
+    await this.#write({ key: utf8Encode(room), value, headers, partition }, undefined);
   }
 
   /** The reply still has its tags. */

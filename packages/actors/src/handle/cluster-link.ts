@@ -18,21 +18,23 @@ import { NOT_READY, type Link, type View } from './link.ts';
 
 const RETRY_MS = 5000;
 
+/** Loads the code first if necessary, and keeps the order of the calls. */
+export type WithAccess = <T>(work: (access: ClusterAccess) => Promise<T>) => Promise<T>;
+
 export class ClusterLink implements Link {
   view: View = NOT_READY;
   readonly #bus: ClusterBus;
   readonly #version: number;
-  /** Calls keep their order, because they all wait for the same promise. */
-  readonly #access: () => Promise<ClusterAccess>;
+  readonly #withAccess: WithAccess;
   readonly #room: string;
   /** Replies and records of the state can overtake each other. */
   #revision = -1;
   #listener: (() => void) | undefined;
 
-  constructor(bus: ClusterBus, kind: Durable, id: string, access: () => Promise<ClusterAccess>) {
+  constructor(bus: ClusterBus, kind: Durable, id: string, withAccess: WithAccess) {
     this.#bus = bus;
     this.#version = versionOf(kind);
-    this.#access = access;
+    this.#withAccess = withAccess;
     this.#room = roomOf({ kind: kind.name, id });
   }
 
@@ -48,7 +50,7 @@ export class ClusterLink implements Link {
 
   send(event: AnyEventObject, options: SendOptions): Promise<void> {
     const content = encode(withCreation(event, options), this.#version, options);
-    return this.#access().then((access) => access.send(this.#room, content));
+    return this.#withAccess((access) => access.send(this.#room, content));
   }
 
   ask(event: AnyEventObject, options: AskOptions & SendOptions): Promise<string | undefined> {
@@ -73,7 +75,7 @@ export class ClusterLink implements Link {
   }
 
   async #ask(type: string, content: Content, options: AskOptions): Promise<string | undefined> {
-    const reply = await this.#access().then((access) => access.ask(this.#room, content, options));
+    const reply = await this.#withAccess((access) => access.ask(this.#room, content, options));
     const { revision, error, existed, actor } = reply;
     const record = actor === null ? undefined : JSON.stringify(actor);
     this.#learn(revision, record);
@@ -103,7 +105,7 @@ export class ClusterLink implements Link {
   async #watch(signal: AbortSource): Promise<void> {
     const key = this.#room + SEPARATOR + STATE_KEY;
     const follower = await abortable(
-      this.#access().then((it) => it.stateFollowerOf(this.#room)),
+      this.#withAccess((it) => it.stateFollowerOf(this.#room)),
       signal,
     );
     const forget = (): void => follower.forget(key);

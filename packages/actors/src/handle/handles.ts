@@ -7,7 +7,7 @@ import { checkId, roomOf } from '../records/address.ts';
 import type { DurableActor, HandleBus } from './api.ts';
 import { hasRooms } from './bus-kind.ts';
 import type { ClusterAccess } from './cluster-access.ts';
-import { ClusterLink } from './cluster-link.ts';
+import { ClusterLink, type WithAccess } from './cluster-link.ts';
 import { Handle } from './handle.ts';
 import type { Link } from './link.ts';
 import { RoomLink } from './room-link.ts';
@@ -53,14 +53,17 @@ function handlesOf(kind: Durable, bus: HandleBus): Handles {
 function linksOf(kind: Durable, bus: HandleBus): (id: string) => Link {
   if (hasRooms(bus))
     return (id) => new RoomLink(kind, bus.room(roomOf({ kind: kind.name, id })) as FrontRoom);
-  let loading: Promise<ClusterAccess> | undefined;
-  const access = (): Promise<ClusterAccess> =>
-    (loading ??= loadClusterAccess().then(
-      (Access) => new Access(bus, kind),
-      (error: unknown) => {
-        loading = undefined;
-        throw error;
-      },
-    ));
-  return (id) => new ClusterLink(bus, kind, id, access);
+  let access: ClusterAccess | Promise<ClusterAccess> | undefined;
+  const withAccess: WithAccess = (work) => {
+    if (access === undefined) {
+      access = loadClusterAccess().then((Access) => new Access(bus, kind));
+      // The calls that have waited come right after this, so no later one overtakes them.
+      access.then(
+        (it) => (access = it),
+        () => (access = undefined),
+      );
+    }
+    return access instanceof Promise ? access.then(work) : work(access);
+  };
+  return (id) => new ClusterLink(bus, kind, id, withAccess);
 }

@@ -6,7 +6,7 @@ import { Consumer, type ConsumerRecord, type ProducerRecord } from '@odradek/cli
 import { abortable } from '@odradek/client/internals';
 import { Transactions } from '@odradek/client/transactions';
 import type { AbortSignalLike } from '@odradek/ports';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode, utf8Length } from '@odradek/protocol/core';
 import { MARK_HEADER, SEPARATOR, type Mark } from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';
 import { DUE_HEADER, REVISION_HEADER, STATE_KEY } from '../records/stored-actor.ts';
@@ -89,7 +89,9 @@ export class StateLog {
     const { index } = this;
     const { state } = this.#context.topics;
     const transaction = await this.#transactions.begin();
-    const records = changed.map((actor) => this.#recordOf(actor));
+    const keys = encodeAll(changed.map(({ id }) => this.#keyOf(id)));
+    const values = encodeAll(changed.map(({ record }) => record ?? ''));
+    const records = changed.map((actor, at) => this.#recordOf(actor, keys[at]!, values[at]!));
     const writes = records.map((record) => transaction.sendRecord(state, record));
     const last = transaction.sendRecord(state, this.#mark(PROGRESS_KEY, progress));
     // The commit rejects if any of them does.
@@ -147,13 +149,16 @@ export class StateLog {
     return this.#keyStart + id + KEY_END;
   }
 
-  #recordOf({ id, record, dueMs, revision }: Resident): ProducerRecord {
-    const key = utf8Encode(this.#keyOf(id));
+  #recordOf(
+    { born, dueMs, revision }: Resident,
+    key: Uint8Array,
+    value: Uint8Array,
+  ): ProducerRecord {
     const partition = this.#partition;
-    if (record === undefined)
+    if (born === undefined)
       return { key, value: null, partition, headers: [header(REVISION_HEADER, revision)] };
     const headers = dueMs === Infinity ? [] : [header(DUE_HEADER, dueMs)];
-    return { key, value: utf8Encode(record), partition, headers };
+    return { key, value, partition, headers };
   }
 
   #mark(key: string, value: object): ProducerRecord {
@@ -164,6 +169,17 @@ export class StateLog {
       headers: [header(MARK_HEADER, 'progress' satisfies Mark)],
     };
   }
+}
+
+/** One buffer for all costs much less than one for each. */
+function encodeAll(texts: readonly string[]): Uint8Array[] {
+  const whole = texts.join('');
+  const bytes = utf8Encode(whole);
+  const isAscii = bytes.length === whole.length;
+  let end = 0;
+  return texts.map((text) =>
+    bytes.subarray(end, (end += isAscii ? text.length : utf8Length(text))),
+  );
 }
 
 const header = (key: string, value: string | number): { key: string; value: Uint8Array } => ({

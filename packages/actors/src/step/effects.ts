@@ -36,6 +36,7 @@ export class Effects {
   }
 
   get wakeMs(): number {
+    if (this.isEmpty) return Infinity;
     let wakeMs = Infinity;
     for (const effect of this.#effects.values()) wakeMs = Math.min(wakeMs, effect.wakeMs);
     return wakeMs;

@@ -73,6 +73,7 @@ export class Family {
   /** Of the app's `subscribe` and `on`. XState subscribes by itself for `onSnapshot`. */
   get listeners(): number {
     let count = listenersOf(this.#root);
+    if (this.#started.size === 0) return count;
     for (const actor of this.#started)
       if (isRunning(actor)) count += listenersOf(actor) - Number(actor._syncSnapshot === true);
     return count;
@@ -81,6 +82,6 @@ export class Family {
 
 function listenersOf({ observers, eventListeners }: InnerActor): number {
   let count = observers.size;
-  for (const { size } of eventListeners.values()) count += size;
+  if (eventListeners.size > 0) for (const { size } of eventListeners.values()) count += size;
   return count;
 }

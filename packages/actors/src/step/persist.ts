@@ -1,9 +1,10 @@
 /** Turns a tree of XState actors into JSON. XState's own persistence would lose all references but those to own children. */
+import type { AnyStateMachine } from 'xstate';
 import { ActorError } from '../errors.ts';
 import { Encoder, placeOf, type Place } from '../records/json.ts';
 import type { EndedActor, MachineState, SavedSnapshot } from '../records/stored-actor.ts';
 import type { StoredRef, StoredTimer } from '../records/stored-actor.ts';
-import { childrenOf, isMachine, type InnerActor, type Paths } from './tree.ts';
+import { childrenOf, isMachine, type InnerActor, type InnerSnapshot, type Paths } from './tree.ts';
 
 const NOTHING = {};
 
@@ -61,16 +62,27 @@ function snapshotOf(
   withChildren: boolean,
 ): SavedSnapshot {
   const { logic, _snapshot: snapshot } = actor;
-  const hasChildren = isMachine(logic);
-  const bare = hasChildren ? { ...snapshot, context: NOTHING, children: NOTHING } : snapshot;
-  const fields = logic.getPersistedSnapshot(bare as never) as unknown as Record<string, unknown>;
-  const saved: Record<string, unknown> = {};
-  for (const field in fields) {
-    const value = hasChildren && field === 'context' ? snapshot[field] : fields[field];
-    const isXStates = hasChildren && (field === 'children' || field === 'value');
-    if (value !== undefined) saved[field] = isXStates ? value : encoder.encode(value, field, at);
+  if (!isMachine(logic)) {
+    const fields = Object.entries(logic.getPersistedSnapshot(snapshot as never));
+    const defined = fields.filter(([, value]) => value !== undefined);
+    return Object.fromEntries(
+      defined.map(([key, it]) => [key, encoder.encode(it, key, at)]),
+    ) as SavedSnapshot;
   }
-  if (!hasChildren || !withChildren) return saved as SavedSnapshot;
+  const { status, value, context, output, error, historyValue } = snapshot;
+  const hasHistory = Object.keys(historyValue ?? NOTHING).length > 0;
+  const saved = {
+    status,
+    value,
+    historyValue: hasHistory
+      ? encoder.encode(historyOf(logic, snapshot), 'historyValue', at)
+      : NOTHING,
+    context: encoder.encode(context, 'context', at),
+    output: output === undefined ? output : encoder.encode(output, 'output', at),
+    error: error === undefined ? error : encoder.encode(error, 'error', at),
+    children: NOTHING,
+  };
+  if (!withChildren) return saved as SavedSnapshot;
   const children = Object.entries(childrenOf(actor)).flatMap(([key, child]) => {
     if (child === undefined) return [];
     const src = nameOf(child);
@@ -83,8 +95,13 @@ function snapshotOf(
     const known = { src, id: id === key ? undefined : id, systemId, syncSnapshot };
     return [[key, { snapshot: snapshotOf(child, encoder, inner, true), ...known }] as const];
   });
-  if (children.length > 0) saved['children'] = Object.fromEntries(children);
+  if (children.length > 0) saved.children = Object.fromEntries(children);
   return saved as SavedSnapshot;
+}
+
+function historyOf(machine: AnyStateMachine, snapshot: InnerSnapshot): unknown {
+  const bare = { ...snapshot, context: NOTHING, children: NOTHING };
+  return (machine.getPersistedSnapshot(bare as never) as SavedSnapshot)['historyValue'];
 }
 
 /** The name by which its parent's machine finds its logic. */

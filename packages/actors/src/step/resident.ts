@@ -35,6 +35,8 @@ export class Resident {
   live: LiveActor | undefined;
   readonly #surroundings: Surroundings;
   #recent: RecentEvent[] = [];
+  /** The same as JSON, from the first time that they are written. */
+  #recentTexts: string[] | undefined;
   #setAside: number | undefined;
   #state = NO_STATE;
   #version = 0;
@@ -151,7 +153,9 @@ export class Resident {
   }
 
   note(event: RecentEvent): void {
+    this.#recentTexts?.push(JSON.stringify(event));
     if (this.#recent.push(event) <= RECENT_MAX) return;
+    this.#recentTexts?.shift();
     const { isSetAside, offset } = this.#recent.shift()!;
     if (isSetAside) this.#setAside = offset ?? this.#setAside;
   }
@@ -173,6 +177,7 @@ export class Resident {
     Object.assign(this, { born: undefined, step: 0, offset: -1, keys: '', waiting: undefined });
     this.isBlocked = false;
     this.#recent = [];
+    this.#recentTexts = undefined;
     this.#setAside = undefined;
     this.#setState({ text: NO_STATE, json: null });
   }
@@ -184,9 +189,10 @@ export class Resident {
   #recordWith(more: string): string | undefined {
     const { born, step, revision, offset } = this;
     if (born === undefined) return undefined;
+    this.#recentTexts ??= this.#recent.map((event) => JSON.stringify(event));
     const numbers = `"step":${step},"revision":${revision},"offset":${offset}`;
     const setAside = this.#setAside === undefined ? '' : `"setAside":${this.#setAside},`;
-    return `{"born":"${born}",${numbers},${setAside}${more}"recent":${JSON.stringify(this.#recent)},"state":${this.#state}}`;
+    return `{"born":"${born}",${numbers},${setAside}${more}"recent":[${this.#recentTexts.join()}],"state":${this.#state}}`;
   }
 
   #setState({ text, json }: Saved): void {
