@@ -100,7 +100,7 @@ function actorsOf({ calls }: Outside): Config {
       },
     }),
     counter: fromTransition(
-      (it, { type }) => ({ ...it, last: type }),
+      (it: object, { type }) => ({ ...it, last: type }),
       ({ input }) => ({ last: '', input }),
     ),
     // A callback starts only after its step is stored, so it gets 'ping' in steps of their own.

@@ -85,10 +85,10 @@ it('a page gets the states of children, but no inputs, results or timers', async
   for (const user of [bob, ann, ann])
     await kind.get(user, '1').ask({ type: 'bid', bid: '7' }, { idempotencyKey: 'one' });
   const { context, children } = await auction.load();
-  expect([context['bids'], children['child']?.getSnapshot().value]).toEqual([
-    { ann: '7', bob: '7' },
-    'packed',
-  ]);
+  expect([
+    context['bids'],
+    (children['child']!.getSnapshot() as { value?: unknown }).value,
+  ]).toEqual([{ ann: '7', bob: '7' }, 'packed']);
   const text = await textOf();
   expect([text.includes('declined'), text.includes(SECRET)]).toEqual([true, false]);
   expect((await kind.get(bus, '1').load()).children['quick']?.getSnapshot().output).toBe(SECRET);

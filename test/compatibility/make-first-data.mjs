@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -69,6 +69,38 @@ const MAKERS = {
       for await (const { key } of bus.consume('odradek.actors.order.index', { from: 'earliest' }))
         if (key === 'trailer') break;
       await send('2', { type: 'keep', kept: 'newer' });
+      await bus.close();
+    `);
+    return broker.kill();
+  },
+
+  /**
+   * The order 1 has a key, shared objects, references to itself and to a stopped child, and a promise that waits for its
+   * second attempt. The order 2 waits with an event of version 2.
+   */
+  async 'actor-calls'() {
+    const broker = await startBroker(checkout, 'transaction.state.log.num.partitions=1');
+    await runProgram(`
+      import { durable, host } from '@odradek/actors';
+      import { connect } from '@odradek/client';
+      import { assign, createMachine, fromPromise, setup, stopChild } from 'xstate';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const bus = await connect({ host: createClientHost(), brokers: '${broker.kafka}' });
+      const charge = fromPromise(() => Promise.reject(new Error('busy')));
+      const machine = setup({ actors: { charge, parcel: createMachine({}) } }).createMachine({
+        context: ({ self, spawn, input }) => ({ self, parcel: spawn('parcel'), pair: [input, input], none: undefined, paid: 0 }),
+        initial: 'open',
+        states: { open: {}, paying: { entry: stopChild(({ context }) => context.parcel), invoke: { id: 'charge', src: 'charge' } } },
+        on: { pay: { target: '.paying', actions: assign({ paid: ({ context }) => context.paid + 1 }) } },
+      });
+      const options = { partitions: 1, keepKeysMs: 1e14, promises: { charge: { attempts: 2, backoffMs: 1e13, backoffMaxMs: 1e13 } } };
+      const orders = durable('order', machine, options);
+      const running = await host(bus, [orders], { isAlone: true, onError() {} });
+      await bus.admin.alterConfig({ topic: orders.topics.events.name }, { 'retention.ms': '-1' });
+      await orders.get(bus, '1').ask({ type: 'pay' }, { idempotencyKey: 'first' });
+      await durable('order', machine, { ...options, version: 2 }).get(bus, '2').send({ type: 'pay' });
+      await running.settled();
+      await running.close();
       await bus.close();
     `);
     return broker.kill();

@@ -1,4 +1,5 @@
 /** An `ActorRef` for a durable actor, over any link. */
+import { AbortSource } from '@odradek/client/internals';
 import { toObserver } from 'xstate';
 import type { AnyEventObject, AnyMachineSnapshot, Observer, Snapshot, Subscription } from 'xstate';
 import type { Durable } from '../kind.ts';
@@ -92,13 +93,19 @@ export class Handle {
     const observer = toObserver(listener, onError, onComplete);
     this.#observers.add(observer);
     this.#unwatch ??= this.#link.watch(() => this.#notify());
+    const signal = new AbortSource();
     // What the handle knows may be old, and the same again would not be announced.
     if (observer.complete !== undefined && this.#isDone)
-      this.load({ timeoutMs: Infinity }).then(
+      this.load({ timeoutMs: Infinity, signal }).then(
         () => this.#complete(),
         (error: unknown) => this.#observers.has(observer) && observer.error?.(error),
       );
-    return { unsubscribe: () => this.#forget(observer) };
+    return {
+      unsubscribe: () => {
+        this.#forget(observer);
+        signal.abort(undefined);
+      },
+    };
   };
 
   select<T>(

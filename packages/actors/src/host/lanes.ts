@@ -92,11 +92,12 @@ export class PartitionGate implements Gate {
     this.#wake();
   }
 
-  /** Passes on the places that the actor has not used. */
-  passOn(id: string): void {
+  /** Passes on the places that the actor has not used. Returns whether there were any. */
+  passOn(id: string): boolean {
     const kept = this.#kept.get(id) ?? [];
     this.#kept.delete(id);
     for (const lane of kept) this.#lanes.leave(lane);
+    return kept.length > 0;
   }
 
   /** No effect starts afterwards. */

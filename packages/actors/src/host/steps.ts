@@ -121,7 +121,7 @@ export class Steps {
       live === actor.live && (signal.isLast === true || effect?.phase === 'running');
     if (isCurrent && this.#startEffects(actor)) return 'later';
     live.take();
-    if (!isCurrent) return 'done';
+    if (!isCurrent || live !== actor.live) return 'done';
     const isRejection = source === target && event.type === REJECT;
     if (isRejection && this.#postpone(actor, effect!, event['data'])) return 'done';
     const type =
@@ -204,10 +204,11 @@ export class Steps {
 
   #retry(actor: Resident, arrival: Arrival): 'done' {
     if (!actor.hasState) return this.#answer(actor, arrival);
-    const { timers, effects } = actor.awaken();
-    timers.retry();
-    for (const effect of effects.all()) effect.retry();
-    this.#turn.save(actor);
+    this.#turn.amend(actor, ({ timers, effects }) => {
+      timers.retry();
+      for (const effect of effects.all()) effect.retry();
+      return true;
+    });
     this.#turn.reply(actor, arrival);
     return 'done';
   }
@@ -224,16 +225,19 @@ export class Steps {
       return false;
     }
     const pauseMs = backoffMs(cluster.host, { ...policy, timeoutMs: Infinity }, failures);
-    effect.postpone(messageOf(error), Math.ceil(this.#turn.nowMs + pauseMs));
-    this.#turn.save(actor);
+    const path = actor.live!.pathOf(effect.actor)!;
+    this.#turn.amend(actor, (live) => {
+      live.effectAt(path)?.postpone(messageOf(error), Math.ceil(this.#turn.nowMs + pauseMs));
+      return true;
+    });
     return true;
   }
 
   /** Lets the effects start that may. Returns whether any wait for the end of the turn. */
   #startEffects(actor: Resident): boolean {
-    const { effects } = actor.awaken();
-    if (this.#admit(actor)) this.#turn.save(actor);
-    return effects.hasAdmitted;
+    if (actor.awaken().effects.isEmpty) return false;
+    this.#turn.amend(actor, () => this.#admit(actor));
+    return actor.live!.effects.hasAdmitted;
   }
 
   /** Returns whether the actor has to be saved. */
@@ -256,9 +260,12 @@ export class Steps {
     const path = source && actor.live?.pathOf(source);
     const fail = (error: unknown): 'done' => {
       actor.undo();
-      if (input.cause === 'timer') actor.awaken().timers.setAsideNext();
-      else if (path !== undefined) actor.awaken().setAside(path);
-      if (actor.live !== undefined) actor.accept(actor.save());
+      if (actor.hasState && input.cause !== 'event')
+        actor.amend((live) => {
+          if (input.cause === 'timer') live.timers.setAsideNext();
+          else if (path !== undefined) live.setAside(path);
+          return true;
+        });
       return this.#fail(actor, occasion, error);
     };
     try {

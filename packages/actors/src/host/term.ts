@@ -182,9 +182,10 @@ export class Term {
       while (actors.length > 0 && !ended.aborted) {
         const turn = this.#newTurn();
         while (actors.length > 0 && turn.bytes < TURN_BYTES_MAX) {
-          const actor = actors.pop()!;
-          const given = actor.live?.effects.all().filter((effect) => effect.giveBack()) ?? [];
-          if (given.length > 0) turn.save(actor);
+          turn.amend(
+            actors.pop()!,
+            ({ effects }) => effects.all().filter((it) => it.giveBack()).length > 0,
+          );
         }
         if (turn.steps === 0) return;
         await this.#store(turn);
@@ -280,7 +281,8 @@ export class Term {
       if (outcome instanceof Promise) outcome = await outcome;
       if (actor !== undefined) this.#afterWork(actor);
       if (outcome === 'later') return;
-      if ('untilMs' in work) this.#gate.passOn(work.id);
+      // Its own step may have freed the place that it waits for. Then it has to get in line again.
+      if ('untilMs' in work && this.#gate.passOn(work.id)) this.#schedule.set(work.id, 0);
       if ('signal' in work) this.#signals.delete(work.signal);
       else if ('arrival' in work) this.#inbox.shift();
       this.#isSignalNext = !('signal' in work);

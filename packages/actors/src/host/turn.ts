@@ -5,6 +5,7 @@ import { REMOVED_HEADER } from '@odradek/rooms/records';
 import { EventSetAside, type ActorError } from '../errors.ts';
 import { RECORD_BYTES_MAX } from '../records/events.ts';
 import type { Failure, Reply, SetAside } from '../records/stored-actor.ts';
+import type { LiveActor } from '../step/live-actor.ts';
 import type { Resident } from '../step/resident.ts';
 import type { KindContext } from './context.ts';
 import type { Arrival } from './inbox.ts';
@@ -71,10 +72,9 @@ export class Turn {
     if (arrival !== undefined) this.reply(actor, arrival, error && { error });
   }
 
-  /** For a change of the timers or the effects that is no step of the machine. */
-  save(actor: Resident): void {
-    actor.accept(actor.save());
-    this.change(actor);
+  /** As `Resident.amend`. */
+  amend(actor: Resident, change: (live: LiveActor) => boolean): void {
+    if (actor.amend(change)) this.change(actor);
   }
 
   change(actor: Resident): void {

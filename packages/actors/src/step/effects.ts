@@ -7,6 +7,9 @@ import { nameOf } from './persist.ts';
 import { policyOf } from './policy.ts';
 import { actorAt, isMachine, isRunning, type InnerActor, type Paths } from './tree.ts';
 
+/** Of the messages that an actor keeps for operators. */
+const ERRORS_MAX = 20;
+
 type OnError = (effect: Effect, error: unknown) => void;
 
 export class Effects {
@@ -86,7 +89,13 @@ export class Effects {
   }
 
   save(paths: Paths): StoredEffect[] | undefined {
-    const stored = this.all().map((effect) => effect.save(paths.get(effect.actor)!));
+    let errors = 0;
+    const stored = this.all().map((effect) => {
+      const saved = effect.save(paths.get(effect.actor)!);
+      return saved.error !== undefined && ++errors > ERRORS_MAX
+        ? { ...saved, error: undefined }
+        : saved;
+    });
     return stored.length > 0 ? stored : undefined;
   }
 

@@ -1,6 +1,7 @@
 /** Turns the stored references to actors back into actors. XState does so only for a machine's own children. */
 import { createActor, createEmptyActor } from 'xstate';
 import type { AnyActorLogic, AnyActorRef } from 'xstate';
+import { Reference } from '../records/address.ts';
 import { ACTOR_MARK } from '../records/json.ts';
 import type { EndedActor, MachineState, StoredRef } from '../records/stored-actor.ts';
 import { actorAt, isMachine, pathsOf, type InnerActor } from './tree.ts';
@@ -78,7 +79,8 @@ function replacer(replace: (value: object) => unknown): (value: unknown) => unkn
     const other = replace(value);
     if (other !== value) return other;
     seen.add(value);
-    if (value instanceof Map) {
+    if (value instanceof Reference) visit(value.creation);
+    else if (value instanceof Map) {
       const entries = [...value];
       value.clear();
       for (const [key, item] of entries) value.set(visit(key), visit(item));

@@ -184,10 +184,14 @@ export class LiveActor {
     this.finishedMs = state.finishedMs;
   }
 
+  effectAt(path: Path): Effect | undefined {
+    const actor = actorAt(this.#root, path);
+    return actor && this.effects.get(actor);
+  }
+
   /** Stops the effect, if there is one, until the command `retry`. */
   setAside(path: Path): void {
-    const actor = actorAt(this.#root, path);
-    const effect = actor && this.effects.get(actor);
+    const effect = this.effectAt(path);
     try {
       effect?.setAside();
     } catch (error) {

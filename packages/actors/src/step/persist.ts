@@ -101,7 +101,7 @@ function snapshotOf(
 
 function historyOf(machine: AnyStateMachine, snapshot: InnerSnapshot): unknown {
   const bare = { ...snapshot, context: NOTHING, children: NOTHING };
-  return (machine.getPersistedSnapshot(bare as never) as SavedSnapshot)['historyValue'];
+  return (machine.getPersistedSnapshot(bare as never) as unknown as SavedSnapshot)['historyValue'];
 }
 
 /** The name by which its parent's machine finds its logic. */

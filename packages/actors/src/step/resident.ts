@@ -113,19 +113,46 @@ export class Resident {
     if (this.live !== undefined) return this.live;
     const state = this.hasState ? this.#parsed() : null;
     this.live = new LiveActor(this.#surroundings, this.id, this.born!, state, creation);
-    // A migration may have changed the timers and the effects.
-    if (state !== null) this.accept(this.save());
+    if (state === null) return this.live;
+    // A deployment may have changed the timers and the effects.
+    const isMigrated = state.version < versionOf(this.#surroundings.kind);
+    this.accept(isMigrated ? this.save() : this.#serialized(FINISHED_CHILDREN_MAX));
     return this.live;
   }
 
+  /** After a step or a migration. Throws if the state cannot be stored. */
   save(): Saved {
     for (const finishedChildren of [FINISHED_CHILDREN_MAX, 0]) {
-      const json = this.live!.save(finishedChildren);
-      const text = JSON.stringify(json);
-      if (3 * text.length <= RECORD_BYTES_MAX || utf8Length(text) <= RECORD_BYTES_MAX)
-        return { text, json };
+      const saved = this.#serialized(finishedChildren);
+      const { text } = saved;
+      if (3 * text.length <= RECORD_BYTES_MAX || utf8Length(text) <= RECORD_BYTES_MAX) return saved;
     }
     throw new ActorError(`the snapshot is larger than ${RECORD_BYTES_MAX} bytes`);
+  }
+
+  /**
+   * Changes the timers or the effects without a step. That must not fail, so it has no limit of size, and it goes back
+   * to the accepted state if a running effect has put something into its input that cannot be stored.
+   *
+   * @param change - returns whether it has changed anything
+   */
+  amend(change: (live: LiveActor) => boolean): boolean {
+    if (!change(this.awaken())) return false;
+    try {
+      this.accept(this.#serialized(FINISHED_CHILDREN_MAX));
+    } catch (cause) {
+      const { kind, report } = this.#surroundings;
+      report(
+        new ActorError(
+          `an effect of ${kind.name}/${this.id} has changed its input, so all start again`,
+          { cause },
+        ),
+      );
+      this.sleep();
+      change(this.awaken());
+      this.accept(this.#serialized(FINISHED_CHILDREN_MAX));
+    }
+    return true;
   }
 
   /** Takes the result of `save` as the state to come back to. */
@@ -180,6 +207,11 @@ export class Resident {
     this.#recentTexts = undefined;
     this.#setAside = undefined;
     this.#setState({ text: NO_STATE, json: null });
+  }
+
+  #serialized(finishedChildren: number): Saved {
+    const json = this.live!.save(finishedChildren);
+    return { text: JSON.stringify(json), json };
   }
 
   #parsed(): MachineState {

@@ -11,6 +11,7 @@ import {
   sendTo,
   setup,
   spawnChild,
+  stopChild,
   toPromise,
 } from 'xstate';
 import type { AnyStateMachine } from 'xstate';
@@ -164,6 +165,43 @@ describe('a promise', () => {
       expect(await started()).toBe('abdef'.slice(0, at + 3));
     }
     expect(await list(jobs, { status: 'done' })).toEqual([...'bdef']);
+  });
+
+  it('gets the place that a timer of its own actor frees', async () => {
+    const { world, startHost, ask } = await startWorld();
+    const started: unknown[] = [];
+    const work = fromPromise(({ input }) => new Promise(() => started.push(input)));
+    const machine = setup({ actors: { work } }).createMachine({
+      invoke: { src: 'work', input: 'first', id: 'first' },
+      initial: 'on',
+      states: {
+        on: {
+          invoke: { src: 'work', input: 'second' },
+          after: { 1000: { actions: stopChild('first') } },
+        },
+      },
+    });
+    const jobs = kindOf(machine, { promises: { '*': { concurrency: 1 } } });
+    startHost(jobs);
+    await ask(jobs, '1', 'start');
+    expect(started).toEqual(['first']);
+    await world.wait(2000);
+    expect(started).toEqual(['first', 'second']);
+  });
+
+  it('that makes its input unfit for storing stops no other actor', async () => {
+    const { world, startHost, ask, list } = await startWorld();
+    const work = fromPromise(({ input }) =>
+      Promise.reject(Object.assign(input as object, { fail })),
+    );
+    const machine = setup({ actors: { work } }).createMachine({
+      invoke: { src: 'work', input: () => ({}) },
+    });
+    const jobs = kindOf(machine, { promises: { work: { attempts: 2 } } });
+    startHost(jobs);
+    await ask(jobs, '1', 'start');
+    await world.wait(5000);
+    expect(await list(jobs, { needsRetry: true })).toEqual(['1']);
   });
 
   it.each(['throw', 'stray'])(
