@@ -1,5 +1,5 @@
 /** Most pages reach their actors through rooms. So they load the code for Kafka's protocol only when they use it. */
-import { ConnectionLost } from '@odradek/client/errors';
+import { ConnectionLost } from '@odradek/client/client-errors';
 import type { LoadClusterAccess } from './access-at-once.ts';
 
 export const loadClusterAccess: LoadClusterAccess = async () => {

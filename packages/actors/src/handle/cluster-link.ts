@@ -1,9 +1,10 @@
 /** Reaches an actor through Kafka's protocol. To watch it, the link follows the states of the actor's partition. */
 import type { ConsumerRecord } from '@odradek/client';
-import { ClientClosed, RecordTooLarge, asError } from '@odradek/client/errors';
-import { AbortSource, abortable, pause } from '@odradek/client/internals';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { SEPARATOR } from '@odradek/rooms/records';
+import { ClientClosed, RecordTooLarge, asError } from '@odradek/client/client-errors';
+import { AbortSource } from '@odradek/client/abort-source';
+import { abortable, pause } from '@odradek/client/retry';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { SEPARATOR } from '@odradek/rooms/records/keys';
 import type { AnyEventObject } from 'xstate';
 import { ActorExists, EventSetAside } from '../errors.ts';
 import type { Durable } from '../kind.ts';

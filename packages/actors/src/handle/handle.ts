@@ -1,5 +1,5 @@
 /** An `ActorRef` for a durable actor, over any link. */
-import { AbortSource } from '@odradek/client/internals';
+import { AbortSource } from '@odradek/client/abort-source';
 import { toObserver } from 'xstate';
 import type { AnyEventObject, AnyMachineSnapshot, Observer, Snapshot, Subscription } from 'xstate';
 import type { Durable } from '../kind.ts';

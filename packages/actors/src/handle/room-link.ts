@@ -1,7 +1,8 @@
 /** Reaches an actor through its room: events go through the outbox, and the state is a row of the local copy. */
-import { ClientClosed, OutcomeUnknown } from '@odradek/client/errors';
-import { AbortSource, abortable, throwIfAborted } from '@odradek/client/internals';
-import { RoomError } from '@odradek/rooms/client';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
+import { AbortSource } from '@odradek/client/abort-source';
+import { abortable, throwIfAborted } from '@odradek/client/retry';
+import { RoomError } from '@odradek/rooms/client/errors';
 import type { FrontRoom, RoomWrite, Rows, Timeline } from '@odradek/rooms/client';
 import type { AnyEventObject } from 'xstate';
 import { ActorError, EventSetAside } from '../errors.ts';

@@ -2,9 +2,9 @@
  * Joins an actor's stored record with this browser's events that it lacks. The two come from different topics, so either
  * can be ahead.
  */
-import { utf8Decode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import type { RoomMessage, RowsSnapshot, TimelineSnapshot } from '@odradek/rooms/client';
-import { REMOVED_HEADER } from '@odradek/rooms/records';
+import { REMOVED_HEADER } from '@odradek/rooms/records/actors';
 import type { AnyEventObject } from 'xstate';
 import { STATE_KEY, type StoredActor } from '../records/stored-actor.ts';
 import { NOT_READY, type View } from './link.ts';

@@ -1,5 +1,5 @@
 /** Turns a stored actor into a snapshot of its machine. Nothing is started, and no action runs. */
-import { asError } from '@odradek/client/errors';
+import { asError } from '@odradek/client/client-errors';
 import { createEmptyActor } from 'xstate';
 import type { AnyActorScope, AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { ActorError } from '../errors.ts';

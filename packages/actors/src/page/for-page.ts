@@ -1,5 +1,5 @@
 /** Decides what a page gets of an actor's records. It runs on the room server. */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { User } from '@odradek/rooms';
 import type { ActorRecord, ShownRecord } from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** How actors are named, and how one refers to another. */
-import { problemOfRoom } from '@odradek/rooms/records';
+import { problemOfRoom } from '@odradek/rooms/records/keys';
 import type { ActorRef, AnyEventObject, EventObject, Snapshot } from 'xstate';
 
 /** Names a durable actor. */

@@ -1,7 +1,7 @@
 /** The records of a kind's topic of events. Their key is the actor's room, and their value the event as JSON. */
 import type { HeaderInput } from '@odradek/protocol';
-import { utf8Encode } from '@odradek/protocol/core';
-import { ACTOR_VERSION_HEADER, REMOVE_ACTOR, problemOfEvent } from '@odradek/rooms/records';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import { ACTOR_VERSION_HEADER, REMOVE_ACTOR, problemOfEvent } from '@odradek/rooms/records/actors';
 import type { AnyEventObject } from 'xstate';
 import type { Creation } from './address.ts';
 import { parse } from './json.ts';

@@ -1,4 +1,4 @@
-import { ACTOR_TOPICS } from '@odradek/rooms/records';
+import { ACTOR_TOPICS } from '@odradek/rooms/records/actors';
 
 /** The topics of a kind of actors. An actor has the same partition in all of them, except in that of failures. */
 export interface ActorTopics {

@@ -1,5 +1,5 @@
 /** What room servers and the hosts of durable actors agree on. */
-import { utf8Decode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/utf8';
 
 /** The names of the actors' topics begin with this. */
 export const ACTOR_TOPICS = 'odradek.actors.';
