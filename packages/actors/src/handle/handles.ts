@@ -1,12 +1,13 @@
 /** Returns the same handle for the same actor, so that `get` fits into a render. */
+import { loadClusterAccess } from '#cluster-access';
 import type { FrontRoom } from '@odradek/rooms/client';
 import type { AnyStateMachine } from 'xstate';
 import type { Durable } from '../kind.ts';
 import { checkId, roomOf } from '../records/address.ts';
 import type { DurableActor, HandleBus } from './api.ts';
 import { hasRooms } from './bus-kind.ts';
-import { ClusterAccess } from './cluster-access.ts';
-import { ClusterLink } from './cluster-link.ts';
+import type { ClusterAccess } from './cluster-access.ts';
+import { ClusterLink, type WithAccess } from './cluster-link.ts';
 import { Handle } from './handle.ts';
 import type { Link } from './link.ts';
 import { RoomLink } from './room-link.ts';
@@ -52,6 +53,17 @@ function handlesOf(kind: Durable, bus: HandleBus): Handles {
 function linksOf(kind: Durable, bus: HandleBus): (id: string) => Link {
   if (hasRooms(bus))
     return (id) => new RoomLink(kind, bus.room(roomOf({ kind: kind.name, id })) as FrontRoom);
-  const access = new ClusterAccess(bus, kind);
-  return (id) => new ClusterLink(access, id);
+  let access: ClusterAccess | Promise<ClusterAccess> | undefined;
+  const withAccess: WithAccess = (work) => {
+    if (access === undefined) {
+      access = loadClusterAccess().then((Access) => new Access(bus, kind));
+      // The calls that have waited come right after this, so no later one overtakes them.
+      access.then(
+        (it) => (access = it),
+        () => (access = undefined),
+      );
+    }
+    return access instanceof Promise ? access.then(work) : work(access);
+  };
+  return (id) => new ClusterLink(bus, kind, id, withAccess);
 }
