@@ -15,12 +15,14 @@ export function localBrokerOf(broker: Broker): LocalBroker {
 
 class RunningBroker implements LocalBroker {
   readonly isStandalone: boolean;
+  readonly nodeId: number;
   isStopped = false;
   readonly #services: BrokerServices;
 
   constructor(services: BrokerServices, isStandalone: boolean) {
     this.#services = services;
     this.isStandalone = isStandalone;
+    this.nodeId = services.nodeId;
   }
 
   leaderOf(topic: string, partition: number): LocalLeader | undefined {

@@ -46,7 +46,8 @@ export interface EdgeRoom extends Omit<ServerRoom, 'members'> {
 }
 
 /** What the app's own code can do in an object. Each call wakes it. */
-export interface EdgeRooms extends Pick<RoomServer, 'recheck' | 'listRooms'>, KafkaEntrance {
+export interface EdgeRooms
+  extends Pick<RoomServer, 'recheck' | 'listRooms' | 'eraseAuthor' | 'failures'>, KafkaEntrance {
   room(name: string): EdgeRoom;
 }
 

@@ -42,6 +42,8 @@ export const defineObject = <Env = unknown>(
       room: (name) => this.#server().rooms.room(name),
       recheck: async (selection) => this.#server().rooms.recheck(selection),
       listRooms: async (topic, page) => this.#server().rooms.listRooms(topic, page),
+      eraseAuthor: async (author, chosen) => this.#server().rooms.eraseAuthor(author, chosen),
+      failures: (handler) => this.#server().rooms.failures(handler),
       accept: (request) => this.#server().rooms.accept(request),
       connect: async (options) => this.#server().rooms.connect(options),
     };

@@ -75,6 +75,13 @@ export class EdgeServer {
       ...kafkaEntranceOf(settings, sleeper),
       room: (name) => this.#room(name),
       recheck: (selection) => sleeper.use(({ rooms }) => rooms.recheck(selection)),
+      eraseAuthor: (author, chosen) =>
+        sleeper.use(({ rooms }) => rooms.eraseAuthor(author, chosen)),
+      failures: (handler) => ({
+        list: () => sleeper.use(({ rooms }) => rooms.failures(handler).list()),
+        retry: (id) => sleeper.use(({ rooms }) => rooms.failures(handler).retry(id)),
+        discard: (id) => sleeper.use(({ rooms }) => rooms.failures(handler).discard(id)),
+      }),
       listRooms: (topic, page) => sleeper.use(({ rooms }) => rooms.listRooms(topic, page)),
     };
     answerWithoutWaking(state, PING_TEXT, PONG_TEXT);
@@ -163,6 +170,9 @@ export class EdgeServer {
       publish: (to, message) => sleeper.use(({ rooms }) => rooms.room(name).publish(to, message)),
       read: (from, range) => sleeper.use(({ rooms }) => rooms.room(name).read(from, range)),
       preload: (from, as) => sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
+      edit: (of, event, value) =>
+        sleeper.use(({ rooms }) => rooms.room(name).edit(of, event, value)),
+      remove: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).remove(of, event)),
       members: () => sleeper.use(({ rooms }) => rooms.room(name).members()),
       delete: () => sleeper.use(({ rooms }) => rooms.room(name).delete()),
     };

@@ -3,6 +3,7 @@
 export interface LocalBroker {
   /** No other broker can ever lead a partition, so the end of a log here is its true end. */
   readonly isStandalone: boolean;
+  readonly nodeId: number;
   /** Undefined if the broker does not lead the partition now, or its records have to come as requests. */
   leaderOf(topic: string, partition: number): LocalLeader | undefined;
 }

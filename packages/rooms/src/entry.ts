@@ -8,6 +8,10 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  Edit,
+  HandledWrite,
+  Handler,
+  HandlerContext,
   LimitOptions,
   Limits,
   Login,
@@ -15,6 +19,7 @@ export type {
   Params,
   Rates,
   Refusal,
+  Removal,
   RoomRules,
   Rule,
   Sending,
@@ -33,6 +38,10 @@ export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {
+  AuthorErasure,
+  EraseOptions,
+  FailedWrite,
+  HandlerFailures,
   ListedRoom,
   OnlineMember,
   PreloadOptions,

@@ -77,6 +77,7 @@ export const FEATURES = [
     neededBy: settingKey(isForDeadLetters),
     isUsed: (image) => isSetAnywhere(image, isForDeadLetters),
   },
+  { name: 'odradek.erase.author.version', level: 1, what: 'topics that erase authors' },
   {
     name: 'odradek.erase.version',
     level: 1,

@@ -270,6 +270,8 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
 
   /** Undefined for a record that is skipped. */
   async #decode(record: ConsumerRecord): Promise<Message<K, V> | undefined> {
+    // A note that the servers of rooms have left for each other.
+    if (record.headers.some(({ key }) => key === 'odradek.mark')) return undefined;
     try {
       return await decodeMessage(this.#topic, record);
     } catch (error) {

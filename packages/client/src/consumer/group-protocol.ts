@@ -1,9 +1,8 @@
 /** Chooses the group protocol of a consumer: the classic protocol or the consumer protocol (KIP-848). */
 import { ErrorCode } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, apiVersionsApi } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { featureLevel } from '../cluster/feature-level.ts';
 import { BrokerError, UnsupportedApi } from '../errors/errors.ts';
-import { withRetries } from '../errors/retry.ts';
 import type { ConsumerSettings } from './consumer-options.ts';
 
 /** The feature of clusters that have the new protocol (KIP-848). */
@@ -38,11 +37,7 @@ export async function chooseProtocol(
   if (protocol !== undefined) return protocol;
   // A static member that has crashed can return at once only with the classic protocol.
   if (classic !== undefined || groupInstanceId !== undefined) return 'classic';
-  const { finalizedFeatures } = await withRetries(cluster.host, cluster.retry, () =>
-    cluster.askAny(apiVersionsApi, CLIENT_SOFTWARE),
-  );
-  const level = finalizedFeatures.find(({ name }) => name === FEATURE)?.maxVersionLevel ?? 0;
-  return level > 0 ? 'consumer' : 'classic';
+  return (await featureLevel(cluster, FEATURE)) > 0 ? 'consumer' : 'classic';
 }
 
 /** Whether the group does not take members with the new protocol, but may take this one with the classic protocol. */

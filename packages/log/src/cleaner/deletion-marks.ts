@@ -1,7 +1,9 @@
 /**
  * A key has an *owner*: its bytes before the first `|`, or the whole key if it has none. A *deletion mark* is a record
  * outside of a transaction with the key `OWNER|`, no value, and the header `odradek.mark` = `deleted`. It erases the
- * earlier records of its owner that have a value.
+ * earlier records of its owner that have a value. With `erased` as that header, it erases only those that have its own
+ * `odradek.author`, and with the header `odradek.before` only below that offset. A record's `odradek.event.author` counts
+ * in place of its author.
  */
 import type { BatchView, RecordView } from '@odradek/protocol';
 import { asciiText } from '../text.ts';
@@ -9,7 +11,10 @@ import type { KeyOffsets } from './key-offsets.ts';
 
 const SEPARATOR = 0x7c;
 const MARK_HEADER = 'odradek.mark';
-const DELETED = 'deleted';
+const AUTHOR_HEADER = 'odradek.author';
+const EVENT_AUTHOR_HEADER = 'odradek.event.author';
+const BEFORE_HEADER = 'odradek.before';
+const MARK_BYTES_MAX = 16;
 
 export function ownerOf(key: Uint8Array): Uint8Array {
   const end = key.indexOf(SEPARATOR);
@@ -20,14 +25,56 @@ export function isDeletionMark(batch: BatchView, record: RecordView): boolean {
   if (batch.isTransactional || batch.isControl || record.value !== null) return false;
   const { key } = record;
   if (key === null || ownerOf(key).length !== key.length - 1) return false;
-  return record.headers.some(
-    ({ key: name, value }) =>
-      name === MARK_HEADER && value?.length === DELETED.length && asciiText(value) === DELETED,
-  );
+  const mark = textOf(record, MARK_HEADER);
+  return mark === 'deleted' || (mark === 'erased' && headerOf(record, AUTHOR_HEADER) !== undefined);
 }
 
-/** `marks` has the offset of the last deletion mark of each owner. */
-export function isErased(marks: KeyOffsets, record: RecordView): boolean {
-  const { key } = record;
-  return key !== null && record.offset < marks.get(ownerOf(key)) && record.value !== null;
+/** The marks of one pass. */
+export class Marks {
+  /** By `OWNER` or `OWNER|AUTHOR`: the offset below which records are erased. */
+  readonly #ends: KeyOffsets;
+  #hasAuthors = false;
+
+  constructor(ends: KeyOffsets) {
+    this.#ends = ends;
+  }
+
+  get size(): number {
+    return this.#ends.size;
+  }
+
+  /** Takes a record for which `isDeletionMark` holds. Returns false if there is no room for it. */
+  add(mark: RecordView): boolean {
+    const owner = ownerOf(mark.key!);
+    if (textOf(mark, MARK_HEADER) === 'deleted') return this.#ends.put(owner, mark.offset);
+    const key = joined(owner, headerOf(mark, AUTHOR_HEADER)!);
+    const before = Number(textOf(mark, BEFORE_HEADER) ?? Infinity) || 0;
+    this.#hasAuthors = true;
+    return this.#ends.put(key, Math.max(this.#ends.get(key), Math.min(before, mark.offset)));
+  }
+
+  erase(record: RecordView): boolean {
+    const { key, offset } = record;
+    if (key === null || record.value === null) return false;
+    const owner = ownerOf(key);
+    if (offset < this.#ends.get(owner)) return true;
+    if (!this.#hasAuthors) return false;
+    const author = headerOf(record, EVENT_AUTHOR_HEADER) ?? headerOf(record, AUTHOR_HEADER);
+    return author !== undefined && offset < this.#ends.get(joined(owner, author));
+  }
+}
+
+const headerOf = ({ headers }: RecordView, name: string): Uint8Array | undefined =>
+  headers.find(({ key }) => key === name)?.value ?? undefined;
+
+function textOf(record: RecordView, name: string): string | undefined {
+  const value = headerOf(record, name);
+  return value && asciiText(value.subarray(0, MARK_BYTES_MAX));
+}
+
+function joined(owner: Uint8Array, author: Uint8Array): Uint8Array {
+  const key = new Uint8Array(owner.length + 1 + author.length).fill(SEPARATOR);
+  key.set(owner);
+  key.set(author, owner.length + 1);
+  return key;
 }

@@ -21,16 +21,14 @@ import { largestTimestampMsOf } from '../segment.ts';
 import type { Segment } from '../segment.ts';
 import { abortedOf } from '../transactions.ts';
 import { replaceGroup } from './clean-group.ts';
-import { isErased } from './deletion-marks.ts';
-import type { KeyOffsets } from './key-offsets.ts';
+import type { Marks } from './deletion-marks.ts';
 import { walkSegment } from './round.ts';
 import type { Throttle } from './throttle.ts';
 
 export interface Pass {
   readonly log: LogState;
   readonly throttle: Throttle;
-  /** The offset of the last deletion mark of each owner. */
-  readonly marks: KeyOffsets;
+  readonly marks: Marks;
   /** -1 if there is none. */
   lastMarkOffset: number;
 }
@@ -47,7 +45,7 @@ export async function hasErasedRecords(pass: Pass, segment: Segment): Promise<bo
 function isAffected({ log, marks, lastMarkOffset }: Pass, batch: BatchView): boolean {
   if (batch.isControl || batch.baseOffset >= lastMarkOffset) return false;
   for (const record of recordsIn(batch, log.ports.decompress, DECOMPRESSED_BYTES_MAX))
-    if (isErased(marks, record)) return true;
+    if (marks.erase(record)) return true;
   return false;
 }
 
@@ -107,7 +105,7 @@ async function groupOf(log: LogState, segment: Segment): Promise<readonly Segmen
 function remainder({ log, marks }: Pass, batch: BatchView, end: Offset): Uint8Array | undefined {
   const { decompress, compression, crc32c } = log.ports;
   return filterBatch(batch, {
-    keep: (record) => !isErased(marks, record),
+    keep: (record) => !marks.erase(record),
     whenEmpty: batch.nextOffset === end || isHeaderNeeded(log, batch) ? 'keepHeader' : 'drop',
     crc32c,
     decompress,

@@ -21,7 +21,7 @@ import { segmentIndexOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { STOP } from '../scan.ts';
 import type { Visit } from '../scan.ts';
-import { isDeletionMark, ownerOf } from './deletion-marks.ts';
+import { Marks, isDeletionMark } from './deletion-marks.ts';
 import { eraseSegment, hasErasedRecords } from './erase-segment.ts';
 import type { Pass } from './erase-segment.ts';
 import { KeyOffsets } from './key-offsets.ts';
@@ -64,7 +64,7 @@ async function runPass(
 ): Promise<void> {
   const throttle = new Throttle(log, Infinity);
   throttle.assertNotInterrupted();
-  const marks = new KeyOffsets(mapBytesMax, log.ports.random.uint32());
+  const marks = new Marks(new KeyOffsets(mapBytesMax, log.ports.random.uint32()));
   const pass: Pass = { log, throttle, marks, lastMarkOffset: -1 };
   // Retention may have removed a segment before its marks were read.
   const mayMissMarks = log.erasedOffset < log.segments[0]!.baseOffset;
@@ -97,7 +97,7 @@ async function collectMarks(pass: Pass): Promise<Offset> {
     if (batch.isTransactional || batch.isControl) return undefined;
     for (const record of recordsIn(batch, log.ports.decompress, DECOMPRESSED_BYTES_MAX)) {
       if (record.offset < from || record.offset >= end || !isDeletionMark(batch, record)) continue;
-      if (marks.put(ownerOf(record.key!), record.offset)) pass.lastMarkOffset = record.offset;
+      if (marks.add(record)) pass.lastMarkOffset = record.offset;
       else end = record.offset;
     }
     return undefined;

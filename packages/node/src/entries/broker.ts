@@ -8,6 +8,7 @@ import { createClientHost, type ClientTls } from '../client-host.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
 import type { Monitored } from '../monitor.ts';
+import { OwnClients } from '../own-clients.ts';
 import type { HostedRooms } from '../rooms/api.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
 
@@ -63,7 +64,10 @@ export interface EmbeddedBroker extends HostedRooms, Monitored {
   readonly amqp?: string;
   /** The address for ZooKeeper's clients. It exists only if `config` sets `zookeeper.port`. */
   readonly zookeeper?: string;
-  /** Connects a client to this broker. Close it before you stop the broker. */
+  /**
+   * Connects a client to this broker. Close it before you stop the broker. After a crash its consumer groups go on at once,
+   * unless you have given it a `clientId`.
+   */
   connect(options?: Partial<ConnectOptions>): Promise<Bus>;
   /**
    * Stops the broker: pending requests are answered, and the logs are flushed. Further calls return the same promise.
@@ -129,21 +133,31 @@ export const startBroker = async ({
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
   const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
-  const { attach, fetch, connectAs, room, recheck, listRooms } = running.rooms ?? WITHOUT_APP;
+  const { attach, fetch, connectAs, room, recheck, listRooms, eraseAuthor, failures } =
+    running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
+  const own =
+    dataDir === undefined ? undefined : new OwnClients(running.nodeId, logger ?? silentLogger);
   return {
     brokers,
     url:
       http && `${(websocket ?? rooms)?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
     ...(amqp && { amqp: addressOf(amqp) }),
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
-    connect: (options) => connect({ host: hostFor(options), brokers, ...options }),
+    async connect(options) {
+      const named = own && { clientId: own.clientId };
+      const bus = await connect({ host: hostFor(options), brokers, ...named, ...options });
+      own?.removeEarlier(bus);
+      return bus;
+    },
     attach,
     fetch,
     connectAs,
     room,
     recheck,
     listRooms,
+    eraseAuthor,
+    failures,
     ...running.monitor,
     stop: running.stop,
     stopped: running.stopped,
@@ -204,6 +218,8 @@ const WITHOUT_APP: HostedRooms = {
   connectAs: async () => needsApp(),
   room: needsApp,
   recheck: async () => needsApp(),
+  eraseAuthor: async () => needsApp(),
+  failures: needsApp,
   listRooms: async () => needsApp(),
 };
 

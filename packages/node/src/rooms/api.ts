@@ -1,6 +1,13 @@
 import type { User } from '@odradek/rooms/app';
 import type { RoomClient } from '@odradek/rooms/client';
-import type { RecheckOptions, RoomServer, ServerRoom } from '@odradek/rooms/server';
+import type {
+  AuthorErasure,
+  EraseOptions,
+  HandlerFailures,
+  RecheckOptions,
+  RoomServer,
+  ServerRoom,
+} from '@odradek/rooms/server';
 
 /** A server of `node:http` or `node:https`, or a secure one of `node:http2` with `allowHTTP1`. */
 export interface AttachableServer {
@@ -53,6 +60,13 @@ export interface HostedRooms {
    * after it has resolved reaches a user who has lost the right.
    */
   recheck(options?: RecheckOptions): Promise<void>;
+  /**
+   * Erases a user's events, and the rows that the user has written last, in all rooms, browsers and files. It reads all of
+   * the app's topics. If it is interrupted, call it again.
+   */
+  eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
+  /** The writes that a handler has given up. Throws RangeError if the app has no such handler. */
+  failures(handler: string): HandlerFailures;
   /** Lists the rooms that have records in a topic, in no particular order. Pass `next` as `after` to get more. */
   listRooms(
     topic: string,

@@ -177,6 +177,9 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
 
   readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
   readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
+  readonly eraseAuthor: HostedRooms['eraseAuthor'] = (author, options) =>
+    this.#server.eraseAuthor(author, options);
+  readonly failures: HostedRooms['failures'] = (handler) => this.#server.failures(handler);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
     this.#server.listRooms(topic, options);
 

@@ -31,7 +31,8 @@ export async function startRoomsGateway(
     await rooms.close();
     throw error;
   }
-  const { attach, fetch, connectAs, room, recheck, listRooms, ready } = rooms;
+  const { attach, fetch, connectAs, room, recheck, listRooms, eraseAuthor, failures, ready } =
+    rooms;
   const stop = (): Promise<void> => rooms.close();
   rooms.onFailure(() => {
     logger.error('the gateway stops', { error: rooms.failure });
@@ -44,6 +45,8 @@ export async function startRoomsGateway(
     room,
     recheck,
     listRooms,
+    eraseAuthor,
+    failures,
     ...monitorOf(rooms),
     ready,
     stop,

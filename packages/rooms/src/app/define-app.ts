@@ -2,6 +2,7 @@
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
+import { checkedHandlers } from './check-handlers.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
 import type {
@@ -17,8 +18,17 @@ import type {
   User,
 } from './rules.ts';
 
-const OPTIONS = ['name', 'topics', 'actors', 'authenticate', 'rooms', 'origins', 'limits'];
-const RULES = ['read', 'write', 'send', 'presence', 'signals', 'streams'];
+const OPTIONS = [
+  'name',
+  'topics',
+  'actors',
+  'authenticate',
+  'rooms',
+  'handlers',
+  'origins',
+  'limits',
+];
+const RULES = ['read', 'write', 'edit', 'remove', 'send', 'presence', 'signals', 'streams'];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
@@ -53,13 +63,14 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     authenticate,
     origins,
     limits: limitsOf(options.limits),
+    handlers: checkedHandlers(options.handlers ?? {}, topics),
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
-        const { read, write, presence, signals, streams } = rules;
-        return { read, write, presence, signals, streams, params };
+        const { read, write, edit, remove, presence, signals, streams } = rules;
+        return { read, write, edit, remove, presence, signals, streams, params };
       }
       return undefined;
     },
@@ -130,7 +141,26 @@ function checkedRules(
     byTopic.push([kind.topics.events.name, writeRuleOf(send)]);
   }
   const streams = checkedStreams(`${subject}.streams`, rules.streams);
-  return { read, write: new Map(byTopic), presence, signals, streams };
+  const edit = checkedChanges(`${subject}.edit`, rules.edit, topics);
+  const remove = checkedChanges(`${subject}.remove`, rules.remove, topics);
+  return { read, write: new Map(byTopic), edit, remove, presence, signals, streams };
+}
+
+function checkedChanges(
+  subject: string,
+  rules: object = {},
+  topics: ReadonlyMap<string, AnyTopic>,
+): NonNullable<MatchedRules['edit']> {
+  if (typeof rules !== 'object') throw new RangeError(`${subject} must have a rule for each topic`);
+  checkNames(rules, [...topics.keys()], subject);
+  return new Map(
+    Object.entries(rules).map(([name, rule]) => {
+      const topic = topics.get(name)!;
+      if (typeof rule !== 'function' || topic.keep === 'latest')
+        throw new RangeError(`${subject}.${name} must be a function, for a topic of events`);
+      return [topic.name, rule];
+    }),
+  );
 }
 
 function checkedStreams(

@@ -1,5 +1,6 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
+import type { ServerRoom } from '../server/api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 
 /** A user, as `authenticate` returns it. Rules get the whole object. Other users see only `id` and `name`. */
@@ -53,6 +54,19 @@ export interface Write<Value, P> {
         readonly problem?: string;
       }
     | undefined;
+}
+
+/** What a rule for removing an event decides about. */
+export interface Removal<Value, P> {
+  readonly room: string;
+  readonly params: P;
+  /** The event, with the value of its last edit. Its author and its time never change. */
+  readonly previous: NonNullable<Write<Value, P>['previous']> & { readonly key: string | null };
+}
+
+/** What a rule for editing an event decides about. */
+export interface Edit<Value, P> extends Removal<Value, P> {
+  readonly value: Value;
 }
 
 /** An event for a durable actor. A page can send any fields, so they have no types: the rule has to check them. */
@@ -132,12 +146,31 @@ type WriteRules<U, P, T extends Topics> = T extends readonly AnyTopic[]
       >;
     };
 
+type ChangeRules<U, P, T extends Topics, Omitted extends 'value'> = T extends readonly AnyTopic[]
+  ? Readonly<Record<string, Rule<U, Omit<Edit<Unchecked, P>, Omitted>>>>
+  : {
+      readonly [Name in keyof T]?: Rule<
+        U,
+        Omit<
+          Edit<
+            T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never,
+            P
+          >,
+          Omitted
+        >
+      >;
+    };
+
 /** The rules of all rooms that match a pattern. What no rule allows is refused. */
 export interface RoomRules<U, P, T extends Topics> {
   /** Whether the user may read all topics in this room. Writes, presence and signals need this right, too. */
   readonly read: Rule<U, P>;
   /** A rule for each topic to which pages may write. It may be asked more than once for the same write. */
   readonly write?: WriteRules<U, P, T>;
+  /** A rule for each topic whose events pages may edit. The new value must pass the topic's `write` rule, too. */
+  readonly edit?: ChangeRules<U, P, T, never>;
+  /** A rule for each topic whose events pages may remove. */
+  readonly remove?: ChangeRules<U, P, T, 'value'>;
   /** Which events pages may send to the durable actor of this room. The pattern must begin with the name of its kind. */
   readonly send?: Rule<U, Sending<P>>;
   /** Whether readers may show that they are here. */
@@ -146,6 +179,78 @@ export interface RoomRules<U, P, T extends Topics> {
   readonly signals?: boolean | Rule<U, SignalOf<P>>;
   /** Opens the room's topics of events over HTTP, as Durable Streams. */
   readonly streams?: boolean | StreamRules<U, P>;
+}
+
+/** An accepted write, as a handler gets it. */
+export type HandledWrite<Value> = {
+  /** The same in each attempt, on any server. Pass it on as an idempotency key. */
+  readonly id: string;
+  readonly room: string;
+  readonly key: string | null;
+  /** Who has written, edited or removed it. */
+  readonly author: string | null;
+  readonly headers: Write<unknown, unknown>['headers'];
+  /** The offset of the record. That of an edit or a removal is its event's. */
+  readonly offset: number;
+  readonly timestampMs: number;
+} & (
+  | { readonly type: 'written' | 'edited'; readonly value: NonNullable<Value> }
+  /** An event was removed, or a row was deleted. */
+  | { readonly type: 'removed'; readonly value: null }
+);
+
+/** What a handler gets besides the write. */
+export interface HandlerContext {
+  /** From 1. It begins again when another server takes over. */
+  readonly attempt: number;
+  /** As `broker.room`. */
+  room(name: string): ServerRoom;
+}
+
+/** Server code that gets each accepted write of a topic: at least once, in order for each room, on one of the servers. */
+export interface Handler<Name, Value> {
+  /** As in the rules. */
+  readonly topic: Name;
+  /** If it throws, it is called again after a pause, and the room's later writes wait. */
+  readonly handle: (write: HandledWrite<Value>, context: HandlerContext) => unknown;
+  /**
+   * Where a new handler begins.
+   *
+   * @defaultValue 'latest'
+   */
+  readonly from?: 'latest' | 'earliest';
+  /**
+   * After so many failed calls, the write is set aside among the handler's failures.
+   *
+   * @defaultValue 10
+   */
+  readonly attempts?: number;
+  /**
+   * How many rooms a server handles at once.
+   *
+   * @defaultValue 16
+   */
+  readonly concurrency?: number;
+  /**
+   * A call that takes longer counts as failed.
+   *
+   * @defaultValue 30000
+   */
+  readonly timeoutMs?: number;
+}
+
+type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
+  ? Handler<string, Unchecked>
+  : {
+      [Name in keyof T]: Handler<
+        Name,
+        T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never
+      >;
+    }[keyof T];
+
+/** A handler with its defaults. */
+export interface CheckedHandler extends Required<Handler<AnyTopic, unknown>> {
+  readonly name: string;
 }
 
 /** The standard `Request` with which the page has opened its WebSocket. */
@@ -183,6 +288,8 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   readonly rooms: {
     readonly [Pattern in Patterns]: RoomRules<NoInfer<U>, NoInfer<Params<Pattern>>, NoInfer<T>>;
   };
+  /** By their names, under which the servers remember how far each has come. */
+  readonly handlers?: Readonly<Record<string, HandlerOf<NoInfer<T>>>>;
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
   readonly origins?: readonly string[];
   readonly limits?: LimitOptions;
@@ -193,6 +300,8 @@ export interface MatchedRules {
   readonly params: Params<string>;
   readonly read: Rule<User, Params<string>>;
   readonly write: ReadonlyMap<string, Rule<User, Write<unknown, Params<string>>>>;
+  readonly edit?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
+  readonly remove?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
   readonly presence: boolean;
   readonly signals: boolean | Rule<User, SignalOf<Params<string>>>;
   /** Undefined if the room is not open over HTTP. */
@@ -209,6 +318,7 @@ export interface App {
   readonly authenticate: AppOptions<User, Topics, string>['authenticate'];
   readonly origins: readonly string[];
   readonly limits: Limits;
+  readonly handlers?: readonly CheckedHandler[];
   /** Whether any pattern has `streams`. */
   readonly hasStreams?: boolean;
   /** Undefined if no pattern matches. */

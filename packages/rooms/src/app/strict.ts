@@ -13,6 +13,10 @@ export { RoomError } from '../client/errors.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
+  AuthorErasure,
+  EraseOptions,
+  FailedWrite,
+  HandlerFailures,
   ListedRoom,
   OnlineMember,
   PreloadOptions,
@@ -31,10 +35,15 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  Edit,
+  HandledWrite,
+  Handler,
+  HandlerContext,
   Login,
   NewStream,
   Params,
   Refusal,
+  Removal,
   RoomRules,
   Rule,
   Sending,

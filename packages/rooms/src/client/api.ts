@@ -36,7 +36,9 @@ export interface RoomMessage<V> {
   readonly key: string | null;
   readonly value: V;
   readonly headers: Content['headers'];
-  /** Whether it was written in this browser, and has not come back from the server yet. */
+  /** When the event was last edited. */
+  readonly editedMs?: number | undefined;
+  /** Whether it was written or edited in this browser, and has not come back from the server yet. */
   readonly isPending: boolean;
 }
 
@@ -191,6 +193,17 @@ export interface Room extends Store<RoomStatus> {
     to: Holding<'rows', Writable<V>>,
     key: string,
     fields: NoInfer<Partial<NonNullable<V>>>,
+  ): Promise<RoomWrite>;
+  /** Gives an event a new value, if the room's `edit` rule allows it. The event may still be pending. */
+  edit<V>(
+    of: Holding<'events', Writable<V>>,
+    message: Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>,
+    value: NoInfer<V>,
+  ): Promise<RoomWrite>;
+  /** Takes an event out of all timelines, if the room's `remove` rule allows it. The event may still be pending. */
+  remove(
+    of: Holding<'events', Readable<unknown>>,
+    message: Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>,
   ): Promise<RoomWrite>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;

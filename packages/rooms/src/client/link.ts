@@ -78,6 +78,7 @@ export interface Seed {
   readonly user: string;
   readonly records: readonly PreloadedRecord[];
   readonly hasOlder: boolean;
+  readonly hasChanges?: boolean | undefined;
 }
 
 export interface CopyUpdate {

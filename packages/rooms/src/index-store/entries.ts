@@ -11,6 +11,10 @@
  * An app with quotas also has the sizes of records: deletions, events and rows whose group is an owner's, and whose last
  * word has the bytes.
  *
+ * A room whose events were changed has two more groups among the owners. Its *changes* are events, and rows whose key is
+ * the offset of an edited event. Its *summary* has only deletions, so most runs need not be read for it: one with the key
+ * 0 for the last change, and one for each erased author. A removed event has `REMOVED` in place of its author's hash.
+ *
  * A group is 94 bits of a hash, followed by two bits for the kind. So the entries of a room are adjacent, and its
  * deletion comes first. The minute is when the entry was added. Of two entries with one key, the later one counts.
  */
@@ -36,6 +40,15 @@ export const WORD_MAX = 0xffff_ffff;
 
 /** The first 40 bits of an owner's group are set, so these come behind all rooms. */
 export const OWNER_BITS = [WORD_MAX, 0xff00_0000] as const;
+
+export const REMOVED = WORD_MAX;
+export const isRemoved = (words: Uint32Array, at: number): boolean =>
+  words[at + VALUE] === REMOVED && words[at + VALUE + 1] === REMOVED;
+
+const besides = (room: Uint32Array, bit: number): Uint32Array =>
+  Uint32Array.of(OWNER_BITS[0], OWNER_BITS[1] | room[1]!, room[0]! ^ bit);
+export const changesOf = (room: Uint32Array): Uint32Array => besides(room, 4);
+export const summaryOf = (room: Uint32Array): Uint32Array => besides(room, 8);
 
 export const kindAt = (words: Uint32Array, at: number): number => words[at + 2]! & KIND_BITS;
 export const isFlagged = (words: Uint32Array, at: number): boolean => words[at + VALUE]! >= FLAG;

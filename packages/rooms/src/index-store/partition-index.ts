@@ -44,6 +44,17 @@ export interface Sizes {
 /** 'passed': the write is not in the log, but a later one of the same writer in the same room is. */
 export type EarlierWrite = { readonly offset: number } | 'refused' | 'passed' | undefined;
 
+/** What an edit, a removal or an erasure applies to. */
+export type Change =
+  | { readonly type: 'edited' | 'removed'; readonly offset: number; readonly timestampMs: number }
+  | { readonly type: 'erased'; readonly author: string };
+
+/** The offsets of a room's last change of any type, and of its last erasure. -1 if there is none. */
+export interface LastChanges {
+  readonly changedAt: number;
+  readonly erasedAt: number;
+}
+
 export interface IndexedRoom {
   /** The offset of its latest event or existing row. That record has the room's name. */
   readonly lastOffset: number;
@@ -71,6 +82,8 @@ export interface PartitionIndex {
     isRefused: boolean,
   ): void;
   deleteRoom(room: string, offset: number): void;
+  /** Queries leave out removed and erased events from now on, except `hasEvent`. */
+  addChange(room: string, offset: number, timestampMs: number, change: Change): void;
   /** Notes that a record counts for an owner. With `row`, it replaces the owner's last one of that name. 0 bytes remove it. */
   addSize(owner: string, offset: number, bytes: number, row: string | undefined): void;
   deleteSizes(owner: string, offset: number): void;
@@ -86,7 +99,13 @@ export interface PartitionIndex {
 
   /** The oldest or the newest `count` offsets, in ascending order. */
   events(room: string, range: Between, count: number, end: 'oldest' | 'newest'): Promise<number[]>;
-  /** Only 32 bits of the timestamp count. */
+  /** The oldest `count` offsets of changes, in ascending order. */
+  changes(room: string, range: Between, count: number): Promise<number[]>;
+  /** The offset of the last edit of each edited event in the range, by the event's offset. */
+  edits(room: string, range: Between): Promise<ReadonlyMap<number, number>>;
+  /** With `author`, only erasures of that author count for `erasedAt`. */
+  lastChanges(room: string, author?: string): Promise<LastChanges>;
+  /** Also finds a change. Only 32 bits of the timestamp count. */
   hasEvent(room: string, offset: number, timestampMs: number): Promise<boolean>;
   /** The number of events behind `after` that are not by `exceptAuthor`, but at most `countMax`. */
   countEvents(room: string, after: number, exceptAuthor: string, countMax: number): Promise<number>;

@@ -2,10 +2,12 @@
 import type { WorkSlices } from '@odradek/ports';
 import { EMPTY_DIGEST, toggleRow } from '../records/digest.ts';
 import {
+  changesOf,
   DELETION,
   EVENT,
   inverted,
   isFlagged,
+  isRemoved,
   isSameGroup,
   KEY_WORDS,
   kindAt,
@@ -17,13 +19,21 @@ import {
   ROW,
   STAMP,
   SUB_KEY,
+  summaryOf,
   VALUE,
   WORD_MAX,
   WRITE,
   type Kind,
 } from './entries.ts';
 import type { Hashes } from './keyed-hash.ts';
-import type { Between, EarlierWrite, IndexedRoom, RowsOfRoom, Sizes } from './partition-index.ts';
+import type {
+  Between,
+  EarlierWrite,
+  IndexedRoom,
+  LastChanges,
+  RowsOfRoom,
+  Sizes,
+} from './partition-index.ts';
 import { allKeys, NO_WORDS, scan, type KeyRange, type Run, type Visit } from './scan.ts';
 
 export interface RoomsPage {
@@ -41,6 +51,8 @@ function keysOf(group: Uint32Array, kind: Kind): KeyRange {
   return { low, high: low.slice().fill(WORD_MAX, SUB_KEY) };
 }
 
+const nameAt = (words: Uint32Array, at: number): string => `${words[at]} ${words[at + 1]}`;
+
 export class Queries {
   readonly #runs: readonly Run[];
   readonly #logStart: number;
@@ -54,18 +66,44 @@ export class Queries {
     this.#slices = slices;
   }
 
-  async deletedAt(room: string): Promise<number> {
-    const runs = this.#runs.filter((run) => run.hasDeletions);
-    if (runs.length === 0) return -1;
-    const entry = await this.#first(keysOf(this.#hashes.room(room), DELETION), runs);
-    return entry === undefined ? -1 : offsetAt(entry, 0);
+  deletedAt(room: string): Promise<number> {
+    return this.#deletedAt(this.#groupOf(room));
+  }
+
+  async lastChanges(room: string, author: string | undefined): Promise<LastChanges> {
+    const { changedAt, erasures } = await this.#summary(this.#groupOf(room));
+    let erasedAt = -1;
+    if (author !== undefined) erasedAt = erasures.get(nameAt(this.#hashes.name(author), 0)) ?? -1;
+    else for (const offset of erasures.values()) erasedAt = Math.max(erasedAt, offset);
+    return { changedAt, erasedAt };
+  }
+
+  async changes(room: string, range: Between, count: number): Promise<number[]> {
+    const group = this.#groupOf(room);
+    const offsets: number[] = [];
+    if ((await this.#summary(group)).changedAt > range.after)
+      await this.#scanBetween(group, keysOf(changesOf(group), EVENT), range, (words, at) => {
+        return offsets.push(offsetAt(words, at)) < count;
+      });
+    return offsets;
+  }
+
+  async edits(room: string, range: Between): Promise<ReadonlyMap<number, number>> {
+    const group = this.#groupOf(room);
+    const edits = new Map<number, number>();
+    if ((await this.#summary(group)).changedAt > range.after)
+      await this.#scanBetween(group, keysOf(changesOf(group), ROW), range, (words, at) => {
+        edits.set(numberAt(words, at + SUB_KEY), offsetAt(words, at));
+        return true;
+      });
+    return edits;
   }
 
   async events(room: string, range: Between, count: number, isNewest: boolean): Promise<number[]> {
     const offsets: number[] = [];
     if (count > 0)
       await this.#scanEvents(
-        room,
+        this.#groupOf(room),
         range,
         isNewest,
         (words, at) => offsets.push(offsetAt(words, at)) < count,
@@ -74,11 +112,15 @@ export class Queries {
   }
 
   async hasEvent(room: string, offset: number, timestampMs: number): Promise<boolean> {
+    const group = this.#groupOf(room);
+    const range = { after: offset - 1, before: offset + 1 };
     let isFound = false;
-    await this.#scanEvents(room, { after: offset - 1, before: offset + 1 }, false, (words, at) => {
+    const visit: Visit = (words, at) => {
       isFound = words[at + STAMP] === timestampMs >>> 0;
       return false;
-    });
+    };
+    await this.#scanBetween(group, keysOf(group, EVENT), range, visit);
+    if (!isFound) await this.#scanBetween(group, keysOf(changesOf(group), EVENT), range, visit);
     return isFound;
   }
 
@@ -86,10 +128,15 @@ export class Queries {
     const [author0, author1] = this.#hashes.name(except);
     let count = 0;
     if (max > 0)
-      await this.#scanEvents(room, { after, before: Infinity }, false, (words, at) => {
-        if (words[at + VALUE] !== author0 || words[at + VALUE + 1] !== author1) count++;
-        return count < max;
-      });
+      await this.#scanEvents(
+        this.#groupOf(room),
+        { after, before: Infinity },
+        false,
+        (words, at) => {
+          if (words[at + VALUE] !== author0 || words[at + VALUE + 1] !== author1) count++;
+          return count < max;
+        },
+      );
     return count;
   }
 
@@ -152,6 +199,7 @@ export class Queries {
       range.low.set(keysOf(Uint32Array.from(group, Number), WRITE).high);
     }
     const rooms: { lastOffset: number; count: number }[] = [];
+    const withEvents = new Map<IndexedRoom, Uint32Array>();
     let room: (typeof rooms)[number] | undefined;
     let group: Uint32Array = NO_WORDS;
     let start = 0;
@@ -168,6 +216,7 @@ export class Queries {
       const offset = offsetAt(words, at);
       if (kind === DELETION) start = Math.max(start, offset + 1);
       if (offset < start || (kind === ROW && isFlagged(words, at))) return true;
+      if (kind === EVENT && isRemoved(words, at)) return true;
       if (room === undefined) {
         if (rooms.length >= count) {
           next = listed ?? '0-0-0';
@@ -175,12 +224,47 @@ export class Queries {
         }
         rooms.push((room = { lastOffset: offset, count: 0 }));
         listed = group.join('-');
+        if (kind === EVENT) withEvents.set(room, group);
       }
       room.count++;
       room.lastOffset = Math.max(room.lastOffset, offset);
       return true;
     });
-    return { rooms, next };
+    const shown: IndexedRoom[] = [];
+    for (const each of rooms) {
+      const ofEvents = withEvents.get(each);
+      const rest = ofEvents === undefined ? each : await this.#withoutErased(each, ofEvents);
+      if (rest !== undefined) shown.push(rest);
+    }
+    return { rooms: shown, next };
+  }
+
+  /** A copy, because the hashes share their memory. */
+  #groupOf(room: string): Uint32Array {
+    return this.#hashes.room(room).slice();
+  }
+
+  async #deletedAt(group: Uint32Array): Promise<number> {
+    const runs = this.#runs.filter((run) => run.hasDeletions);
+    if (runs.length === 0) return -1;
+    const entry = await this.#first(keysOf(group, DELETION), runs);
+    return entry === undefined ? -1 : offsetAt(entry, 0);
+  }
+
+  /** `erasures` has the offset of each author's last one, by `nameAt`. */
+  async #summary(
+    group: Uint32Array,
+  ): Promise<{ changedAt: number; erasures: ReadonlyMap<string, number> }> {
+    const runs = this.#runs.filter((run) => run.hasDeletions);
+    const summary = { changedAt: -1, erasures: new Map<string, number>() };
+    if (runs.length > 0)
+      await scan(runs, keysOf(summaryOf(group), DELETION), this.#slices, (words, at) => {
+        const offset = offsetAt(words, at);
+        if (words[at + SUB_KEY] === 0 && words[at + SUB_KEY + 1] === 0) summary.changedAt = offset;
+        else summary.erasures.set(nameAt(words, at + SUB_KEY), offset);
+        return true;
+      });
+    return summary;
   }
 
   /** The lowest offset at which a record of the room counts. */
@@ -188,19 +272,48 @@ export class Queries {
     return Math.max(this.#logStart, (await this.deletedAt(room)) + 1);
   }
 
+  /** Leaves out removed and erased events. */
   async #scanEvents(
-    room: string,
+    group: Uint32Array,
     range: Between,
     isBackward: boolean,
     visit: Visit,
   ): Promise<void> {
-    const first = Math.max(range.after + 1, await this.#startOf(room));
-    const last = Math.min(range.before - 1, Number.MAX_SAFE_INTEGER);
+    const { erasures } = await this.#summary(group);
+    const isErased = (words: Uint32Array, at: number): boolean =>
+      erasures.size > 0 && offsetAt(words, at) < (erasures.get(nameAt(words, at + VALUE)) ?? -1);
+    await this.#scanBetween(
+      group,
+      { ...keysOf(group, EVENT), isBackward },
+      range,
+      (words, at) => isRemoved(words, at) || isErased(words, at) || visit(words, at),
+    );
+  }
+
+  /** For keys that end with an offset in the room of `group`. */
+  async #scanBetween(
+    group: Uint32Array,
+    keys: KeyRange,
+    { after, before }: Between,
+    visit: Visit,
+  ): Promise<void> {
+    const first = Math.max(after + 1, this.#logStart, (await this.#deletedAt(group)) + 1);
+    const last = Math.min(before - 1, Number.MAX_SAFE_INTEGER);
     if (!(first <= last)) return;
-    const { low, high } = keysOf(this.#hashes.room(room), EVENT);
-    putNumber(low, SUB_KEY, first);
-    putNumber(high, SUB_KEY, last);
-    await scan(this.#runs, { low, high, isBackward }, this.#slices, visit);
+    putNumber(keys.low, SUB_KEY, first);
+    putNumber(keys.high, SUB_KEY, last);
+    await scan(this.#runs, keys, this.#slices, visit);
+  }
+
+  /** Undefined if all its events are erased. */
+  async #withoutErased(room: IndexedRoom, group: Uint32Array): Promise<IndexedRoom | undefined> {
+    if ((await this.#summary(group)).erasures.size === 0) return room;
+    const rest = { lastOffset: -1, count: 0 };
+    await this.#scanEvents(group, { after: -1, before: Infinity }, false, (words, at) => {
+      [rest.lastOffset, rest.count] = [offsetAt(words, at), rest.count + 1];
+      return true;
+    });
+    return rest.count > 0 ? rest : undefined;
   }
 
   async #first(range: KeyRange, runs = this.#runs): Promise<Uint32Array | undefined> {

@@ -1,13 +1,16 @@
 /** Turns the records of a partition into the entries of its tree. */
 import {
+  changesOf,
   DELETION,
   EVENT,
   inverted,
   putGroup,
   putNumber,
+  REMOVED,
   ROW,
   STAMP,
   SUB_KEY,
+  summaryOf,
   VALUE,
   WRITE,
   type Kind,
@@ -15,7 +18,9 @@ import {
 import { Hashes } from './keyed-hash.ts';
 import type {
   Between,
+  Change,
   EarlierWrite,
+  LastChanges,
   PartitionIndex,
   RowsOfRoom,
   Sizes,
@@ -77,6 +82,26 @@ export class TreeIndex implements PartitionIndex {
     this.#delete(this.#hashes.room(room), offset);
   }
 
+  addChange(room: string, offset: number, timestampMs: number, change: Change): void {
+    const group = this.#hashes.room(room);
+    const addEvent = (to: Uint32Array, ofEvent: number, stamp: number, author: number): void => {
+      const at = this.#add(to, EVENT, stamp);
+      putNumber(this.#words, at + SUB_KEY, ofEvent);
+      this.#words.fill(author, at + VALUE, at + STAMP);
+    };
+    addEvent(changesOf(group), offset, timestampMs, 0);
+    this.#delete(summaryOf(group), offset);
+    if (change.type === 'removed')
+      return addEvent(group, change.offset, change.timestampMs, REMOVED);
+    const isErasure = change.type === 'erased';
+    const at = isErasure
+      ? this.#add(summaryOf(group), DELETION, 0)
+      : this.#add(changesOf(group), ROW, 0);
+    if (isErasure) this.#putName(at + SUB_KEY, change.author);
+    else putNumber(this.#words, at + SUB_KEY, change.offset);
+    putNumber(this.#words, at + VALUE, offset);
+  }
+
   addSize(owner: string, offset: number, bytes: number, row: string | undefined): void {
     const kind = row === undefined ? EVENT : ROW;
     const at = this.#add(this.#hashes.owner(owner), kind, bytes === 0 ? this.#now() : bytes);
@@ -113,6 +138,18 @@ export class TreeIndex implements PartitionIndex {
 
   events(room: string, range: Between, count: number, end: 'oldest' | 'newest'): Promise<number[]> {
     return this.#ask((queries) => queries.events(room, range, count, end === 'newest'));
+  }
+
+  changes(room: string, range: Between, count: number): Promise<number[]> {
+    return this.#ask((queries) => queries.changes(room, range, count));
+  }
+
+  edits(room: string, range: Between): Promise<ReadonlyMap<number, number>> {
+    return this.#ask((queries) => queries.edits(room, range));
+  }
+
+  lastChanges(room: string, author?: string): Promise<LastChanges> {
+    return this.#ask((queries) => queries.lastChanges(room, author));
   }
 
   hasEvent(room: string, offset: number, timestampMs: number): Promise<boolean> {

@@ -76,8 +76,8 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
     const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
     view.update({ change, isReady: false, failure: undefined, count: 0, fill: 'loading' });
-    if (records.length > 0)
-      view.seed = { user: unescaped(this.start.preloaded.user), records, hasOlder };
+    const { user, hasChanges } = this.start.preloaded;
+    if (records.length > 0) view.seed = { user: unescaped(user), records, hasOlder, hasChanges };
   }
 }
 

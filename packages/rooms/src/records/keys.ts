@@ -28,8 +28,20 @@ export const PRODUCER_HEADER = 'odradek.producer';
  * - progress: a note of the hosts of durable actors. It has a value, and belongs to no room.
  * - stream: only carries `STREAM_HEADER`.
  * - closed: the same, and the room takes no more writes of users.
+ * - edited: has the new value of an earlier event (records/changes.ts).
+ * - removed: an earlier event is removed.
+ * - erased: the earlier records of its author in the room are erased.
  */
-export type Mark = 'deleted' | 'refused' | 'sequence' | 'progress' | 'stream' | 'closed';
+export type Mark =
+  | 'deleted'
+  | 'refused'
+  | 'sequence'
+  | 'progress'
+  | 'stream'
+  | 'closed'
+  | 'edited'
+  | 'removed'
+  | 'erased';
 
 /** Control characters, and halves of surrogate pairs, which UTF-8 cannot keep apart. */
 const UNSAFE_CHARACTER = /[\p{Cc}\p{Cs}]/u;

@@ -82,6 +82,8 @@ export interface ServerRecord<V> {
   readonly author: string | null;
   readonly key: string | null;
   readonly value: V;
+  /** When the event was last edited. */
+  readonly editedMs?: number;
 }
 
 /** The options of `preload`. */
@@ -127,6 +129,17 @@ export interface ServerRoom {
     from: Topic<never, never, unknown, unknown> | string,
     options: PreloadOptions<U>,
   ): Promise<Preloaded>;
+  /** Gives an event a new value. Resolves with false if the room does not have the event. */
+  edit<V>(
+    of: Topic<string, V, unknown, unknown> | string,
+    event: { readonly offset: number },
+    value: NoInfer<V>,
+  ): Promise<boolean>;
+  /** Takes an event out of all timelines. Resolves with false if the room does not have it. */
+  remove(
+    of: Topic<never, never, unknown, unknown> | string,
+    event: { readonly offset: number },
+  ): Promise<boolean>;
   /** Who shows their presence here, on any server. */
   members(): OnlineMember[];
   /**
@@ -142,6 +155,47 @@ export interface ListedRoom {
   /** Its events, or its rows. */
   readonly count: number;
   readonly lastTimestampMs: number;
+}
+
+/** The options of `eraseAuthor`. */
+export interface EraseOptions {
+  /** Topics to leave alone, for example those with rows that several users share. */
+  readonly except?: readonly (Topic<never, never, unknown, unknown> | string)[];
+}
+
+/** What `eraseAuthor` has done. */
+export interface AuthorErasure {
+  /** Whether the cluster removes all the records from its files. */
+  readonly isErased: boolean;
+  /** How many records it has found, with replaced rows and edits. */
+  readonly records: number;
+  /** What no page gets any more, but stays in the cluster's files, where Kafka programs can read it. */
+  readonly remaining: readonly {
+    readonly topic: string;
+    readonly records: number;
+    /** In words, such as "compaction removes them". */
+    readonly until: string;
+  }[];
+}
+
+/** A write that a handler has given up. */
+export interface FailedWrite {
+  /** The `id` that the handler has got. */
+  readonly id: string;
+  readonly room: string;
+  /** The message of the last error. */
+  readonly error: string;
+  readonly failedMs: number;
+}
+
+/** The writes that a handler has given up, on any server. */
+export interface HandlerFailures {
+  /** Oldest first. */
+  list(): Promise<FailedWrite[]>;
+  /** Calls the handler once more, on this server. If it throws, this rejects, and the failure stays. False if there is none. */
+  retry(id: string): Promise<boolean>;
+  /** False if there is no such failure. */
+  discard(id: string): Promise<boolean>;
 }
 
 export interface SuspendedPage {
@@ -195,6 +249,13 @@ export interface RoomServer {
     topic: string,
     options?: { readonly after?: string | undefined; readonly count?: number },
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
+  /**
+   * Erases a user's events, and the rows that the user has written last, in all rooms, browsers and files. It reads all of
+   * the app's topics. If it is interrupted, call it again.
+   */
+  eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
+  /** Throws RangeError if the app has no such handler. */
+  failures(handler: string): HandlerFailures;
   metrics(): readonly MetricFamily[];
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;

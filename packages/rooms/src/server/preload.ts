@@ -3,6 +3,7 @@ import type { User } from '../app/rules.ts';
 import { RoomError } from '../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../preload/format.ts';
+import { readCurrent } from './log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from './log/log-record.ts';
 import type { Services } from './pages/page.ts';
 import { Asker } from './users/asker.ts';
@@ -38,7 +39,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
   if (offsets.length > ROWS_MAX) throw tooLarge(`${ROWS_MAX} rows of ${topic}`);
   const records: Preloaded['records'][number][] = [];
   for (let [at, bytes] = [0, 0]; at < offsets.length;) {
-    const read = await partition.read(room, offsets.slice(at));
+    const read = await readCurrent(partition, room, offsets.slice(at));
     at += read.count;
     for (const record of read.records) {
       bytes += record.sizeBytes;
@@ -46,6 +47,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
       records.push(packed(record, originOf(record, user)));
     }
   }
+  const { changedAt } = await partition.ask((index) => index.lastChanges(room));
   return {
     version: PRELOADED_VERSION,
     kind: hasRows ? 'rows' : 'events',
@@ -54,6 +56,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
     topic,
     last,
     hasOlder,
+    ...(changedAt >= 0 && { hasChanges: true }),
     records,
   };
 }

@@ -4,6 +4,8 @@ import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { createServices } from './create-services.ts';
+import { eraseAuthor } from './erase-author.ts';
+import { Handlers } from './handlers/handlers.ts';
 import { listRooms } from './list-rooms.ts';
 import {
   RoomsConfigError,
@@ -52,6 +54,11 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
   const desk = new QuestionDesk(channel, services, (question) => answer(pages, server, question));
+  const handlers: Handlers = new Handlers(options, services, {
+    serverId,
+    room: (name) => server.room(name),
+    ready: () => ready,
+  });
 
   // `recheck` needs only the control topic, so it does not wait until the index is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
@@ -64,6 +71,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       topics.filter(({ name }) => app.topics.has(name)),
       serverWriter,
     );
+    await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);
     desk.isReady = true;
   });
@@ -78,6 +86,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const close = async (): Promise<void> => {
     pages.close();
     streams.close();
+    const lastCalls = handlers.close();
+    if (lastCalls !== undefined) await lastCalls;
     if (presence.hasPeers) await sayFarewell(channel);
     channel.close();
     presence.close();
@@ -95,7 +105,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     streams,
     accept: (connection, identify) => void pages.accept(connection, identify),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
-    suspension: suspensionOf(pages, channel.changes),
+    suspension: suspensionOf(pages, handlers, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
     async recheck(selection = {}) {
       const checked = checkedSelection(selection);
@@ -107,6 +117,11 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       await ready;
       return listRooms(logs.partitionsOf(name), after, count);
     },
+    async eraseAuthor(author, chosen = {}) {
+      await ready;
+      return eraseAuthor(services, cluster, author, chosen);
+    },
+    failures: (handler) => handlers.failuresOf(handler),
     metrics: () => roomMetrics(pages),
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];

@@ -5,6 +5,7 @@ import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
 import type { Preloaded } from '../preload/format.ts';
+import { editOf } from '../records/changes.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
 import type {
@@ -15,6 +16,8 @@ import type {
   ServerRecord,
   ServerRoom,
 } from './api.ts';
+import { changeMark } from './log/change-marks.ts';
+import { currentEvent, readAllCurrent } from './log/current-events.ts';
 import type { RoomLog } from './writes/appender.ts';
 import type { Services } from './pages/page.ts';
 import { problemOfContent } from './pages/write-form.ts';
@@ -92,7 +95,7 @@ export class TrustedRoom implements ServerRoom {
         ? Array.from((await index.rows(this.name, -1)).offsets)
         : index.events(this.name, { after: -1, before }, last, 'newest'),
     );
-    const records = (await partition.readAll(offsets)).filter(({ room }) => room === this.name);
+    const records = await readAllCurrent(partition, this.name, offsets);
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);
@@ -101,8 +104,10 @@ export class TrustedRoom implements ServerRoom {
     );
     return records.flatMap(({ offset, timestampMs, author, key, value: bytes }, at) => {
       const result = results[at]!;
+      const edit = editOf(records[at]!);
+      const edited = edit !== undefined && { editedMs: Number.parseInt(edit) };
       if (result.status === 'fulfilled')
-        return { offset, timestampMs, author, key, value: result.value };
+        return { offset, timestampMs, author, key, value: result.value, ...edited };
       const problem = messageOf(result.reason);
       if (onUnfit !== undefined)
         onUnfit({ offset, timestampMs, author, key, bytes: bytes!, problem });
@@ -125,6 +130,46 @@ export class TrustedRoom implements ServerRoom {
     checkLast(last);
     await this.#ready;
     return preload(this.#services, { room: this.name, topic, user, last });
+  }
+
+  async edit<V>(
+    of: Topic<string, V, unknown, unknown> | string,
+    event: { readonly offset: number },
+    edited: NoInfer<V>,
+  ): Promise<boolean> {
+    const topic = topicOf(this.#services, of);
+    const { value = null, headers = [] } = await toRecord(topic, { value: edited });
+    const problem =
+      value === null
+        ? 'an edit needs a value'
+        : problemOfContent(this.#services.app, topic, { key: '-', value, headers });
+    if (problem !== undefined) throw new SchemaMismatch(problem);
+    return this.#change(topic, event, { value, headers });
+  }
+
+  async remove(
+    of: Topic<never, never, unknown, unknown> | string,
+    event: { readonly offset: number },
+  ): Promise<boolean> {
+    return this.#change(topicOf(this.#services, of), event, { value: null, headers: [] });
+  }
+
+  async #change(
+    topic: AnyTopic,
+    { offset }: { readonly offset: number },
+    content: Parameters<typeof changeMark>[1],
+  ): Promise<boolean> {
+    const { logs, serverWriter } = this.#services;
+    if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
+    if (!Number.isSafeInteger(offset)) throw new RangeError('an event needs its `offset`');
+    await this.#ready;
+    const log = logs.of(topic.name, this.name);
+    await log.partition.sync();
+    const event = await currentEvent(log.partition, this.name, offset);
+    if (event === undefined) return false;
+    const write = { room: this.name, key: null, author: null };
+    await serverWriter.append(log, write, changeMark(event, content));
+    return true;
   }
 
   members(): OnlineMember[] {

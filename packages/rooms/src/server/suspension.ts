@@ -1,15 +1,16 @@
 /** Hands the pages of a server that stops to the next one. */
 import type { Suspension } from './api.ts';
+import type { Handlers } from './handlers/handlers.ts';
 import type { Pages } from './pages/pages.ts';
 import type { Changes } from './waiting.ts';
 
 const ATTEMPTS_MAX = 40;
 const PAUSE_MS = 50;
 
-export function suspensionOf(pages: Pages, changes: Changes): Suspension {
+export function suspensionOf(pages: Pages, handlers: Handlers, changes: Changes): Suspension {
   const isIdle = async (): Promise<boolean> => {
     await pages.services.logs.sync();
-    return pages.areIdle;
+    return pages.areIdle && handlers.areIdle;
   };
   return {
     get usedMs() {

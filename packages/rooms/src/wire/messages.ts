@@ -28,6 +28,7 @@ export type RefusalName =
   | 'RecordTooLarge'
   | 'SchemaMismatch'
   | 'RowMissing'
+  | 'EventMissing'
   | 'QuotaExceeded'
   | 'Superseded';
 
@@ -61,8 +62,19 @@ export type FromPage =
    *
    * Rows: the latest record of each row that has changed behind `after`, in the order of the log. Without `after`, all
    * rows. `last` is ignored.
+   *
+   * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
+   * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
    */
-  | { type: 'follow'; id: number; room: string; topic: string; after?: Position; last?: number }
+  | {
+      type: 'follow';
+      id: number;
+      room: string;
+      topic: string;
+      after?: Position;
+      last?: number;
+      changes?: boolean;
+    }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
   | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
   /** Subscribes to the number of events of other authors behind the user's read marker. Answered by `unread`. */
@@ -185,7 +197,7 @@ export type FromServer =
   /**
    * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
    * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
-   * `last` records were missed.
+   * `last` records were missed, or changes that the page cannot be sent.
    */
   | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind' }
   | { type: 'done'; id: number; hasOlder: boolean }

@@ -68,6 +68,7 @@ export class ServerNode implements SimulatedClient {
     const local = localBrokerOf(broker);
     this.#startIn(process, {
       isStandalone: local.isStandalone,
+      nodeId: local.nodeId,
       leaderOf: (topic, partition) => {
         const leader = local.leaderOf(topic, partition);
         if (leader !== undefined) this.directTerms++;

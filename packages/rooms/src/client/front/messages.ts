@@ -4,6 +4,8 @@ import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import { EDITED_HEADER, REPLACES_HEADER, editOf } from '../../records/changes.ts';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
 import type { Content, RoomRecord } from '../../records/room-record.ts';
@@ -18,6 +20,8 @@ export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
 }
 export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed'>;
 
+export type Changed = Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>;
+
 /** A server closes the connection at a larger message, and would do so at each attempt. */
 const REMOVED_MAX = 256;
 const REMOVED_LENGTH_MAX = 1024;
@@ -29,7 +33,7 @@ export const eventIdOf = (
   { sequence, offset, timestampMs }: CopiedRecord,
 ): string => (sequence === undefined ? `${offset}@${timestampMs}` : idOf(writer, sequence));
 
-export const contentOf = ({ body }: StoredWrite): Content => decodeRecords(body!)[0]!;
+export const contentOf = ({ body }: Pick<StoredWrite, 'body'>): Content => decodeRecords(body!)[0]!;
 
 export async function encodeMessage(
   topic: AnyTopic,
@@ -75,6 +79,21 @@ export async function encodePatch(topic: AnyTopic, key: string, fields: unknown)
   }
 }
 
+/** Without `edit` it removes the event. */
+export async function encodeChange(
+  { id, offset, timestampMs }: Changed,
+  nowMs: number,
+  edit?: Promise<Encoded>,
+): Promise<Encoded> {
+  const { value, headers } = edit ? contentOf(await edit) : { value: null, headers: [] };
+  const all = [
+    { key: REPLACES_HEADER, value: utf8Encode(`${offset}@${timestampMs} ${id}`) },
+    { key: EDITED_HEADER, value: utf8Encode(`${nowMs}`) },
+    ...headers,
+  ];
+  return { key: null, body: encodeContent({ key: null, value, headers: all }), removed: undefined };
+}
+
 function checkKey(key: unknown): void {
   const problem = problemOfKey(typeof key === 'string' ? key : '');
   if (problem !== undefined) throw new RangeError(problem);
@@ -89,7 +108,19 @@ export async function decodeMessage<V>(
   const { offset, timestampMs, author, key, value: bytes, headers } = lifted(topic, record);
   if (bytes === null && !topic.tombstones) throw new SchemaMismatch('the value is null');
   const value = (bytes === null ? null : await topic.value.decode(bytes)) as V;
-  return { id, offset, timestampMs, author, key, value, headers, isPending: offset < 0 };
+  const edit = editOf(record)?.split('@');
+  const isPending = offset < 0 || edit?.length === 1;
+  return {
+    id,
+    offset,
+    timestampMs,
+    author,
+    key,
+    value,
+    headers,
+    isPending,
+    ...(edit && { editedMs: +edit[0]! }),
+  };
 }
 
 export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>

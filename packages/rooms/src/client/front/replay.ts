@@ -1,3 +1,4 @@
+import { editOf, targetOf } from '../../records/changes.ts';
 import type { ReplayChange, RoomMessage } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
@@ -11,6 +12,8 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
   /** How many events have arrived, and the last of them. */
   #count = 0;
   #last: CopiedRecord | undefined;
+  /** Tells whether any of them has been edited since. */
+  #edits = '';
   #isFirst = false;
   #added: { readonly id: string; readonly record: CopiedRecord }[] = [];
   /** By id and author. Null if the write does not fit the topic. */
@@ -33,10 +36,15 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
     if (change.isFirst) {
       // A new session, or one that has become live, sends all events again.
       const [last, again] = [this.#last, records[this.#count - 1]];
-      if (again?.offset === last?.offset && again?.timestampMs === last?.timestampMs)
+      if (
+        again?.offset === last?.offset &&
+        again?.timestampMs === last?.timestampMs &&
+        editsOf(records.slice(0, this.#count)) === this.#edits
+      )
         records = records.slice(this.#count);
       else [this.#isFirst, this.#added, this.#count, this.#last] = [true, [], 0, undefined];
-    }
+      this.#edits = editsOf(change.records);
+    } else this.#edits += editsOf(records);
     for (const record of records)
       this.#added.push({ id: eventIdOf(change.writer, record), record });
     this.#count += records.length;
@@ -54,6 +62,7 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
     for (const write of this.unconfirmed()) {
       const id = idOf(this.room.mirror.writer!, write.sequence);
       const record = this.pendingRecord(write);
+      if (targetOf(record)) continue;
       // The author is not known before the server has welcomed the user.
       const key = `${id}|${record.author}`;
       this.#pending.set(key, before.get(key) ?? this.decode(id, record));
@@ -82,9 +91,11 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
 
   protected clear(): void {
     [this.#isFirst, this.#added, this.#pending, this.#change] = [false, [], new Map(), ENDED];
-    [this.#count, this.#last] = [0, undefined];
+    [this.#count, this.#last, this.#edits] = [0, undefined, ''];
   }
 }
+
+const editsOf = (records: readonly CopiedRecord[]): string => records.map(editOf).join('');
 
 const fitting = async <M>(messages: readonly Promise<M | null>[]): Promise<M[]> =>
   (await Promise.all(messages)).filter((message) => message !== null);

@@ -4,8 +4,8 @@ import type * as api from '../api.ts';
 import { FollowLoop, lastOf } from './follow.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
-import { encodeMessage, encodePatch } from './messages.ts';
-import type { AnyTopic, Encoded } from './messages.ts';
+import { encodeChange, encodeMessage, encodePatch } from './messages.ts';
+import type { AnyTopic, Changed, Encoded } from './messages.ts';
 import { PresenceStore, toJson } from './presence.ts';
 import type { Publisher } from './publisher.ts';
 import type { Refusals } from './refusals.ts';
@@ -106,6 +106,16 @@ export class FrontRoom implements api.Room {
   async update<V>(to: api.Writable<V>, key: string, fields: unknown): Promise<api.RoomWrite> {
     const topic = this.#topicWith('rows', to);
     return this.#write(topic, encodePatch(topic, key, fields));
+  }
+
+  async edit<V>(of: api.Writable<V>, message: Changed, value: V): Promise<api.RoomWrite> {
+    const topic = this.#topicWith('events', of);
+    const nowMs = this.#front.clock.wallTimeMs();
+    return this.#write(topic, encodeChange(message, nowMs, encodeMessage(topic, { value })));
+  }
+
+  async remove(of: api.Readable<unknown>, message: Changed): Promise<api.RoomWrite> {
+    return this.#write(this.#topicWith('events', of), encodeChange(message, 0));
   }
 
   follow<V>(

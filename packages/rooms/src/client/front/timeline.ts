@@ -1,4 +1,5 @@
 import { ClientClosed, ConnectionLost } from '@odradek/client/client-errors';
+import { editOf, editedBy, targetOf } from '../../records/changes.ts';
 import type { RoomMessage, Timeline, TimelineSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
@@ -86,7 +87,9 @@ export class TimelineStore<V> extends View<V, TimelineSnapshot<V>> implements Ti
       for (const record of change.records) {
         const id = eventIdOf(change.writer, record);
         const entry = known.get(id);
-        this.#entries.push(entry?.record.offset === record.offset ? entry : { id, record });
+        const isSame =
+          entry?.record.offset === record.offset && editOf(entry.record) === editOf(record);
+        this.#entries.push(isSame ? entry : { id, record });
       }
       const excess = this.#entries.splice(0, Math.max(0, this.#entries.length - this.#keep));
       this.#hasOlder ||= excess.length > 0;
@@ -104,7 +107,19 @@ export class TimelineStore<V> extends View<V, TimelineSnapshot<V>> implements Ti
         return [id, entry?.record.author ? entry : { id, record: this.pendingRecord(write) }];
       }),
     );
-    const entries = [...this.#entries, ...this.#pending.values()];
+    const entries = [...this.#entries];
+    for (const entry of this.#pending.values()) {
+      const { record } = entry;
+      const id = targetOf(record)?.split(' ')[1];
+      if (id === undefined) {
+        entries.push(entry);
+        continue;
+      }
+      const at = entries.findIndex((it) => it.id === id);
+      if (at < 0) continue;
+      if (record.value === null) entries.splice(at, 1);
+      else entries[at] = { id, record: editedBy(entries[at]!.record, record) };
+    }
     const state = { ...this.loading, hasOlder: this.#hasOlder };
     await Promise.all(
       entries

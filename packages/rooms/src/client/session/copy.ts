@@ -141,7 +141,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     for (const { want } of this.interests) this.#adopt(want);
     if (this.position === undefined) this.#beginAnew();
     this.#following = server.request(
-      { type: 'follow', room, topic, after: this.position, last: this.last() },
+      { type: 'follow', room, topic, after: this.position, last: this.last(), changes: true },
       (answer, body) => this.#receive(answer, body),
     );
   }
@@ -159,7 +159,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       origin?.[0] === ledger.writer ? { ...record, sequence: origin[1] } : record,
     );
     const overlaps = records.some((it) => it.offset === offset && it.timestampMs === timestampMs);
-    if (overlaps && want.kind === 'events') return this.#append(records);
+    if (overlaps && !seed.hasChanges && want.kind === 'events') return this.#append(records);
     this.#beginAnew();
     this.#append(records);
     this.hasOlder = seed.hasOlder;

@@ -1,3 +1,4 @@
+import { ALL_OF_AUTHOR, editedBy, targetOf } from '../../records/changes.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
@@ -13,9 +14,12 @@ export class EventCopy extends Copy<'events'> {
   #paging: OpenRequest | undefined;
   #isTrimmed = false;
   #isFirstLoad = true;
+  /** After a change, views get all that they may have shown again, which can be more than they have asked for. */
+  #resent: 'count' | 'keep' = 'count';
 
   override wanted(interest: Interest<'events'>): void {
     if (this.liveAtMs !== undefined) this.failure = undefined;
+    this.#resent = 'count';
     super.wanted(interest);
     this.#fill();
   }
@@ -28,11 +32,33 @@ export class EventCopy extends Copy<'events'> {
     // Pages that were loaded once stay in the copy, so it never shrinks.
     const kept = this.#isFirstLoad ? Infinity : Math.max(this.records.length, this.#most('keep'));
     this.#isFirstLoad = false;
-    const edits = records.map((record): Edit => {
-      this.records.push(record);
+    const edits: Edit[] = [];
+    const put = (record: CopiedRecord): CopiedRecord => {
       this.count(record, 1);
-      return [record.offset, record];
-    });
+      edits.push([record.offset, record]);
+      return record;
+    };
+    for (const record of records) {
+      const target = targetOf(record);
+      if (target === undefined) this.records.push(put(record));
+      else
+        this.records = this.records.flatMap((it) => {
+          const isMeant =
+            target === ALL_OF_AUTHOR
+              ? it.author === record.author
+              : target.startsWith(`${it.offset}@`);
+          if (!isMeant) return it;
+          this.count(it, -1);
+          if (record.value !== null) return put(editedBy(it, record));
+          edits.push([it.offset, undefined]);
+          return [];
+        });
+    }
+    if (records.some(targetOf)) {
+      this.#resent = 'keep';
+      for (const interest of this.interests) this.stale.add(interest);
+      this.#fill();
+    }
     for (const record of this.records.splice(0, Math.max(0, this.records.length - kept))) {
       this.hasOlder = this.#isTrimmed = true;
       this.count(record, -1);
@@ -66,15 +92,16 @@ export class EventCopy extends Copy<'events'> {
     return true;
   }
 
-  protected viewOf({ want: { count } }: Interest<'events'>) {
+  protected viewOf({ want }: Interest<'events'>) {
+    const { count, [this.#resent]: sent } = want;
     const { records, hasOlder } = this;
     const isKnown = this.position !== undefined || this.liveAtMs !== undefined;
     return {
       count,
       isFilled: records.length >= count || (isKnown && !hasOlder),
       first: () => ({
-        records: records.slice(-count),
-        hasOlder: hasOlder || records.length > count,
+        records: records.slice(-Math.max(count, sent)),
+        hasOlder: hasOlder || records.length > Math.max(count, sent),
       }),
     };
   }
@@ -93,7 +120,7 @@ export class EventCopy extends Copy<'events'> {
     const count = Math.min(PAGE_RECORDS_MAX, this.#most('count') - this.records.length);
     if (this.liveAtMs === undefined || this.#paging || !this.hasOlder || count <= 0) return;
     const { room, topic } = this.name;
-    const before = this.records[0]!.offset;
+    const before = (this.records[0] ?? this.position!).offset;
     const pages: CopiedRecord[][] = [];
     const short = [...this.interests].filter(({ want }) => want.count > this.records.length);
     const request = { type: 'older', room, topic, before, count } as const;
@@ -104,7 +131,8 @@ export class EventCopy extends Copy<'events'> {
         this.retries(answer, () => this.#fill());
       } else if (answer.type === 'done') {
         this.failure = undefined;
-        if (before === this.records[0]!.offset) this.#prepend(pages.flat(), answer.hasOlder);
+        if (before === (this.records[0] ?? this.position!).offset)
+          this.#prepend(pages.flat(), answer.hasOlder);
       } else return;
       this.#paging = undefined;
       for (const interest of short) this.stale.add(interest);

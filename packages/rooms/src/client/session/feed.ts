@@ -23,7 +23,7 @@ export class Feed extends Part<'feed'> {
     } else if (this.#request !== undefined) this.#interrupt();
     else if (isOpen)
       this.#request = this.context.server.request(
-        { type: 'follow', room, topic, after, last },
+        { type: 'follow', room, topic, after, last, changes: false },
         (answer, body) => this.#receive(answer, body),
       );
   }

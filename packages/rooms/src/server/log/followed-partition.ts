@@ -374,7 +374,7 @@ export class FollowedPartition {
 
   #route(record: LogRecord): boolean {
     assert(record.offset >= this.nextOffset, 'a record is applied once');
-    if (record.mark === 'deleted') this.#reader.forget();
+    if (record.mark === 'deleted' || record.mark === 'erased') this.#reader.forget();
     return this.router.route(record);
   }
 

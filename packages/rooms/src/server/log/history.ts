@@ -12,6 +12,7 @@ export interface Claim {
   readonly room: string;
   /** A result of `writerKeyOf`. */
   readonly writer: string;
+  readonly author: string;
   /** Newest first. */
   readonly receipts: readonly Receipt[];
 }
@@ -21,7 +22,7 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
   const { partition } = logs.of(claim.topic, claim.room);
   // Only once, because the proof that the log lacks an offset can take a second.
   await partition.reach(Math.max(-1, ...claim.receipts.map(([, offset]) => offset)));
-  const voidUpToMs = await deletedMs(partition, claim.room);
+  const voidUpToMs = await deletedMs(partition, claim.room, claim.author);
   let lost = 0;
   for (const receipt of claim.receipts) {
     if (receipt[2] <= (voidUpToMs ?? -1) || !(await isLost(partition, claim, receipt))) break;
@@ -34,19 +35,32 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
 /** Refuses a lost write that would undo what has happened since it was first accepted. `key` is set for a row. */
 export async function whySuperseded(
   partition: FollowedPartition,
-  { room, key, acceptedMs }: { room: string; key: string | undefined; acceptedMs: number },
+  {
+    room,
+    key,
+    author,
+    acceptedMs,
+  }: { room: string; author: string; key: string | undefined; acceptedMs: number },
   row: LogRecord | undefined,
 ): Promise<Refused | undefined> {
   const last = key === undefined ? undefined : (row ?? (await partition.row(room, key, true)));
   const isReplaced = last !== undefined && last.acceptedMs > acceptedMs;
-  if (!isReplaced && acceptedMs > ((await deletedMs(partition, room)) ?? -1)) return undefined;
-  const since = isReplaced ? 'the row has changed' : 'the room was deleted';
+  if (!isReplaced && acceptedMs > ((await deletedMs(partition, room, author)) ?? -1))
+    return undefined;
+  const since = isReplaced ? 'the row has changed' : 'the room or your records were deleted';
   return { errorName: 'Superseded', reason: `the server has lost this write, and ${since} since` };
 }
 
-/** Offsets repeat after a restore, so only the time tells whether a deletion has come after a write. */
-async function deletedMs(partition: FollowedPartition, room: string): Promise<number | undefined> {
-  const offset = await partition.ask((index) => index.deletedAt(room));
+/** Offsets repeat after a restore, so only the time tells whether a deletion, or an erasure of the author, has come after a write. */
+async function deletedMs(
+  partition: FollowedPartition,
+  room: string,
+  author: string,
+): Promise<number | undefined> {
+  const [deletedAt, { erasedAt }] = await partition.ask((index) =>
+    Promise.all([index.deletedAt(room), index.lastChanges(room, author)]),
+  );
+  const offset = Math.max(deletedAt, erasedAt);
   return offset < 0 ? undefined : (await partition.read(room, [offset])).records[0]?.timestampMs;
 }
 

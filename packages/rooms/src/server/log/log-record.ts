@@ -137,6 +137,12 @@ export class LogRecord implements RoomRecord {
     return bytes + (this.key?.length ?? 0) + (this.author?.length ?? 0);
   }
 
+  /** A copy with other content. */
+  with(content: Partial<RoomRecord>): LogRecord {
+    const empty = { offset: 0, timestampMs: 0, key: null, value: null, headers: NO_HEADERS };
+    return Object.assign(new LogRecord(empty, false), this, content);
+  }
+
   /** As pages get it. */
   get encoded(): Uint8Array {
     return (this.#encoded ??= encodeRecord(this));

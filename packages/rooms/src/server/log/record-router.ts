@@ -2,6 +2,7 @@
 import type { PartitionIndex } from '../../index-store/partition-index.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
+import { changeIn } from './change-marks.ts';
 import type { Place } from './log-port.ts';
 import { STREAM_STATE_KEY, isOfPage, producerKeyOf, type LogRecord } from './log-record.ts';
 import { addSizes } from './sizes.ts';
@@ -26,6 +27,8 @@ export interface RouterOptions {
 export class RecordRouter {
   /** Gets all records and marks, before the listeners. Returns whether this server had the write. */
   onApplied: (record: LogRecord) => boolean = () => false;
+  /** Counts the removals and erasures, which outdate what was read before. */
+  removals = 0;
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
@@ -86,11 +89,20 @@ export class RecordRouter {
     if (record.producer !== undefined)
       index.addWrite(room, producerKeyOf(record.author, record.producer.id), 0, offset, false);
     if (mark === 'deleted') index.deleteRoom(room, offset);
-    else if (mark !== undefined) return;
-    else if (hasRows) index.addRow(room, record.key!, offset, timestampMs, record.value === null);
+    else if (mark !== undefined) {
+      this.#indexChange(record);
+      if (mark !== 'edited') return;
+    } else if (hasRows) index.addRow(room, record.key!, offset, timestampMs, record.value === null);
     else index.addEvent(room, offset, timestampMs, record.author);
     if (onSized === undefined) return;
     addSizes(index, record, hasRows);
     onSized(record, hasRows);
+  }
+
+  #indexChange(record: LogRecord): void {
+    const change = changeIn(record);
+    if (change === undefined) return;
+    this.#options.index.addChange(record.room, record.offset, record.timestampMs, change);
+    if (change.type !== 'edited') this.removals++;
   }
 }

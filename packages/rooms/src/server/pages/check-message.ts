@@ -45,7 +45,12 @@ const FIELDS: {
   pong: {},
   join: { room: name },
   leave: { room: name },
-  follow: { ...request, after: optional(position), last: optional(integer(0, PAGE_RECORDS_MAX)) },
+  follow: {
+    ...request,
+    after: optional(position),
+    last: optional(integer(0, PAGE_RECORDS_MAX)),
+    changes: optional(boolean),
+  },
   older: {
     ...request,
     before: integer(0, Number.MAX_SAFE_INTEGER),

@@ -139,18 +139,34 @@ function withFields(it: Case, whyNotShown: string | undefined): Judged {
 
 function withRow(it: Case, stored: Decoded): Judged {
   const { write, topic, row } = it;
-  if (row !== undefined) {
-    const { author, timestampMs } = row;
-    // To show the rule no row would let anybody replace one that does not fit.
-    it.previous =
-      'reason' in stored
-        ? { value: uncheckedValue(topic, row), author, timestampMs, problem: stored.reason }
-        : { value: stored.value!, author, timestampMs };
-  }
+  if (row !== undefined) it.previous = previousOf(topic, row, stored);
   const problem =
     write.key === null ? undefined : topic.problemOfRow?.(write.key, it.seen, it.previous?.value);
   if (problem !== undefined) return refused('InvalidRecord', problem);
   return andThen(it.judge.user(), it, withUser);
+}
+
+/** A stored record as a rule gets it. */
+export async function shownToRule(
+  services: Services,
+  topic: AnyTopic,
+  record: LogRecord,
+): Promise<NonNullable<Case['previous']>> {
+  const value = presentValue(topic, record);
+  const isUnfit = value !== null && 'reason' in value;
+  return previousOf(topic, record, isUnfit ? value : await decoded(services, topic, value));
+}
+
+/** To show the rule nothing would let anybody replace a record that does not fit. */
+function previousOf(
+  topic: AnyTopic,
+  record: LogRecord,
+  stored: Decoded,
+): NonNullable<Case['previous']> {
+  const { author, timestampMs } = record;
+  return 'reason' in stored
+    ? { value: uncheckedValue(topic, record), author, timestampMs, problem: stored.reason }
+    : { value: stored.value!, author, timestampMs };
 }
 
 function withUser(it: Case, user: User): Judged {

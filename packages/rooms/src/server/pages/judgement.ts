@@ -17,7 +17,8 @@ import {
   type Write,
   type Writer,
 } from '../writes/write.ts';
-import { judgeWrite, type Judge } from './judge-write.ts';
+import { judgeChange, type ChangeJudge } from './judge-change.ts';
+import { judgeWrite } from './judge-write.ts';
 import type { Page, Services } from './page.ts';
 import type { PageWrite } from './write-form.ts';
 
@@ -29,11 +30,12 @@ export interface WriteOwner {
   readonly page: Page;
   readonly writer: Writer;
   whyUnreadable(room: string, asker: Asker): Soon<string | undefined>;
+  isUnanswered(sequence: number): boolean;
   delayed(sequence: number, errorName: DelayName): void;
   answer(sequence: number, outcome: Outcome): void;
 }
 
-export class Judgement implements Judge, Write {
+export class Judgement implements ChangeJudge, Write {
   readonly services: Services;
   readonly allowance: Allowance;
   readonly asker: Asker;
@@ -100,8 +102,13 @@ export class Judgement implements Judge, Write {
     this.#checkRate();
     this.#release?.();
     return acceptedMs === undefined
-      ? judgeWrite(this, this.#write, row)
+      ? this.#judge(row)
       : this.#decideLost(row, Math.min(acceptedMs, Math.ceil(this.services.clock.wallTimeMs())));
+  }
+
+  isUnanswered(writer: string, sequence: number): boolean {
+    const isEarlier = writer === this.writer.id && sequence < this.sequence;
+    return isEarlier && this.#owner.isUnanswered(sequence);
   }
 
   onMark(): void {
@@ -127,6 +134,11 @@ export class Judgement implements Judge, Write {
     this.asker.forget();
   }
 
+  #judge(row: LogRecord | undefined): Soon<Accepted | Refused> {
+    const write = this.#write;
+    return write.target ? judgeChange(this, write, write.target) : judgeWrite(this, write, row);
+  }
+
   #checkRate(): void {
     const waitMs = this.allowance.waitMs('work');
     if (waitMs > 0) throw new OverRate(waitMs);
@@ -138,13 +150,13 @@ export class Judgement implements Judge, Write {
     // What has replaced these fields of a set may be lost for good, and they do no harm.
     if (hasSets && removed.length > 0) return { offset: -1 };
     const mayUndo = this.#partition.hasRows && !hasSets;
-    const lost = { room, key: mayUndo ? key! : undefined, acceptedMs };
+    const lost = { room, key: mayUndo ? key! : undefined, author: this.author, acceptedMs };
     const refusal = await whySuperseded(this.#partition, lost, row);
     if (refusal !== undefined) return refusal;
     this.#checkRate();
-    const decision = await judgeWrite(this, this.#write, row);
+    const decision = await this.#judge(row);
     if ('reason' in decision) return decision;
     const headers = [...decision.headers, textHeader(RESTORED_HEADER, String(acceptedMs))];
-    return { value: decision.value, headers };
+    return { ...decision, headers };
   }
 }

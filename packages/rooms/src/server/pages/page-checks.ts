@@ -76,16 +76,25 @@ export class PageChecks {
   }
 
   async #answer(check: Check, mayRead: boolean): Promise<FromServer> {
-    const { services, output } = this.#page;
+    const { services, output, account } = this.#page;
     const { id, room, topic } = check;
     if (check.type === 'verify') {
       if (!mayRead) return { type: 'verified', id, lost: 0, voidUpToMs: Number.MAX_SAFE_INTEGER };
-      const claim = { room, topic, writer: output.writer!, receipts: check.receipts };
+      const claim = {
+        room,
+        topic,
+        writer: output.writer!,
+        author: account.id,
+        receipts: check.receipts,
+      };
       return { type: 'verified', id, ...(await verify(services.logs, claim)) };
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
     const { partition } = services.logs.of(topic, room);
-    const deletedAt = await partition.ask((index) => index.deletedAt(room));
-    return { type: 'checked', id, verdict: deletedAt > check.after.offset ? 'deleted' : 'valid' };
+    const [deletedAt, { erasedAt }] = await partition.ask((index) =>
+      Promise.all([index.deletedAt(room), index.lastChanges(room)]),
+    );
+    const isOutdated = Math.max(deletedAt, erasedAt) > check.after.offset;
+    return { type: 'checked', id, verdict: isOutdated ? 'deleted' : 'valid' };
   }
 }

@@ -49,7 +49,7 @@ export class PageReads implements ReadOwner {
         `${topic} has rows, so it has no older or unread events`,
       );
     this.#add(id, membership, partition, (parts) => {
-      if (message.type === 'follow') return new Subscription(parts, message.after, message.last);
+      if (message.type === 'follow') return new Subscription(parts, message.after, message);
       if (message.type === 'older') return new OlderEvents(parts, message.before, message.count);
       return new UnreadCount(parts);
     });
@@ -62,7 +62,7 @@ export class PageReads implements ReadOwner {
       throw new Error(`${saved.topic} has changed while the page was suspended`);
     this.#add(saved.id, membership, partition, (parts) =>
       saved.type === 'follow'
-        ? new Subscription(parts, 'live', saved.last)
+        ? new Subscription(parts, 'live', saved)
         : new UnreadCount(parts, saved.unread),
     );
   }

@@ -15,7 +15,7 @@ import type { Outcome, Writer } from '../writes/write.ts';
 import { Judgement, type WriteOwner } from './judgement.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
-import { noSuchTopic, problemOfWrite, refused, type PageWrite } from './write-form.ts';
+import { noSuchTopic, problemOfWrite, refused, withTarget, type PageWrite } from './write-form.ts';
 
 const HEADERS_MAX = 64;
 /** What a header, or the name of a removed field, needs in memory besides its text. */
@@ -81,6 +81,10 @@ export class PageWrites implements WriteOwner {
     return oldest === undefined ? 0 : this.page.services.counters.ageMs(oldest.arrival);
   }
 
+  isUnanswered(sequence: number): boolean {
+    return this.#unanswered.get(sequence) !== undefined;
+  }
+
   /** The oldest writes that wait. */
   describe(): WaitingWrite[] {
     const oldest = this.#unanswered.values().slice(0, DESCRIBED_WRITES_MAX);
@@ -111,7 +115,7 @@ export class PageWrites implements WriteOwner {
     if (body.length === 0) throw new InvalidFrame('a write has no record');
     const { key, value, headers } = decodeContent(body, 16 * HEADERS_MAX);
     const { sequence, room, topic, isRepeated = false, removed, acceptedMs } = message;
-    const write = {
+    const write = withTarget({
       type: message.type,
       sequence,
       room,
@@ -122,7 +126,7 @@ export class PageWrites implements WriteOwner {
       headers,
       removed,
       acceptedMs,
-    };
+    });
     let heldBytes = COSTS.write + body.length;
     for (const header of headers) heldBytes += NAME_BYTES + 2 * header.key.length;
     for (const name of removed ?? []) heldBytes += NAME_BYTES + 2 * name.length;

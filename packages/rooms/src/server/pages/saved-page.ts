@@ -47,7 +47,11 @@ export type SavedRequest = {
   /** The end of the partition. The page has everything of the room before it. */
   readonly nextOffset: number;
 } & (
-  | { readonly type: 'follow'; readonly last: number | undefined }
+  | {
+      readonly type: 'follow';
+      readonly last: number | undefined;
+      readonly changes?: boolean | undefined;
+    }
   | { readonly type: 'count'; readonly unread: Unread }
 );
 

@@ -2,16 +2,40 @@
 import { VERSION_HEADER } from '@odradek/client/versions';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import { EDITED_HEADER, REPLACES_HEADER, targetOf } from '../../records/changes.ts';
 import { problemOfJson } from '../../records/json.ts';
 import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
-import type { Content } from '../../records/room-record.ts';
+import type { Content, Position } from '../../records/room-record.ts';
 import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
 import type { Refused } from '../writes/write.ts';
 
 /** These names wait in memory with the write, but do not count among the unanswered bytes. */
 const REMOVED_CHARACTERS_MAX = 8 * 1024;
 
-export type PageWrite = MessageOf<FromPage, 'write'> & Content;
+/** The event that a page edits or removes. The page names `own` if it has written the event itself. */
+export interface Target {
+  readonly position: Position;
+  readonly own: { readonly writer: string; readonly sequence: number } | undefined;
+}
+
+export type PageWrite = MessageOf<FromPage, 'write'> & Content & { readonly target?: Target };
+
+const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
+
+/** Takes the headers of a change out of a write. Malformed ones stay, and the write is refused for them. */
+export function withTarget(write: PageWrite): PageWrite {
+  if (write.headers[0]?.key !== REPLACES_HEADER) return write;
+  const [, offset, timestampMs, writer, sequence] = TARGET.exec(targetOf(write) ?? '') ?? [];
+  if (offset === undefined) return write;
+  return {
+    ...write,
+    headers: write.headers.slice(1).filter(({ key }) => key !== EDITED_HEADER),
+    target: {
+      position: { offset: Number(offset), timestampMs: Number(timestampMs) },
+      own: writer === undefined ? undefined : { writer, sequence: Number(sequence) },
+    },
+  };
+}
 
 export const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
 
@@ -22,7 +46,11 @@ export const noSuchTopic = (name: string): string => `the app has no topic ${JSO
 /** For a topic of the app. */
 export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
   const topic = app.topics.get(write.topic)!;
-  const problem = problemOfRoom(write.room) ?? problemOfContent(app, topic, write);
+  if (write.target !== undefined && topic.keep === 'latest')
+    return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);
+  const isRemoval = write.target !== undefined && write.value === null;
+  const problem =
+    problemOfRoom(write.room) ?? (isRemoval ? undefined : problemOfContent(app, topic, write));
   if (problem !== undefined) return refused('InvalidRecord', problem);
   if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
     return refused(

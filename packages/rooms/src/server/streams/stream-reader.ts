@@ -93,7 +93,8 @@ export class StreamReader {
     };
     if (countMax !== undefined) return read();
     // A new stream in the same room has another tail.
-    const log = `${stream.id} ${stream.partition.logStart} ${state.tail.offset} ${isJson}`;
+    const { logStart, router } = stream.partition;
+    const log = `${stream.id} ${logStart} ${router.removals} ${state.tail.offset} ${isJson}`;
     // What a fork has inherited can be deleted without a trace in its own state.
     const isKept = state.note?.fork === undefined;
     return this.#cache.get(`${log} ${from.depth} ${from.offset} ${from.stamp}`, isKept, read);

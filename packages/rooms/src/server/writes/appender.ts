@@ -121,7 +121,7 @@ export class Appender {
       deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
     if (deciding?.write.needsPrevious && !isItself) deciding.decideAgain();
     const isOwn = record.writer !== undefined && this.#landed(record, record.writer);
-    if (record.mark === 'deleted' || record.mark === 'closed')
+    if (record.mark === 'deleted' || record.mark === 'closed' || record.mark === 'erased')
       for (const lane of this.#lanes.values())
         if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
     return (this.#isOwnBatch = isOwn);

@@ -1,7 +1,7 @@
 /** The writes of the server itself and of the app's server code. No rule applies to them. */
 import { BufferFull, ClientClosed, OutcomeUnknown, RecordTooLarge } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
-import { SERVER_WRITER } from '../log/log-record.ts';
+import { SERVER_WRITER, type LogRecord } from '../log/log-record.ts';
 import type { RoomLog } from './appender.ts';
 import type { Accepted, Write, Writer } from './write.ts';
 
@@ -53,10 +53,13 @@ export class ServerWriter {
     log: RoomLog,
     room: string,
     key: string,
-    next: (value: Uint8Array | undefined) => Uint8Array | null | undefined,
+    next: (
+      value: Uint8Array | undefined,
+      row: LogRecord | undefined,
+    ) => Uint8Array | null | undefined,
   ): Promise<void> {
     const decide: Write['decide'] = (previous) => {
-      const value = next(previous?.value ?? undefined);
+      const value = next(previous?.value ?? undefined, previous);
       return value === undefined ? { offset: -1 } : { value, headers: [] };
     };
     await this.#submit(log, { room, key, author: null, needsPrevious: true, decide }, 0);

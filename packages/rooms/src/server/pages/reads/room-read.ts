@@ -1,4 +1,5 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
+import { readCurrent } from '../../log/current-events.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { retryPauseMs } from '../../waiting.ts';
 import type { Membership, Request } from '../membership.ts';
@@ -114,7 +115,7 @@ export abstract class RoomRead implements Request {
         for (let at = 0; at < offsets.length;)
           at += await step(async () => {
             const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
-            const { records, count } = await partition.read(membership.room, some);
+            const { records, count } = await readCurrent(partition, membership.room, some);
             if (isOutdated() || membership.state !== 'granted') return 0;
             output.sendRecords(id, records);
             return count;

@@ -2,12 +2,16 @@
  * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
  * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
  */
+import type { PartitionIndex } from '../../../index-store/partition-index.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import type { Position } from '../../../records/room-record.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
+import { asSent, changeIn } from '../../log/change-marks.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { RoomListener } from '../../log/record-router.ts';
+import type { Soon } from '../../waiting.ts';
+import { failRequest } from '../refusing.ts';
 import type { SavedRequest } from '../saved-page.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 
@@ -15,26 +19,43 @@ import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 const HELD_MAX = 256;
 const HELD_BYTES_MAX = 256 * 1024;
 
+const merged = (some: ArrayLike<number>, others: readonly number[]): ArrayLike<number> =>
+  others.length === 0 ? some : Float64Array.from([...Array.from(some), ...others]).sort();
+
 type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
+
+/** As in the page's `follow`. */
+interface Wishes {
+  readonly last?: number | undefined;
+  readonly changes?: boolean | undefined;
+}
 
 export class Subscription extends RoomRead implements RoomListener {
   readonly #last: number | undefined;
+  /** Undefined for a page that was built before events could change. */
+  readonly #wantsChanges: boolean | undefined;
+  /** Only a timeline names both a position and `last`. */
+  readonly #isTimeline: boolean;
   #isLive = false;
   /** The page has all records of the room up to this offset. */
   #after = -1;
   #held: { readonly records: LogRecord[]; bytes: number } | undefined;
 
   /** With 'live', the page has everything so far. */
-  constructor(parts: ReadParts, after: Position | 'live' | undefined, last: number | undefined) {
+  constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
     super(parts);
     this.#last = last;
+    this.#wantsChanges = changes;
+    this.#isTimeline = typeof after === 'object' && last !== undefined;
     parts.partition.router.add(parts.membership.room, this);
     if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
     else this.begin((attempt) => this.#start(attempt, after, undefined));
   }
 
   override save(): SavedRequest | undefined {
-    return this.#isLive ? { ...this.place, type: 'follow', last: this.#last } : undefined;
+    return this.#isLive
+      ? { ...this.place, type: 'follow', last: this.#last, changes: this.#wantsChanges }
+      : undefined;
   }
 
   describe(): JoinedRoom['subscriptions'][number] {
@@ -61,9 +82,31 @@ export class Subscription extends RoomRead implements RoomListener {
     }
   }
 
+  onMark(mark: LogRecord): void {
+    if (changeIn(mark) === undefined) return;
+    if (this.#wantsChanges) return this.onRecord(asSent(mark));
+    if (!this.#mustReload(mark.mark === 'erased')) return;
+    if (this.#isTimeline || mark.mark === 'erased') return this.#reset('behind');
+    // This may be a loop, which a reset would make repeat its events. A page that asks again shows what it is.
+    const { id, membership, partition } = this.parts;
+    const request = { id, room: membership.room, topic: partition.client.topic };
+    failRequest(membership.page, request, 'Unavailable', 'an event has changed: ask again');
+    this.end();
+  }
+
   onDeleted(): void {
+    this.#reset('deleted');
+  }
+
+  /** Whether a change reaches this page only if it loads the events again. */
+  #mustReload(isErasure: boolean): boolean {
+    if (this.#wantsChanges !== undefined || this.parts.partition.hasRows) return false;
+    return isErasure || this.#last !== undefined;
+  }
+
+  #reset(cause: ResetCause): void {
     [this.#isLive, this.#held] = [false, undefined];
-    this.begin((attempt) => this.#start(attempt, undefined, 'deleted'));
+    this.begin((attempt) => this.#start(attempt, undefined, cause));
   }
 
   #fallBehind(): void {
@@ -98,21 +141,27 @@ export class Subscription extends RoomRead implements RoomListener {
     const hasOlder = offsets.length > last;
     if (isResumed && hasOlder)
       await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause: 'behind' }));
+    // The changes that the page has missed lie between these events.
+    if (this.#wantsChanges && isResumed && !hasOlder) return this.#catchUp(attempt, {});
     await attempt.sendAll(hasOlder ? offsets.slice(1) : offsets);
-    this.#after = end - 1;
+    // Later changes are in the events already, but only a position behind them tells that to the next `check`.
+    this.#after = (this.#wantsChanges ? offsets.at(-1) : undefined) ?? end - 1;
     await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
   }
 
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
     if (!(await partition.reach(offset))) return 'changed';
-    const [deletedAt, isThere] = await partition.ask((index) =>
+    const [deletedAt, { changedAt, erasedAt }, isThere] = await partition.ask((index) =>
       Promise.all([
         index.deletedAt(membership.room),
+        index.lastChanges(membership.room),
         partition.hasRows || index.hasEvent(membership.room, offset, timestampMs),
       ]),
     );
-    return deletedAt > offset ? 'deleted' : isThere ? undefined : 'changed';
+    if (deletedAt > offset) return 'deleted';
+    if (!isThere) return erasedAt > offset ? 'behind' : 'changed';
+    return changedAt > offset && this.#mustReload(erasedAt > offset) ? 'behind' : undefined;
   }
 
   /** With `live`, the page is told when it has caught up. */
@@ -148,16 +197,27 @@ export class Subscription extends RoomRead implements RoomListener {
     const { membership, partition } = this.parts;
     const range = { after: this.#after, before: partition.nextOffset };
     this.#held = { records: [], bytes: 0 };
+    const changesIn = (index: PartitionIndex): Soon<number[]> =>
+      this.#wantsChanges ? index.changes(membership.room, range, PAGE_RECORDS_MAX) : [];
     if (partition.hasRows) {
-      const [{ offsets, digest }, deletedAt] = await partition.ask((index) =>
-        Promise.all([index.rows(membership.room, range.after), index.deletedAt(membership.room)]),
+      const [{ offsets: rows, digest }, deletedAt, erasures] = await partition.ask((index) =>
+        Promise.all([
+          index.rows(membership.room, range.after),
+          index.deletedAt(membership.room),
+          changesIn(index),
+        ]),
       );
+      const offsets = merged(rows, erasures);
       const ofRows = deletedAt < 0 ? { digest } : { digest, deletedAt };
       return { offsets, ofRows, reached: range.before - 1, isAll: true };
     }
-    const offsets = await partition.ask((index) =>
-      index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),
+    const [events, changes] = await partition.ask((index) =>
+      Promise.all([
+        index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),
+        changesIn(index),
+      ]),
     );
+    const offsets = Array.from(merged(events, changes)).slice(0, PAGE_RECORDS_MAX);
     const isAll = offsets.length < PAGE_RECORDS_MAX;
     return { offsets, reached: isAll ? range.before - 1 : offsets.at(-1)!, isAll };
   }

@@ -31,7 +31,11 @@ export class UnreadCount extends RoomRead {
     this.#markerKey = `${parts.partition.client.topic}|${page.publicUser.id}`;
     const onDeleted = (): void => this.#changed(true);
     this.#unlisten = [
-      parts.partition.listen(room, { onRecord: (record) => this.#onEvent(record), onDeleted }),
+      parts.partition.listen(room, {
+        onRecord: (record) => this.#onEvent(record),
+        onMark: ({ mark }) => (mark === 'removed' || mark === 'erased') && this.#changed(true),
+        onDeleted,
+      }),
       page.services.logs.state.partition.listen(room, {
         onRecord: ({ key }) => key === this.#markerKey && this.#changed(true),
         onDeleted,

@@ -1,0 +1,32 @@
+/** Checks an app's handlers, and fills in their defaults. */
+import type { AnyTopic, CheckedHandler, Handler } from './rules.ts';
+
+const NAME = /^[\w.-]{1,64}$/;
+const OPTIONS = ['topic', 'handle', 'from', 'attempts', 'concurrency', 'timeoutMs'];
+const NUMBER_MAX = 2 ** 31 - 1;
+
+/** `topics` has them by their names in the rules. */
+export const checkedHandlers = (
+  handlers: Readonly<Record<string, unknown>>,
+  topics: ReadonlyMap<string, AnyTopic>,
+): CheckedHandler[] =>
+  Object.entries(handlers).map(([name, handler]) => {
+    const invalid = (problem: string): RangeError => new RangeError(`handlers.${name}: ${problem}`);
+    const given = Object(handler) as Handler<string, unknown>;
+    const { handle, from = 'latest', attempts = 10, concurrency = 16, timeoutMs = 30_000 } = given;
+    const topic = topics.get(given.topic);
+    const unknown = Object.keys(given).find((option) => !OPTIONS.includes(option));
+    if (!NAME.test(name)) throw invalid('a name has 1 to 64 letters, digits, dots or hyphens');
+    if (unknown !== undefined)
+      throw invalid(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
+    if (topic === undefined)
+      throw invalid(`\`topic\` must be one of ${[...topics.keys()].join(', ')}`);
+    if (typeof handle !== 'function') throw invalid('`handle` must be a function');
+    if (from !== 'latest' && from !== 'earliest')
+      throw invalid("`from` must be 'latest' or 'earliest'");
+    const numbers = { attempts, concurrency, timeoutMs };
+    for (const [option, value] of Object.entries(numbers))
+      if (!(Number.isInteger(value) && value >= 1 && value <= NUMBER_MAX))
+        throw invalid(`\`${option}\` must be a whole number from 1 to ${NUMBER_MAX}`);
+    return { name, topic, handle, from, ...numbers };
+  });

@@ -1,0 +1,30 @@
+/** The headers by which pages and servers tell each other of an edited, a removed or an erased event. */
+import { utf8Decode } from '@odradek/protocol/utf8';
+import type { Content } from './room-record.ts';
+
+/**
+ * As a record's first header, it makes the record a change of the event `OFFSET@TIMESTAMP`, or with `ALL_OF_AUTHOR` of all
+ * earlier events of its author. Without a value the change removes. A page adds a space and its own id of the event.
+ */
+export const REPLACES_HEADER = 'odradek.replaces';
+export const ALL_OF_AUTHOR = '*';
+/** `TIMESTAMP@OFFSET` of an event's last edit. It has only the time while the edit is pending. */
+export const EDITED_HEADER = 'odradek.edited';
+
+export function headerText(
+  { headers }: Pick<Content, 'headers'>,
+  name: string,
+): string | undefined {
+  const value = headers.find(({ key }) => key === name)?.value;
+  return value ? utf8Decode(value) : undefined;
+}
+
+export const targetOf = (record: Content): string | undefined =>
+  headerText(record, REPLACES_HEADER);
+
+export const editOf = (record: Content): string | undefined => headerText(record, EDITED_HEADER);
+
+export const editedBy = <Event extends Content>(
+  event: Event,
+  { value, headers }: Content,
+): Event => ({ ...event, value, headers: headers.slice(1) });

@@ -1,0 +1,30 @@
+/** Reads a partition in the order of its log, with the marks, the replaced rows and the records of all rooms. */
+import { Fetched } from '@odradek/client/internals';
+import { ErrorCode } from '@odradek/protocol/core';
+import type { FollowedPartition } from './followed-partition.ts';
+import { LogRecord } from './log-record.ts';
+
+const READ_BYTES = 256 * 1024;
+
+/** Returns some records from `from` on, which is below `partition.nextOffset`. The index has them all. */
+export async function readOnward(
+  { client, hasRows, nextOffset: end }: FollowedPartition,
+  from: number,
+): Promise<{ readonly records: readonly LogRecord[]; readonly next: number }> {
+  const data = await client.read(from, READ_BYTES);
+  const records: LogRecord[] = [];
+  let next = data === undefined ? await client.offsetAt('start') : from;
+  const fetched = new Fetched(data?.records ?? new Uint8Array(0), data?.abortedTransactions ?? []);
+  for (let bytes = 0; !fetched.isRead && bytes < READ_BYTES && next < end;) {
+    const read = fetched.read(client.cluster.host, client.topic, client.partition, next);
+    next = read.nextOffset;
+    for (const each of read.records) {
+      const record = new LogRecord(each, hasRows);
+      if (record.offset < end) records.push(record);
+      bytes += record.sizeBytes;
+    }
+  }
+  // A new leader may not serve these records yet.
+  if (next <= from) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+  return { records, next: Math.min(next, end) };
+}
