@@ -161,6 +161,9 @@ export class EdgeServer {
     return {
       name,
       publish: (to, message) => sleeper.use(({ rooms }) => rooms.room(name).publish(to, message)),
+      get: (from, key) => sleeper.use(({ rooms }) => rooms.room(name).get(from, key)),
+      update: (...all) => sleeper.use(({ rooms }) => rooms.room(name).update(...all)),
+      mutate: (...all) => sleeper.use(({ rooms }) => rooms.room(name).mutate(...all)),
       read: (from, range) => sleeper.use(({ rooms }) => rooms.room(name).read(from, range)),
       preload: (from, as) => sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
       members: () => sleeper.use(({ rooms }) => rooms.room(name).members()),

@@ -28,12 +28,22 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export type {
+  Caller,
+  Mutation,
+  MutationContext,
+  MutationFunction,
+  MutationOptions,
+  RowTransaction,
+} from './mutations/api.ts';
+export { mutation } from './mutations/mutation.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {
   ListedRoom,
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
@@ -42,5 +52,7 @@ export type {
   RoomReadOptions,
   UnfitRecord,
   ServerRoom,
+  ServerWriteOptions,
+  UpdateOptions,
 } from './server/api.ts';
 export type { PublicUser } from './wire/messages.ts';

@@ -2,6 +2,7 @@
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
+import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
 import type {
@@ -18,7 +19,7 @@ import type {
 } from './rules.ts';
 
 const OPTIONS = ['name', 'topics', 'actors', 'authenticate', 'rooms', 'origins', 'limits'];
-const RULES = ['read', 'write', 'send', 'presence', 'signals', 'streams'];
+const RULES = ['read', 'write', 'mutations', 'send', 'presence', 'signals', 'streams'];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
@@ -41,6 +42,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
   const topics = topicsByRuleName(options.topics);
   const actors = checkedKinds(options.actors ?? []);
   const ofActors = actors.flatMap(({ topics: { events, state } }) => [events, state]);
+  const mutations = checkedMutations(options.rooms ?? {}, [...topics.values()]);
   const patterns = Object.entries(options.rooms ?? {}).map(([pattern, rules]) => ({
     parts: partsOf(pattern),
     rules: checkedRules(pattern, rules as RoomRules<User, Params<string>, Topics>, topics, actors),
@@ -50,6 +52,8 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     name,
     topics: new Map([...topics.values(), ...ofActors].map((topic) => [topic.name, topic])),
     actors,
+    mutations,
+    mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
     authenticate,
     origins,
     limits: limitsOf(options.limits),
@@ -59,7 +63,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
         const params = match(parts, room);
         if (params === undefined) continue;
         const { read, write, presence, signals, streams } = rules;
-        return { read, write, presence, signals, streams, params };
+        return { read, write, mutations: rules.mutations, presence, signals, streams, params };
       }
       return undefined;
     },
@@ -130,7 +134,8 @@ function checkedRules(
     byTopic.push([kind.topics.events.name, writeRuleOf(send)]);
   }
   const streams = checkedStreams(`${subject}.streams`, rules.streams);
-  return { read, write: new Map(byTopic), presence, signals, streams };
+  const mutations = new Set(rules.mutations?.map(({ name }) => name));
+  return { read, write: new Map(byTopic), mutations, presence, signals, streams };
 }
 
 function checkedStreams(

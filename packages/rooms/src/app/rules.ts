@@ -1,5 +1,6 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
+import type { Mutation } from '../mutations/api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 
 /** A user, as `authenticate` returns it. Rules get the whole object. Other users see only `id` and `name`. */
@@ -138,6 +139,8 @@ export interface RoomRules<U, P, T extends Topics> {
   readonly read: Rule<U, P>;
   /** A rule for each topic to which pages may write. It may be asked more than once for the same write. */
   readonly write?: WriteRules<U, P, T>;
+  /** The mutations that readers may call. Each decides by itself: the rules in `write` do not apply to its rows. */
+  readonly mutations?: readonly Mutation[];
   /** Which events pages may send to the durable actor of this room. The pattern must begin with the name of its kind. */
   readonly send?: Rule<U, Sending<P>>;
   /** Whether readers may show that they are here. */
@@ -193,6 +196,8 @@ export interface MatchedRules {
   readonly params: Params<string>;
   readonly read: Rule<User, Params<string>>;
   readonly write: ReadonlyMap<string, Rule<User, Write<unknown, Params<string>>>>;
+  /** Their names. */
+  readonly mutations?: ReadonlySet<string>;
   readonly presence: boolean;
   readonly signals: boolean | Rule<User, SignalOf<Params<string>>>;
   /** Undefined if the room is not open over HTTP. */
@@ -206,6 +211,9 @@ export interface App {
   readonly topics: ReadonlyMap<string, AnyTopic>;
   /** An app that an earlier version of this package has defined has none. */
   readonly actors?: readonly ActorKind[];
+  /** Those of all patterns by name, and the names of their topics. */
+  readonly mutations?: ReadonlyMap<string, Mutation>;
+  readonly mutatedTopics?: ReadonlySet<string>;
   readonly authenticate: AppOptions<User, Topics, string>['authenticate'];
   readonly origins: readonly string[];
   readonly limits: Limits;

@@ -10,16 +10,28 @@ import type { AnyTopic, App, AppOptions, User } from './rules.ts';
 export type { FieldChanges, Migration, Versions } from '@odradek/client';
 export type * from '../client/api.ts';
 export { RoomError } from '../client/errors.ts';
+export type {
+  Caller,
+  Mutation,
+  MutationContext,
+  MutationFunction,
+  MutationOptions,
+  RowTransaction,
+} from '../mutations/api.ts';
+export { mutation } from '../mutations/mutation.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
   ListedRoom,
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
   ServerMessage,
   ServerRecord,
   ServerRoom,
+  ServerWriteOptions,
+  UpdateOptions,
 } from '../server/api.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';

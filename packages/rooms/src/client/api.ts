@@ -1,6 +1,7 @@
 /** What a page can do with rooms. `openBus` and `connect` both offer it. */
 import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import type { Mutation } from '../mutations/api.ts';
 import type { Content } from '../records/room-record.ts';
 import type { PublicUser } from '../wire/messages.ts';
 
@@ -53,6 +54,17 @@ export interface RoomWrite {
   settled(options?: WaitOptions): Promise<WriteOutcome>;
 }
 
+/** The call of a mutation that is stored in the outbox. */
+export interface RoomCall<Result> extends RoomWrite {
+  /** Waits for the server. `value` is what the mutation has returned there. */
+  settled(
+    options?: WaitOptions,
+  ): Promise<
+    | { readonly state: 'sent'; readonly offset: number; readonly value: Result }
+    | Extract<WriteOutcome, { state: 'refused' }>
+  >;
+}
+
 /** A write that the server has refused. It is kept, and reported again after a reload, until it is discarded or resent. */
 export interface RefusedWrite<V = unknown> {
   /** The `id` of the `RoomWrite`. */
@@ -60,7 +72,9 @@ export interface RefusedWrite<V = unknown> {
   readonly room: string;
   readonly topic: string;
   readonly key: string | null;
-  /** Only the changed fields if the write was an `update`. */
+  /** The name of the mutation, if the write was a call. */
+  readonly mutation?: string | undefined;
+  /** Only the changed fields if the write was an `update`. The arguments if it was a call. */
   readonly value: V;
   readonly errorName: string;
   readonly reason: string;
@@ -192,6 +206,11 @@ export interface Room extends Store<RoomStatus> {
     key: string,
     fields: NoInfer<Partial<NonNullable<V>>>,
   ): Promise<RoomWrite>;
+  /** Calls a mutation, exactly once and in order with the other writes. Until its rows arrive, the views show a prediction. */
+  mutate<Sent, Result>(
+    mutation: Mutation<Sent, Result>,
+    args: NoInfer<Sent>,
+  ): Promise<RoomCall<Result>>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
   /** `last` is 50 by default. `Infinity` loads all events. */

@@ -95,6 +95,8 @@ export interface PartitionIndex {
   /** With `after` -1 only existing rows, otherwise also the records that have deleted rows. */
   rows(room: string, after: number): Promise<RowsOfRoom>;
   write(room: string, writer: string, sequence: number): Promise<EarlierWrite>;
+  /** The highest sequence of the writer in the room, or -1. */
+  lastWrite(room: string, writer: string): Promise<number>;
   /** The offset of the room's last deletion, or -1. */
   deletedAt(room: string): Promise<number>;
   sizes(owner: string): Promise<Sizes>;

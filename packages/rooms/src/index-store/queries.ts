@@ -126,6 +126,11 @@ export class Queries {
     return isFlagged(entry, 0) ? 'refused' : { offset: offsetAt(entry, 0) };
   }
 
+  async lastWrite(room: string, writer: string): Promise<number> {
+    const entry = await this.#first(keysOf(this.#hashes.writer(room, writer), WRITE));
+    return entry === undefined ? -1 : inverted(numberAt(entry, SUB_KEY));
+  }
+
   async sizes(owner: string): Promise<Sizes> {
     const group = this.#hashes.owner(owner);
     const range = { low: keysOf(group, DELETION).low, high: keysOf(group, ROW).high };

@@ -140,6 +140,10 @@ export class TreeIndex implements PartitionIndex {
     return this.#ask((queries) => queries.write(room, writer, sequence));
   }
 
+  lastWrite(room: string, writer: string): Promise<number> {
+    return this.#ask((queries) => queries.lastWrite(room, writer));
+  }
+
   deletedAt(room: string): Promise<number> {
     return this.#ask((queries) => queries.deletedAt(room));
   }

@@ -20,16 +20,25 @@ export const MARK_HEADER = 'odradek.mark';
 export const STREAM_HEADER = 'odradek.stream';
 /** `EPOCH:SEQUENCE:ID` of the stream's producer whose request ends with this record. */
 export const PRODUCER_HEADER = 'odradek.producer';
+/** `NAME:VERSION` in a page's write that calls a mutation. It never reaches the log. */
+export const MUTATION_HEADER = 'odradek.mutation';
+/** The next record belongs to the same mutation or transaction. It has no value. */
+export const MORE_HEADER = 'odradek.more';
+/** What the mutation that ends with this record has returned, as JSON. */
+export const RESULT_HEADER = 'odradek.result';
+/** `ID:POSITION` up to which a bridge has brought the changes of a database to this room and topic. */
+export const SOURCE_HEADER = 'odradek.source';
 
 /**
  * - deleted: all earlier records of the room are deleted.
  * - refused: the write in `WRITE_HEADER` was refused, so no other server may accept it later.
+ * - called: the mutation in `WRITE_HEADER` has changed nothing.
  * - sequence: only tells the servers their next sequence number, or where the log ends.
  * - progress: a note of the hosts of durable actors. It has a value, and belongs to no room.
  * - stream: only carries `STREAM_HEADER`.
  * - closed: the same, and the room takes no more writes of users.
  */
-export type Mark = 'deleted' | 'refused' | 'sequence' | 'progress' | 'stream' | 'closed';
+export type Mark = 'deleted' | 'refused' | 'called' | 'sequence' | 'progress' | 'stream' | 'closed';
 
 /** Control characters, and halves of surrogate pairs, which UTF-8 cannot keep apart. */
 const UNSAFE_CHARACTER = /[\p{Cc}\p{Cs}]/u;

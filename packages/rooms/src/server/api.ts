@@ -4,6 +4,7 @@ import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
+import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import type { PublicUser } from '../wire/messages.ts';
 import type { SavedPage } from './pages/saved-page.ts';
@@ -59,11 +60,30 @@ export interface RecheckOptions {
   readonly room?: string;
 }
 
+/** What all writes of the app's server code may have. */
+export interface ServerWriteOptions {
+  /**
+   * Of all writes with this key to a room and topic, on any server, only the first takes effect. The others get its
+   * outcome. Such a write does not wait for the calls before it.
+   */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/** The options of a server's `update`. */
+export interface UpdateOptions extends ServerWriteOptions {
+  /** The user in whose name it is written. */
+  readonly author?: string;
+}
+
+/** The options of a server's `mutate`. */
+export interface MutateOptions<U extends User = User> extends ServerWriteOptions {
+  /** Whom the mutation sees, and the author of its rows. Without it, the user's `id` is empty. */
+  readonly user?: U;
+}
+
 /** A message that the app's server code writes into a room. */
-export interface ServerMessage<V> extends Pick<
-  OutgoingMessage<string, V>,
-  'key' | 'value' | 'headers'
-> {
+export interface ServerMessage<V>
+  extends Pick<OutgoingMessage<string, V>, 'key' | 'value' | 'headers'>, ServerWriteOptions {
   /** The user in whose name it is written. */
   readonly author?: string;
 }
@@ -114,6 +134,27 @@ export interface ServerRoom {
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
   ): Promise<{ readonly offset: number }>;
+  /** One row, with all that was acknowledged before the call. Rejects with `SchemaMismatch` if it does not fit the topic. */
+  get<V>(
+    from: Topic<never, never, unknown, V> | string,
+    key: string,
+  ): Promise<ServerRecord<NonNullable<V>> | undefined>;
+  /**
+   * Changes some fields of a row, and keeps the rest. Undefined removes a field. Rejects with a `RoomError`: 'RowMissing',
+   * 'SchemaMismatch', or 'ServerOutdated' if the row has a newer version.
+   */
+  update<V>(
+    to: Topic<string, V, unknown, unknown> | string,
+    key: string,
+    fields: NoInfer<Partial<NonNullable<V>>>,
+    options?: UpdateOptions,
+  ): Promise<{ readonly offset: number }>;
+  /** Runs a mutation, with the function that the app lists under its name. Rejects with a `RoomError` if that refuses. */
+  mutate<Sent, Result, U extends User>(
+    mutation: Mutation<Sent, Result>,
+    args: NoInfer<Sent>,
+    options?: MutateOptions<U>,
+  ): Promise<{ readonly offset: number; readonly value: Result }>;
   /** All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. */
   read<V>(
     from: Topic<never, never, unknown, V> | string,

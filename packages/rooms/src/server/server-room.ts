@@ -4,22 +4,26 @@ import { isForbiddenSetting } from '@odradek/client/internals';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
+import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
 import type {
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RoomReadOptions,
   ServerMessage,
   ServerRecord,
   ServerRoom,
+  UpdateOptions,
 } from './api.ts';
 import type { RoomLog } from './writes/appender.ts';
 import type { Services } from './pages/page.ts';
 import { problemOfContent } from './pages/write-form.ts';
 import { preload } from './preload.ts';
 import { removeActor } from './remove-actor.ts';
+import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 
 const LAST_DEFAULT = 50;
 const ROWS_PER_STEP = 500;
@@ -61,21 +65,51 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
-    const { key = null, author = null } = message;
+    const { key = null, author = null, idempotencyKey } = message;
     const { value = null, headers = [] } = await serverWriter.inOrder(
       `${topic.name}|${this.name}`,
       toRecord(topic, message),
     );
     const problem = problemOfContent(this.#services.app, topic, { key, value, headers });
     if (problem !== undefined) throw new SchemaMismatch(problem);
-    if (author !== null && typeof author !== 'string')
-      throw new RangeError('`author` must be the id of a user');
+    checkAuthor(author);
     await this.#ready;
     rechecks.expectRecord();
     const log = logs.of(topic.name, this.name);
-    return {
-      offset: await serverWriter.append(log, { room: this.name, key, author }, { value, headers }),
-    };
+    const write = { room: this.name, key, author, idempotencyKey };
+    return { offset: await serverWriter.append(log, write, { value, headers }) };
+  }
+
+  async get<V>(
+    from: Topic<never, never, unknown, V> | string,
+    key: string,
+  ): Promise<ServerRecord<NonNullable<V>> | undefined> {
+    return getRow(this.#placeOf(from), key);
+  }
+
+  async update<V>(
+    to: Topic<string, V, unknown, unknown> | string,
+    key: string,
+    fields: unknown,
+    options: UpdateOptions = {},
+  ): Promise<{ readonly offset: number }> {
+    return { offset: (await updateRow(this.#placeOf(to), key, fields, options)).offset };
+  }
+
+  async mutate<Sent, Result, U extends User>(
+    given: Mutation<Sent, Result>,
+    args: Sent,
+    options: MutateOptions<U> = {},
+  ): Promise<{ readonly offset: number; readonly value: Result }> {
+    if (typeof given?.encode !== 'function') throw new RangeError('pass a result of mutation()');
+    const mutation = this.#services.app.mutations?.get(given.name) ?? given;
+    const { offset, value } = await callMutation(
+      this.#placeOf(mutation.topic),
+      mutation,
+      args,
+      options,
+    );
+    return { offset, value: value as Result };
   }
 
   async read<V>(
@@ -140,6 +174,11 @@ export class TrustedRoom implements ServerRoom {
     const all = [...topics.map((topic) => logs.of(topic, this.name)), logs.state];
     const erased = await Promise.all(all.map((log) => this.#deleteIn(log)));
     return { isErased: erased.every(Boolean) };
+  }
+
+  #placeOf(topic: { readonly name: string } | string): Place {
+    const services = this.#services;
+    return { services, room: this.name, topic: topicOf(services, topic), ready: this.#ready };
   }
 
   async #deleteIn(log: RoomLog): Promise<boolean> {

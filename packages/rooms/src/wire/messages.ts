@@ -29,7 +29,8 @@ export type RefusalName =
   | 'SchemaMismatch'
   | 'RowMissing'
   | 'QuotaExceeded'
-  | 'Superseded';
+  | 'Superseded'
+  | 'MutationFailed';
 
 /** A write of the page, as `written` has confirmed it. */
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];
@@ -83,9 +84,11 @@ export type FromPage =
   | { type: 'verify'; id: number; room: string; topic: string; receipts: readonly Receipt[] }
   /**
    * The body is one record, of which only the content counts. The room need not be joined. `sequence` increases over the
-   * life of the writer, and the writes of one room and topic are sent and take effect in its order. `isRepeated` must be
+   * life of the writer, and the writes of one room are sent and take effect in its order. `isRepeated` must be
    * set if the write may have been sent on an earlier connection. With `removed`, the value has only the changed fields
    * of a row (`updatedRow`). Answered by `written` or `refused`, perhaps after `delayed`.
+   *
+   * A body whose first header is `MUTATION_HEADER` calls a mutation (`callOf`).
    *
    * A write that the log has lost comes again with its old `sequence`, and with the `acceptedMs` of its receipt. It is
    * refused if its row has changed since then.
@@ -171,15 +174,32 @@ export type FromServer =
       errorName: 'NotAllowed' | 'InvalidRoom' | 'TooManyRooms';
       reason: string;
     }
-  /** The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. */
-  | { type: 'records'; id: number; own?: readonly (readonly [number, number])[] }
+  /**
+   * The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. With
+   * `isPartial`, they take effect together with the next `records` that lacks it, or with `live`. The rows then contain
+   * the effects of the writer's writes up to `ownSequence`, also if others have replaced those records.
+   */
+  | {
+      type: 'records';
+      id: number;
+      own?: readonly (readonly [number, number])[];
+      isPartial?: boolean;
+      ownSequence?: number;
+    }
   /**
    * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it drops its copy and follows again without `after`. `deletedAt` is the offset of the room's last
    * deletion, if there was one.
    */
-  | { type: 'live'; id: number; hasOlder?: boolean; digest?: number; deletedAt?: number }
+  | {
+      type: 'live';
+      id: number;
+      hasOlder?: boolean;
+      digest?: number;
+      deletedAt?: number;
+      ownSequence?: number;
+    }
   /**
    * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
    * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
@@ -208,8 +228,8 @@ export type FromServer =
         | 'Unavailable';
       reason: string;
     }
-  /** The record reaches subscriptions before or after this. `acceptedMs` is missing if the log has no such record. */
-  | { type: 'written'; sequence: number; offset: number; acceptedMs?: number }
+  /** The record reaches subscriptions before or after this. `acceptedMs` is missing if the log has no such record. A mutation has returned `value`. */
+  | { type: 'written'; sequence: number; offset: number; acceptedMs?: number; value?: unknown }
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
   /** A write, or without `sequence` the joining of the room, has to wait. */
   | { type: 'delayed'; room: string; sequence?: number; errorName: DelayName; reason: string }

@@ -15,7 +15,24 @@ import type { RoomContext } from './lazy-store.ts';
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
   readonly isRaw?: boolean;
+  /** Set by `mutation`. */
+  readonly predictorFor?: (room: RoomContext) => Predictor;
 }
+
+export interface PredictedWrite extends StoredWrite {
+  /** Identifies the run of a mutation that has made it. */
+  readonly prediction?: object;
+}
+
+export interface Predictor {
+  /** Replaces each call among the writes by the writes that it would make. */
+  expand(
+    confirmed: ReadonlyMap<string, RoomRecord>,
+    writes: readonly StoredWrite[],
+    isReady: boolean,
+  ): Promise<PredictedWrite[]>;
+}
+
 export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed'>;
 
 /** A server closes the connection at a larger message, and would do so at each attempt. */

@@ -1,6 +1,8 @@
 import { serdes } from '@odradek/client/serdes';
 import { lifted } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
+import { utf8Decode } from '@odradek/protocol/utf8';
+import { MUTATION_HEADER } from '../../records/keys.ts';
 import type { RefusedWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { Failure } from '../errors.ts';
@@ -101,9 +103,12 @@ export class Refusals {
     const { room, topic, key, sequence } = write;
     const { errorName, reason } = write.outcome as Failure;
     const writer = mirror.writer!;
+    const [header] = contentOf(write).headers;
+    const mutation = header?.key === MUTATION_HEADER && utf8Decode(header.value!).split(':')[0];
     return {
       ...{ id: idOf(writer, sequence), room, topic, key, errorName, reason },
-      value: await this.#valueOf(write),
+      ...(mutation && { mutation }),
+      value: await this.#valueOf(write, !mutation && write.removed === undefined),
       record: { ...contentOf(write), timestampMs: write.timestampMs, removed: write.removed },
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {
@@ -116,10 +121,10 @@ export class Refusals {
   }
 
   /** By the topic's format if that is known and fits, otherwise as JSON, otherwise the bytes. */
-  async #valueOf(write: StoredWrite): Promise<unknown> {
+  async #valueOf(write: StoredWrite, isWhole: boolean): Promise<unknown> {
     const content = contentOf(write);
     const { value } = content;
-    const topic = write.removed === undefined ? this.#options.topicOf(write.topic) : undefined;
+    const topic = isWhole ? this.#options.topicOf(write.topic) : undefined;
     if (value === null) return null;
     const byTopic = topic && (() => topic.value.decode(lifted(topic, content).value!));
     for (const decode of [byTopic, serdes.json.deserialize])

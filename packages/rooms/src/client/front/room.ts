@@ -1,4 +1,5 @@
 import type { OutgoingMessage } from '@odradek/client';
+import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import type * as api from '../api.ts';
 import { FollowLoop, lastOf } from './follow.ts';
@@ -106,6 +107,13 @@ export class FrontRoom implements api.Room {
   async update<V>(to: api.Writable<V>, key: string, fields: unknown): Promise<api.RoomWrite> {
     const topic = this.#topicWith('rows', to);
     return this.#write(topic, encodePatch(topic, key, fields));
+  }
+
+  async mutate<Sent, Result>(
+    mutation: Mutation<Sent, Result>,
+    args: Sent,
+  ): Promise<api.RoomCall<Result>> {
+    return this.#write(this.#front.topicOf(mutation.topic), mutation.encode(args)) as never;
   }
 
   follow<V>(

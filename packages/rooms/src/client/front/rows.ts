@@ -1,16 +1,17 @@
 import type { RoomRecord } from '../../records/room-record.ts';
-import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
-import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import type { CopiedRecord } from '../storage/format.ts';
 import { isNewer, skip } from './messages.ts';
-import type { AnyTopic } from './messages.ts';
+import type { PredictedWrite, Predictor } from './messages.ts';
+import { applied } from './row-writes.ts';
 import { NOT_READY, View } from './view.ts';
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #records = new Map<string, CopiedRecord>();
   /** The unconfirmed writes of the last render, by key. */
-  #writes = new Map<string, StoredWrite[]>();
+  #writes = new Map<string, PredictedWrite[]>();
+  #predictor: Predictor | undefined;
   #dirty = new Set<string>();
   #rows = new Map<string, RoomMessage<V>>();
   #shown = NOT_READY;
@@ -63,8 +64,17 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   protected async render(): Promise<() => void> {
     const [dirty, before, { loading }] = [this.#dirty, this.#writes, this];
-    [this.#dirty, this.#writes] = [new Set(), new Map()];
-    for (const write of this.unconfirmed()) {
+    let [records, unconfirmed] = [this.#records, this.unconfirmed()];
+    this.#dirty = new Set();
+    if (this.topic.predictorFor && unconfirmed.some(({ key }) => key === null)) {
+      const { wanted } = this;
+      records = new Map(records);
+      this.#predictor ??= this.topic.predictorFor(this.room);
+      unconfirmed = await this.#predictor.expand(records, unconfirmed, loading.isReady);
+      if (wanted !== this.wanted) return () => {};
+    } else this.#predictor = undefined;
+    this.#writes = new Map();
+    for (const write of unconfirmed) {
       if (write.key === null) continue;
       const writes = this.#writes.get(write.key) ?? [];
       this.#writes.set(write.key, writes);
@@ -72,7 +82,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     }
     for (const key of [...before.keys(), ...this.#writes.keys()])
       if (!areSame(before.get(key), this.#writes.get(key))) dirty.add(key);
-    const rows = await Promise.all(Array.from(dirty, (key) => this.#rowOf(key)));
+    const rows = await Promise.all(Array.from(dirty, (key) => this.#rowOf(key, records.get(key))));
     return () => {
       const keys: string[] = [];
       for (const [index, key] of [...dirty].entries()) {
@@ -92,8 +102,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     [this.#rows, this.#shown, this.#snapshot] = [new Map(), NOT_READY, undefined];
   }
 
-  async #rowOf(key: string): Promise<RoomMessage<V> | null> {
-    const confirmed = this.#records.get(key);
+  async #rowOf(key: string, confirmed: RoomRecord | undefined): Promise<RoomMessage<V> | null> {
     let row: RoomRecord | undefined = confirmed;
     for (const write of this.#writes.get(key) ?? [])
       row = applied(this.topic, row, this.pendingRecord(write), write.removed);
@@ -103,21 +112,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   }
 }
 
-const areSame = (one: StoredWrite[] = [], other: StoredWrite[] = []): boolean =>
-  one.length === other.length && one.every((it, index) => it.sequence === other[index]!.sequence);
-
-/** A patch of a row that is missing, or is not an object, changes nothing. The server will refuse it. */
-function applied(
-  topic: AnyTopic,
-  row: RoomRecord | undefined,
-  write: RoomRecord,
-  removed: readonly string[] | undefined,
-): RoomRecord | undefined {
-  if (removed === undefined) return write.value === null ? undefined : write;
-  try {
-    const updated = updatedRow(topic, row, { ...write, removed });
-    return updated.value === null ? undefined : { ...write, ...updated };
-  } catch {
-    return row;
-  }
-}
+const areSame = (one: PredictedWrite[] = [], other: PredictedWrite[] = []): boolean =>
+  one.length === other.length &&
+  one.every(
+    (it, at) => it.sequence === other[at]!.sequence && it.prediction === other[at]!.prediction,
+  );

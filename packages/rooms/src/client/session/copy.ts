@@ -30,6 +30,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #bytes = 0;
   #ownSequence = 0;
   #following: OpenRequest | undefined;
+  /** Records that take effect together with later ones. */
+  #partial: CopiedRecord[][] = [];
   /** While the server sends a copy anew, views keep what they show. */
   #isReplacing = false;
   /** What the copy had before the server reported a change of its log. */
@@ -86,6 +88,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.retry.clear();
     this.#following?.cancel();
     this.#following = this.liveAtMs = undefined;
+    this.#partial = [];
   }
 
   protected count(record: CopiedRecord, sign: 1 | -1): void {
@@ -173,13 +176,17 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #receive(answer: Answer, body: Uint8Array): void {
-    if (answer.type === 'records') return this.#append(recordsOf(answer, body));
+    if (answer.type === 'records') {
+      this.#partial.push(recordsOf(answer, body));
+      return answer.isPartial ? undefined : this.#complete(answer);
+    }
     if (answer.type === 'reset') return this.#reset(answer.cause);
     if (answer.type === 'failed') {
       this.stop();
       this.retries(answer, () => this.#follow());
       this.failure = failureOf(answer);
     } else if (answer.type === 'live') {
+      this.#complete(answer);
       this.failure = undefined;
       this.liveAtMs = this.context.clock.monotonicMs();
       this.deletedAt = Math.max(this.deletedAt, answer.deletedAt ?? -1);
@@ -189,6 +196,16 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.context.onLive();
     } else return;
     this.#isReplacing = false;
+    this.tell();
+  }
+
+  #complete({ ownSequence = 0 }: { readonly ownSequence?: number }): void {
+    const isNew = ownSequence > this.#ownSequence;
+    if (isNew) this.#ownSequence = ownSequence;
+    const parts = this.#partial.splice(0);
+    this.#append(parts.length === 1 ? parts[0]! : parts.flat());
+    if (!isNew) return;
+    if (this.position !== undefined) this.save([]);
     this.tell();
   }
 
@@ -208,6 +225,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   #reset(cause: MessageOf<FromServer, 'reset'>['cause']): void {
     const { room, topic } = this.name;
+    this.#partial = [];
     if (cause === 'changed') this.#doubted ??= this.all().map(([, record]) => record!);
     if (cause !== 'behind')
       this.context.ledger.strip((write) => write.room === room && write.topic === topic);

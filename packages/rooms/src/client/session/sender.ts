@@ -83,7 +83,11 @@ export class Sender {
     this.#ledger.settle(
       answer.sequence,
       answer.type === 'written'
-        ? { state: 'sent', offset: answer.offset }
+        ? {
+            state: 'sent',
+            offset: answer.offset,
+            ...('value' in answer && { value: answer.value }),
+          }
         : { state: 'refused', errorName: answer.errorName, reason: answer.reason },
       answer.type === 'written' ? answer.acceptedMs : undefined,
     );

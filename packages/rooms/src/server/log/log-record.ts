@@ -4,8 +4,11 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import {
   AUTHOR_HEADER,
   MARK_HEADER,
+  MORE_HEADER,
   PRODUCER_HEADER,
   RESTORED_HEADER,
+  RESULT_HEADER,
+  SOURCE_HEADER,
   STREAM_HEADER,
   WRITE_HEADER,
   parseRecordKey,
@@ -29,6 +32,13 @@ export const writerKeyOf = (author: string | null, writerId: string): string =>
 /** Takes a result of `writerKeyOf`. Its beginning says nothing, because a user's id can begin like a server's writer. */
 export const isOfPage = (writerKey: string): boolean => writerKey.includes('|');
 
+/** The writer of a server's write with an idempotency key. The index remembers it as it does a page. No page's key is equal. */
+export const keyedWriterOf = (key: string): string =>
+  `${SERVER_WRITER}|=${encodeURIComponent(key)}`;
+
+/** The writer of a bridge, by the id of its database. */
+export const sourceWriterOf = (id: string): string => `${SERVER_WRITER}|@${id}`;
+
 /** Under these keys the index has the last state of a stream, and a producer's last request. No page's writer has one. */
 export const STREAM_STATE_KEY = '\n';
 export const producerKeyOf = (author: string | null, id: string): string => `${author}\n${id}\n`;
@@ -42,6 +52,19 @@ export interface StreamProducer {
 function parseProducer(text: string): StreamProducer | undefined {
   const parts = /^(\d{1,16}):(\d{1,16}):(.+)$/s.exec(text);
   return parts ? { epoch: Number(parts[1]), sequence: Number(parts[2]), id: parts[3]! } : undefined;
+}
+
+export interface GroupNotes {
+  /** Whether the next record has to be shown together with this one. */
+  hasMore?: boolean;
+  /** JSON. */
+  result?: string;
+  source?: { readonly writer: string; readonly sequence: number };
+}
+
+function parseSource(text: string): GroupNotes['source'] {
+  const parts = /^([\w-]+):(\d{1,15})$/.exec(text);
+  return parts ? { writer: sourceWriterOf(parts[1]!), sequence: Number(parts[2]) } : undefined;
 }
 
 export interface KafkaRecord extends Position {
@@ -87,6 +110,8 @@ export class LogRecord implements RoomRecord {
   /** The value of `STREAM_HEADER`. */
   readonly stream: Uint8Array | undefined;
   readonly producer: StreamProducer | undefined;
+  /** Undefined unless it is of a mutation or a bridge. */
+  readonly group: GroupNotes | undefined;
   #encoded: Uint8Array | undefined;
 
   constructor(record: KafkaRecord | OwnRecord, hasRows: boolean) {
@@ -121,6 +146,10 @@ export class LogRecord implements RoomRecord {
         this.acceptedMs = (value && Number(utf8Decode(value))) || record.timestampMs;
       else if (name === PRODUCER_HEADER)
         this.producer = parseProducer(value ? utf8Decode(value) : '');
+      else if (name === MORE_HEADER) (this.group ??= {}).hasMore = true;
+      else if (name === RESULT_HEADER && value) (this.group ??= {}).result = utf8Decode(value);
+      else if (name === SOURCE_HEADER && value)
+        (this.group ??= {}).source = parseSource(utf8Decode(value));
       else (others ??= []).push(header);
     }
     this.headers = others ?? NO_HEADERS;
@@ -128,6 +157,16 @@ export class LogRecord implements RoomRecord {
     if (parts === null) return;
     this.writer = writerKeyOf(this.author, parts[1]!);
     this.sequence = Number(parts[2]);
+  }
+
+  /** What its mutation has returned. */
+  get result(): unknown {
+    try {
+      return this.group?.result === undefined ? undefined : JSON.parse(this.group.result);
+    } catch {
+      // Only a Kafka program can have written that.
+      return undefined;
+    }
   }
 
   /** About the length of `encoded`. */

@@ -82,6 +82,8 @@ export class RecordRouter {
     const { room, offset, timestampMs, mark, writer } = record;
     if (writer !== undefined && isOfPage(writer))
       index.addWrite(room, writer, record.sequence, offset, mark === 'refused');
+    const source = record.group?.source;
+    if (source !== undefined) index.addWrite(room, source.writer, source.sequence, offset, false);
     if (record.stream !== undefined) index.addWrite(room, STREAM_STATE_KEY, 0, offset, false);
     if (record.producer !== undefined)
       index.addWrite(room, producerKeyOf(record.author, record.producer.id), 0, offset, false);

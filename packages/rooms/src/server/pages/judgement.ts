@@ -5,6 +5,7 @@ import type { DelayName } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { whySuperseded } from '../log/history.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { CallRunner, type CallVerdict } from '../mutations/call-runner.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { andThen, type Soon } from '../waiting.ts';
@@ -17,6 +18,7 @@ import {
   type Write,
   type Writer,
 } from '../writes/write.ts';
+import { judgeCall } from './judge-call.ts';
 import { judgeWrite, type Judge } from './judge-write.ts';
 import type { Page, Services } from './page.ts';
 import type { PageWrite } from './write-form.ts';
@@ -44,7 +46,10 @@ export class Judgement implements Judge, Write {
   readonly author: string;
   readonly isRepeated: boolean;
   readonly needsPrevious: boolean;
+  readonly scope: Write['scope'];
   readonly submitted: Submitted;
+  /** Set for the call of a mutation that the app has. */
+  readonly #runner: CallRunner | undefined;
   readonly #owner: WriteOwner;
   readonly #write: PageWrite;
   readonly #partition: FollowedPartition;
@@ -72,7 +77,19 @@ export class Judgement implements Judge, Write {
     this.#owner = owner;
     this.#write = write;
     this.#partition = partition;
+    const { call } = write;
+    const mutation = call && services.app.mutations?.get(call.name);
+    this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
+    this.scope = call && (this.#runner?.scope ?? 'room');
     this.submitted = appender.submit(this);
+  }
+
+  dependsOn(key: string): boolean {
+    return this.scope === undefined || (this.#runner?.read?.includes(key) ?? false);
+  }
+
+  hasEnded(): boolean {
+    return this.#isEnded;
   }
 
   user(): Soon<User> {
@@ -95,10 +112,11 @@ export class Judgement implements Judge, Write {
   }
 
   /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
-  decide(row: LogRecord | undefined): Soon<Accepted | Outcome> {
-    const { acceptedMs } = this.#write;
+  decide(row: LogRecord | undefined): Soon<Accepted | CallVerdict> {
+    const { acceptedMs, call } = this.#write;
     this.#checkRate();
     this.#release?.();
+    if (call !== undefined) return this.#decideCall(acceptedMs);
     return acceptedMs === undefined
       ? judgeWrite(this, this.#write, row)
       : this.#decideLost(row, Math.min(acceptedMs, Math.ceil(this.services.clock.wallTimeMs())));
@@ -130,6 +148,13 @@ export class Judgement implements Judge, Write {
   #checkRate(): void {
     const waitMs = this.allowance.waitMs('work');
     if (waitMs > 0) throw new OverRate(waitMs);
+  }
+
+  /** A call that the log has lost runs again, on the rows as they are now. */
+  async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
+    const lost = acceptedMs && { room: this.room, key: undefined, acceptedMs };
+    const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
+    return refusal || judgeCall(this, this.#write, this.#runner);
   }
 
   async #decideLost(row: LogRecord | undefined, acceptedMs: number): Promise<Accepted | Outcome> {

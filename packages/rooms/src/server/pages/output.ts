@@ -89,15 +89,14 @@ export class Output {
 
   sendRecord(id: number, record: LogRecord): void {
     const { encoded } = record;
-    const text =
-      record.writer === this.writer
-        ? ownRecordsText(id, [[record.offset, record.sequence]])
-        : this.#shared.recordsText(id);
+    const own =
+      record.writer === this.writer ? [[record.offset, record.sequence] as const] : undefined;
+    const text = this.#recordsText(id, own, record.group?.hasMore);
     this.#add(text, encoded.length, encoded);
     this.#flushIfFull();
   }
 
-  sendRecords(id: number, records: readonly LogRecord[]): void {
+  sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void {
     if (records.length === 0) return;
     this.expectMore();
     let bodyBytes = 0;
@@ -106,7 +105,7 @@ export class Output {
       bodyBytes += encoded.length;
       if (writer === this.writer) (own ??= []).push([offset, sequence]);
     }
-    this.#add(own ? ownRecordsText(id, own) : this.#shared.recordsText(id), bodyBytes, undefined);
+    this.#add(this.#recordsText(id, own, isPartial), bodyBytes, undefined);
     for (const { encoded } of records) this.#add(undefined, 0, encoded);
     this.#flushIfFull();
   }
@@ -135,6 +134,16 @@ export class Output {
       this.isBlocked = true;
   }
 
+  #recordsText(
+    id: number,
+    own: readonly (readonly [number, number])[] | undefined,
+    isPartial: boolean | undefined,
+  ): string {
+    return own || isPartial
+      ? JSON.stringify({ type: 'records', id, own, isPartial } satisfies FromServer)
+      : this.#shared.recordsText(id);
+  }
+
   #add(text: string | undefined, bodyBytes: number, bytes: Uint8Array | undefined): void {
     const piece: Piece = { text, bodyBytes, bytes, next: undefined };
     if (this.#last !== undefined) this.#last.next = piece;
@@ -150,6 +159,3 @@ export class Output {
     if (this.#bytes >= MESSAGE_BYTES_MAX) this.flush();
   }
 }
-
-const ownRecordsText = (id: number, own: readonly (readonly [number, number])[]): string =>
-  JSON.stringify({ type: 'records', id, own } satisfies FromServer);

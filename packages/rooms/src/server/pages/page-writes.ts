@@ -1,6 +1,7 @@
-/** The unanswered writes of one page. They pass its rate limit in order, and then wait in the lanes of their rooms. */
+/** The unanswered writes of one page. They pass its rate limit and the order of their room, and then wait in their lanes. */
 import type { TimerHandle } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
+import { callOf } from '../../mutations/call.ts';
 import type { WaitingWrite } from '../../operator/user-report.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { DelayName, FromPage, MessageOf, PageLimits } from '../../wire/messages.ts';
@@ -15,6 +16,7 @@ import type { Outcome, Writer } from '../writes/write.ts';
 import { Judgement, type WriteOwner } from './judgement.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
+import { RoomOrder } from './room-order.ts';
 import { noSuchTopic, problemOfWrite, refused, type PageWrite } from './write-form.ts';
 
 const HEADERS_MAX = 64;
@@ -46,7 +48,9 @@ interface Unanswered {
   readonly heldBytes: number;
   /** A value of `Counters.stamp`. */
   readonly arrival: number;
-  /** Undefined while it waits for the rate, or for a server that has its topic. */
+  /** False while it waits for the rate, or for a server that has its topic. */
+  isAdmitted: boolean;
+  /** Undefined until it is admitted and has its turn in its room. */
   judgement: Judgement | undefined;
   toldDelay: DelayName | undefined;
 }
@@ -59,6 +63,9 @@ export class PageWrites implements WriteOwner {
   readonly #unanswered = new SmallMap<number, Unanswered>();
   /** Undefined while no write waits for the rate. */
   #overRate: Unanswered[] | undefined;
+  /** Undefined as long as all unanswered writes have had `#topic`. */
+  #order: RoomOrder<Unanswered> | undefined;
+  #topic = '';
   #bytes = 0;
   #timer: TimerHandle | undefined;
 
@@ -84,8 +91,8 @@ export class PageWrites implements WriteOwner {
   /** The oldest writes that wait. */
   describe(): WaitingWrite[] {
     const oldest = this.#unanswered.values().slice(0, DESCRIBED_WRITES_MAX);
-    return oldest.map(({ write: { room, topic }, arrival, judgement, toldDelay }) => {
-      const delay = judgement === undefined ? 'RateLimited' : toldDelay;
+    return oldest.map(({ write: { room, topic }, arrival, isAdmitted, toldDelay }) => {
+      const delay = toldDelay ?? (isAdmitted ? undefined : 'RateLimited');
       return {
         room,
         topic,
@@ -122,6 +129,7 @@ export class PageWrites implements WriteOwner {
       headers,
       removed,
       acceptedMs,
+      call: headers.length === 0 ? undefined : callOf({ value, headers }),
     };
     let heldBytes = COSTS.write + body.length;
     for (const header of headers) heldBytes += NAME_BYTES + 2 * header.key.length;
@@ -131,10 +139,16 @@ export class PageWrites implements WriteOwner {
       bytes: body.length,
       heldBytes,
       arrival: this.page.services.counters.stamp,
+      isAdmitted: false,
       judgement: undefined,
       toldDelay: undefined,
     };
     this.page.account.writeBytes += heldBytes;
+    if (unanswered.size === 0) {
+      this.#order = undefined;
+      this.#topic = topic;
+    } else if (topic !== this.#topic) this.#order ??= new RoomOrder(unanswered.values());
+    this.#order?.add(entry);
     unanswered.set(sequence, entry);
     this.#bytes += entry.bytes;
     if (!app.topics.has(topic)) return void this.#holdOrRefuse(entry);
@@ -202,10 +216,17 @@ export class PageWrites implements WriteOwner {
     this.#count(entry, outcome);
     this.page.output.send(
       'offset' in outcome
-        ? { type: 'written', sequence, offset: outcome.offset, acceptedMs: outcome.acceptedMs }
+        ? {
+            type: 'written',
+            sequence,
+            offset: outcome.offset,
+            acceptedMs: outcome.acceptedMs,
+            value: outcome.value,
+          }
         : { type: 'refused', sequence, ...outcome },
     );
     this.page.changes.notify();
+    if (this.#order !== undefined) for (const next of this.#order.remove(entry)) this.#judge(next);
   }
 
   /** Never rejects. */
@@ -238,8 +259,14 @@ export class PageWrites implements WriteOwner {
       if (waitMs > 0) return this.#admitAfter(waitMs, waiting);
       const entry = waiting.shift()!;
       allowance.take('recordsPerSecond', Math.ceil(entry.bytes / BYTES_PER_RECORD));
-      entry.judgement = new Judgement(this, entry.write);
+      entry.isAdmitted = true;
+      this.#judge(entry);
     }
+  }
+
+  #judge(entry: Unanswered): void {
+    if (entry.isAdmitted && !this.#order?.isWaiting(entry))
+      entry.judgement = new Judgement(this, entry.write);
   }
 
   #admitAfter(waitMs: number, waiting: Unanswered[]): void {

@@ -2,6 +2,7 @@
 import { VERSION_HEADER } from '@odradek/client/versions';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import type { Call } from '../../mutations/call.ts';
 import { problemOfJson } from '../../records/json.ts';
 import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
 import type { Content } from '../../records/room-record.ts';
@@ -11,7 +12,8 @@ import type { Refused } from '../writes/write.ts';
 /** These names wait in memory with the write, but do not count among the unanswered bytes. */
 const REMOVED_CHARACTERS_MAX = 8 * 1024;
 
-export type PageWrite = MessageOf<FromPage, 'write'> & Content;
+export type PageWrite = MessageOf<FromPage, 'write'> &
+  Content & { readonly call?: Call | undefined };
 
 export const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
 
@@ -22,6 +24,7 @@ export const noSuchTopic = (name: string): string => `the app has no topic ${JSO
 /** For a topic of the app. */
 export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
   const topic = app.topics.get(write.topic)!;
+  if (write.call !== undefined) return problemOfCall(app, topic, write);
   const problem = problemOfRoom(write.room) ?? problemOfContent(app, topic, write);
   if (problem !== undefined) return refused('InvalidRecord', problem);
   if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
@@ -35,6 +38,20 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
       `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
     );
   return undefined;
+}
+
+function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | undefined {
+  const { room, key, value, headers, removed } = write;
+  const { recordBytes, jsonDepth } = app.limits;
+  if ((value?.length ?? 0) > recordBytes)
+    return refused('RecordTooLarge', `the arguments may have ${recordBytes} bytes`);
+  const problem =
+    topic.keep !== 'latest' || key !== null || removed !== undefined
+      ? 'a call of a mutation needs a topic of rows, and has no key'
+      : (problemOfRoom(room) ??
+        problemOfHeaders(headers.slice(1)) ??
+        (value === null ? undefined : problemOfJson(value, jsonDepth)));
+  return problem === undefined ? undefined : refused('InvalidRecord', problem);
 }
 
 export function problemOfContent(

@@ -20,7 +20,7 @@ import { SmallMap } from '../small-map.ts';
 import { Later, retryPauseMs } from '../waiting.ts';
 import { BatchSender, READ_BACK_MS } from './batch-sender.ts';
 import { DecidedLanes, type Batch } from './decided-lanes.ts';
-import { Lane, rowOf, type LaneOptions } from './lane.ts';
+import { Lane, claimOf, type LaneOptions } from './lane.ts';
 import type { Submitted } from './pending.ts';
 import { Pipeline } from './pipeline.ts';
 import { RowQueues } from './row-queues.ts';
@@ -77,7 +77,7 @@ export class Appender {
     this.#sender = new BatchSender(partition);
     this.#laneOptions = {
       partition,
-      rows: new RowQueues(),
+      rows: new RowQueues(({ lane }) => lane.wake()),
       onUndecided: (lane) => {
         this.#undecided.push(lane);
         this.#work.request();
@@ -115,12 +115,20 @@ export class Appender {
     // Before the write itself ends, because that gives the next write of the row its turn.
     const deciding =
       record.mark === undefined && this.#partition.hasRows
-        ? this.#laneOptions.rows.first(rowOf(record))
+        ? this.#laneOptions.rows.holder(record.room, record.key)
         : undefined;
     const isItself =
       deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
-    if (deciding?.write.needsPrevious && !isItself) deciding.decideAgain();
-    const isOwn = record.writer !== undefined && this.#landed(record, record.writer);
+    if (deciding?.write.needsPrevious && !isItself)
+      if (deciding.write.dependsOn?.(record.key!) ?? true) deciding.decideAgain();
+    let isOwn = record.writer !== undefined && this.#landed(record, record.writer);
+    const source = record.group?.source;
+    if (source !== undefined) {
+      const lane = this.#lanes.get(`${source.writer}|${record.room}`);
+      isOwn = lane?.landed(source.sequence, record) ?? false;
+      // Another bridge has brought some of these changes.
+      if (!isOwn) lane?.decideAgain();
+    }
     if (record.mark === 'deleted' || record.mark === 'closed')
       for (const lane of this.#lanes.values())
         if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
@@ -129,7 +137,8 @@ export class Appender {
 
   #landed(record: LogRecord, writerKey: string): boolean {
     const lane = this.#lanes.get(`${writerKey}|${record.room}`);
-    if (lane?.landed(record)) return true;
+    if (record.group?.hasMore) return lane !== undefined;
+    if (lane?.landed(record.sequence, record)) return true;
     const writer = this.#options.writerOf(writerKey);
     if (writer !== undefined) {
       writer.mayBeRepeated = true;
@@ -201,7 +210,8 @@ export class Appender {
       for (const pending of batch.writes)
         assert(
           pending.refusal !== undefined ||
-            this.#laneOptions.rows.first(rowOf(pending.write)) === pending,
+            pending.write.scope === 'outside' ||
+            this.#laneOptions.rows.holder(pending.write.room, claimOf(pending.write)) === pending,
           'only one write of a row is on its way',
         );
     return batch;

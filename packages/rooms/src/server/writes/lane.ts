@@ -8,7 +8,7 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { andThen, retryPauseMs, type Soon } from '../waiting.ts';
 import { Pending } from './pending.ts';
-import type { RowQueues } from './row-queues.ts';
+import type { Claim, RowQueues } from './row-queues.ts';
 import {
   OverRate,
   RuleFailed,
@@ -42,7 +42,7 @@ export interface LaneOptions {
 type Verdict = Accepted | Prepared | Outcome | undefined;
 type Decision = Verdict | { readonly marks: Refused };
 
-export const rowOf = ({ room, key }: Pick<Write, 'room' | 'key'>): string => `${room}|${key}`;
+export const claimOf = ({ scope, key }: Write): Claim => (scope === undefined ? key : undefined);
 
 export class Lane {
   readonly name: string;
@@ -93,14 +93,15 @@ export class Lane {
   }
 
   /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
-  landed({ sequence, offset, acceptedMs, mark }: LogRecord): boolean {
+  landed(sequence: number, record: LogRecord): boolean {
+    const { offset, acceptedMs, mark, result: value } = record;
     let at = 0;
     while (at < this.writes.length && this.writes[at]!.write.sequence !== sequence) at++;
     const pending = this.writes[at];
     if (pending === undefined) return false;
     pending.pipeline = undefined;
     const refusal = mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : undefined;
-    this.end(pending, refusal ?? { offset, acceptedMs });
+    this.end(pending, refusal ?? { offset, acceptedMs, value });
     return at === 0;
   }
 
@@ -126,8 +127,7 @@ export class Lane {
 
   #leaveRow(pending: Pending): void {
     if (!this.#options.partition.hasRows) return;
-    const next = this.#options.rows.leave(rowOf(pending.write), pending);
-    if (next !== undefined) next.lane.wake();
+    this.#options.rows.leave(pending.write.room, claimOf(pending.write), pending);
   }
 
   /** There may be something to decide. */
@@ -194,7 +194,10 @@ export class Lane {
   }
 
   #hasTurn(pending: Pending, version: number): boolean {
-    return version === pending.version && this.#options.rows.enter(rowOf(pending.write), pending);
+    const { write } = pending;
+    return (
+      version === pending.version && this.#options.rows.enter(write.room, claimOf(write), pending)
+    );
   }
 
   #decide(pending: Pending, version: number): Soon<Decision> {
@@ -210,8 +213,9 @@ export class Lane {
     const earlier = await partition.ask((index) => index.write(room, writer.key, sequence));
     if (typeof earlier === 'object') {
       const [record] = (await partition.read(room, [earlier.offset])).records;
-      return { offset: earlier.offset, acceptedMs: record?.acceptedMs };
+      return { offset: earlier.offset, acceptedMs: record?.acceptedMs, value: record?.result };
     }
+    if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
     const verdict = await this.#judge(pending, version);
     if (earlier === undefined || verdict === undefined) return concluded(true, verdict);
     // The rules were asked only for the reason. To accept the write now would put it behind later ones.
@@ -228,7 +232,9 @@ export class Lane {
   #judgeUnless(pending: Pending, version: number, forbidden: Refused | undefined): Soon<Verdict> {
     if (forbidden !== undefined) return forbidden;
     const { hasRows } = this.#options.partition;
-    return hasRows ? this.#judgeRow(pending, version) : pending.write.decide(undefined);
+    return hasRows && pending.write.scope !== 'outside'
+      ? this.#judgeRow(pending, version)
+      : pending.write.decide(undefined);
   }
 
   async #judgeRow(pending: Pending, version: number): Promise<Verdict> {
@@ -236,8 +242,10 @@ export class Lane {
     const { write, wasSent } = pending;
     const decide = async (): Promise<Verdict> => {
       if (!this.#hasTurn(pending, version)) return undefined;
-      const { room, key, needsPrevious } = write;
-      return write.decide(needsPrevious ? await partition.row(room, key!) : undefined);
+      const { room, key, needsPrevious, scope } = write;
+      return write.decide(
+        needsPrevious && scope === undefined ? await partition.row(room, key!) : undefined,
+      );
     };
     const verdict = await (write.inTurn === undefined ? decide() : write.inTurn(decide));
     if (verdict === undefined || !write.needsPrevious) return verdict;

@@ -1,7 +1,10 @@
 /** The writes of the server itself and of the app's server code. No rule applies to them. */
 import { BufferFull, ClientClosed, OutcomeUnknown, RecordTooLarge } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
-import { SERVER_WRITER } from '../log/log-record.ts';
+import { messageOf } from '@odradek/ports/errors';
+import { RoomError } from '../../client/errors.ts';
+import { problemOfKey } from '../../records/keys.ts';
+import { SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log/log-record.ts';
 import type { RoomLog } from './appender.ts';
 import type { Accepted, Write, Writer } from './write.ts';
 
@@ -9,7 +12,28 @@ const WAITING_MAX = 100_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const TIMEOUT_MS = 120_000;
 
-export type ServerWrite = Pick<Write, 'room' | 'key' | 'author'>;
+export interface ServerWrite extends Pick<Write, 'room' | 'key' | 'author'> {
+  /** Of all writes with this key to the room and topic, on any server, only the first takes effect. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+type Identity = Pick<Write, 'writer' | 'sequence'>;
+
+export interface DecidedWrite
+  extends ServerWrite, Pick<Write, 'needsPrevious' | 'scope' | 'dependsOn'> {
+  /** For a bridge, which numbers its writes itself. */
+  readonly as?: Identity;
+  decide(
+    previous: LogRecord | undefined,
+    own: Identity & { hasEnded(): boolean },
+  ): ReturnType<Write['decide']>;
+}
+
+export interface Written {
+  readonly offset: number;
+  /** What a mutation has returned. */
+  readonly value?: unknown;
+}
 
 export class ServerWriter {
   readonly #clock: Clock;
@@ -18,6 +42,8 @@ export class ServerWriter {
   readonly #waiting = new Set<(error: Error) => void>();
   /** The last call of `inOrder` for each name. */
   readonly #preparing = new Map<string, Promise<unknown>>();
+  /** The unanswered writes with an idempotency key. */
+  readonly #keyed = new Map<string, Promise<Written>>();
   readonly #waitingBytesMax: number;
   #waitingBytes = 0;
   #sequence = 0;
@@ -41,11 +67,11 @@ export class ServerWriter {
   }
 
   /** Resolves with the offset. */
-  append(log: RoomLog, write: ServerWrite, content: Accepted): Promise<number> {
+  async append(log: RoomLog, write: ServerWrite, content: Accepted): Promise<number> {
     // Listeners may get and keep this very value, and the app may reuse its own.
     const copy = { ...content, value: content.value && new Uint8Array(content.value) };
     const decided = { ...write, needsPrevious: false, decide: () => copy };
-    return this.#submit(log, decided, content.value?.length ?? 0);
+    return (await this.submit(log, content.value?.length ?? 0, decided)).offset;
   }
 
   /** Replaces a row by what `next` makes of its latest value. Null deletes the row, and undefined leaves it. */
@@ -59,7 +85,7 @@ export class ServerWriter {
       const value = next(previous?.value ?? undefined);
       return value === undefined ? { offset: -1 } : { value, headers: [] };
     };
-    await this.#submit(log, { room, key, author: null, needsPrevious: true, decide }, 0);
+    await this.submit(log, 0, { room, key, author: null, needsPrevious: true, decide });
   }
 
   close(): void {
@@ -68,11 +94,37 @@ export class ServerWriter {
       giveUp(new ClientClosed('the room server has closed: the record may be written or not'));
   }
 
+  /** Rejects with a `RoomError` if `decide` refuses. With an idempotency key, the first outcome stays. */
+  submit(log: RoomLog, bytes: number, write: DecidedWrite): Promise<Written> {
+    const { idempotencyKey: key, room } = write;
+    if (key === undefined) return this.#submit(log, bytes, write, write.as ?? this.#next(), false);
+    const problem = problemOfKey(typeof key === 'string' ? key : '');
+    if (problem !== undefined)
+      return Promise.reject(new RangeError(`\`idempotencyKey\`: ${problem}`));
+    const id = keyedWriterOf(key);
+    const name = `${log.partition.client.topic}|${room}|${id}`;
+    // Both would be decided before either is in the log.
+    const running = this.#keyed.get(name);
+    if (running !== undefined) return running;
+    const as = { writer: { id, key: id, mayBeRepeated: false }, sequence: 0 };
+    const written = this.#submit(log, bytes, write, as, true).finally(() =>
+      this.#keyed.delete(name),
+    );
+    this.#keyed.set(name, written);
+    return written;
+  }
+
+  #next(): Identity {
+    return { writer: this.#writer, sequence: this.#sequence++ };
+  }
+
   #submit(
     log: RoomLog,
-    write: ServerWrite & Pick<Write, 'needsPrevious' | 'decide'>,
     bytes: number,
-  ): Promise<number> {
+    write: DecidedWrite,
+    { writer, sequence }: Identity,
+    isRepeated: boolean,
+  ): Promise<Written> {
     if (this.#isClosed) return Promise.reject(new ClientClosed('the room server is closed'));
     if (this.#waiting.size >= WAITING_MAX || this.#waitingBytes > this.#waitingBytesMax)
       return Promise.reject(new BufferFull('too many records wait for the cluster: await publish'));
@@ -99,16 +151,25 @@ export class ServerWriter {
       );
       this.#waiting.add(giveUp);
       this.#waitingBytes += bytes;
+      const own = { writer, sequence, hasEnded: () => !this.#waiting.has(giveUp) };
       const submitted = log.appender.submit({
         ...write,
-        writer: this.#writer,
-        sequence: this.#sequence++,
-        isRepeated: false,
-        onDelay: (_, error) => (cause = error),
+        writer,
+        sequence,
+        isRepeated,
+        decide: (previous) => write.decide(previous, own),
+        onDelay(errorName, error) {
+          cause = error;
+          // This server will not become newer, and its later writes would wait behind this one.
+          if (errorName === 'ServerOutdated')
+            giveUp(new RoomError({ errorName, reason: messageOf(error) }, write.room));
+        },
         onOutcome(outcome) {
           end();
-          if ('offset' in outcome) resolve(outcome.offset);
-          else reject(new RecordTooLarge(outcome.reason));
+          if ('offset' in outcome) resolve(outcome);
+          else if (outcome.errorName === 'RecordTooLarge')
+            reject(new RecordTooLarge(outcome.reason));
+          else reject(new RoomError(outcome, write.room));
         },
       });
     });

@@ -25,7 +25,7 @@ export interface Refused {
 }
 
 export type Outcome =
-  | { readonly offset: number; readonly acceptedMs?: number | undefined }
+  | { readonly offset: number; readonly acceptedMs?: number | undefined; readonly value?: unknown }
   | Refused;
 
 export interface Accepted extends Omit<Content, 'key'> {
@@ -34,7 +34,7 @@ export interface Accepted extends Omit<Content, 'key'> {
 
 export type NewRecord = Omit<RecordInput, 'timestampMs'>;
 
-/** Records that are appended in one batch. Each has the write's `WRITE_HEADER`. The outcome is the offset of the first. */
+/** Records that are appended in one batch. The outcome is the offset of the first that names the write and lacks `MORE_HEADER`. */
 export interface Prepared {
   readonly records: readonly NewRecord[];
 }
@@ -49,6 +49,13 @@ export interface Write {
   readonly isRepeated: boolean;
   /** Whether `decide` needs the row that the write replaces. */
   readonly needsPrevious: boolean;
+  /**
+   * For a write without a row of its own. 'room': it is decided and appended while no other write of the room is.
+   * 'outside': `decide` has effects in a database, and the write's rows come through a bridge.
+   */
+  readonly scope?: 'room' | 'outside' | undefined;
+  /** With the scope 'room': whether a change of this row voids the decision. */
+  dependsOn?(key: string): boolean;
   /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
   whyForbidden?(): Soon<Refused | undefined>;
   /** Runs the reading of the row and `decide`, when the writer may have that much memory. */

@@ -32,7 +32,7 @@ export interface Attempt {
   /** Calls `send` at a moment at which the page may read the room. */
   whenAllowed(send: () => void): Promise<void>;
   /** Sends the records at these offsets, as fast as the page reads them. */
-  sendAll(offsets: ArrayLike<number>): Promise<void>;
+  sendAll(offsets: ArrayLike<number>, isPartial?: true): Promise<void>;
 }
 
 export abstract class RoomRead implements Request {
@@ -108,7 +108,7 @@ export abstract class RoomRead implements Request {
       check();
       send();
     };
-    const sendAll = async (offsets: ArrayLike<number>): Promise<void> => {
+    const sendAll = async (offsets: ArrayLike<number>, isPartial?: true): Promise<void> => {
       account.addOffsets(offsets.length);
       try {
         for (let at = 0; at < offsets.length;)
@@ -116,7 +116,7 @@ export abstract class RoomRead implements Request {
             const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
             const { records, count } = await partition.read(membership.room, some);
             if (isOutdated() || membership.state !== 'granted') return 0;
-            output.sendRecords(id, records);
+            output.sendRecords(id, records, isPartial);
             return count;
           });
       } finally {

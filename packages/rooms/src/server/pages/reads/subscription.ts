@@ -61,6 +61,16 @@ export class Subscription extends RoomRead implements RoomListener {
     }
   }
 
+  /** A call that has changed nothing has no record that would end its prediction. */
+  onMark({ mark, writer, sequence }: LogRecord): void {
+    const { id, membership } = this.parts;
+    const { output } = membership.page;
+    if (mark !== 'called' || writer !== output.writer) return;
+    if (!this.#isLive) this.#held = undefined;
+    else if (membership.maySend) output.send({ type: 'records', id, ownSequence: sequence });
+    else this.#fallBehind();
+  }
+
   onDeleted(): void {
     [this.#isLive, this.#held] = [false, undefined];
     this.begin((attempt) => this.#start(attempt, undefined, 'deleted'));
@@ -123,12 +133,16 @@ export class Subscription extends RoomRead implements RoomListener {
     const { id, membership } = this.parts;
     const { output } = membership.page;
     for (let isDone = false; !isDone;) {
-      const { offsets, reached, isAll, ofRows } = await attempt.lookUp(() => this.#missed());
-      await attempt.sendAll(offsets);
+      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() =>
+        this.#missed(),
+      );
+      // Only the latest record of each row is sent, so any part of them may have half a mutation.
+      await attempt.sendAll(offsets, ownSequence === undefined ? undefined : true);
       this.#after = reached;
       if (!isAll) continue;
       await attempt.whenAllowed(() => {
-        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows });
+        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
+        else if (ownSequence !== undefined) output.send({ type: 'records', id, ownSequence });
         live = undefined;
         if (this.#held === undefined) return;
         output.sendRecords(id, this.#held.records);
@@ -144,16 +158,24 @@ export class Subscription extends RoomRead implements RoomListener {
     reached: number;
     isAll: boolean;
     ofRows?: { digest: number; deletedAt?: number };
+    /** Set if the topic has mutations. */
+    ownSequence?: number | undefined;
   }> {
     const { membership, partition } = this.parts;
     const range = { after: this.#after, before: partition.nextOffset };
     this.#held = { records: [], bytes: 0 };
     if (partition.hasRows) {
-      const [{ offsets, digest }, deletedAt] = await partition.ask((index) =>
-        Promise.all([index.rows(membership.room, range.after), index.deletedAt(membership.room)]),
+      const { room, page } = membership;
+      const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
+      const [{ offsets, digest }, deletedAt, ownSequence] = await partition.ask((index) =>
+        Promise.all([
+          index.rows(room, range.after),
+          index.deletedAt(room),
+          isMutated ? index.lastWrite(room, page.output.writer!) : undefined,
+        ]),
       );
       const ofRows = deletedAt < 0 ? { digest } : { digest, deletedAt };
-      return { offsets, ofRows, reached: range.before - 1, isAll: true };
+      return { offsets, ofRows, ownSequence, reached: range.before - 1, isAll: true };
     }
     const offsets = await partition.ask((index) =>
       index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),

@@ -1,0 +1,96 @@
+/** The types of mutations: functions of the app that read and write rows, in the page and on the server. */
+import type { Topic, Versions } from '@odradek/client';
+import type { RefusalName } from '../wire/messages.ts';
+
+// oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
+type Unchecked = any;
+
+/** Who has called a mutation. On the server it is what `authenticate` has returned, in a page only `id` and `name`. */
+export interface Caller {
+  readonly id: string;
+  readonly name?: string | undefined;
+}
+
+/** Where and for whom a mutation runs. */
+export interface MutationContext<U = Caller> {
+  readonly user: U;
+  readonly room: string;
+  /** The parameters of the room's pattern. A page does not know them. */
+  readonly params: Readonly<Record<string, string>>;
+}
+
+/**
+ * The rows of one topic in one room, with the mutation's own changes. Calls take effect in their order. If one fails,
+ * the mutation fails.
+ */
+export interface RowTransaction<In, Out = In, U = Caller> extends MutationContext<U> {
+  /** False in a prediction. */
+  readonly isServer: boolean;
+  /** By the server's clock. A prediction has the time of the call. */
+  readonly timestampMs: number;
+  get(key: string): Promise<Out | undefined>;
+  /** All rows, in the order of their keys. At most 10,000. */
+  list(): Promise<Map<string, Out>>;
+  set(key: string, value: In): Promise<void>;
+  /** Changes some fields of a row that exists. Undefined removes a field. */
+  update(key: string, fields: Partial<In>): Promise<void>;
+  delete(key: string): Promise<void>;
+}
+
+/** It may run several times for one call, so it should change nothing but rows. It may return `refuse(reason)`. */
+export type MutationFunction<In, Out, Args, Result, U = Caller> = (
+  tx: RowTransaction<In, Out, U>,
+  args: Args,
+) => Result | { readonly refused: string } | PromiseLike<Result | { readonly refused: string }>;
+
+/** The options of `mutation`. `version` and `migrate` are those of the arguments. */
+export interface MutationOptions<In, Out, Schema, Args, Result> extends Versions {
+  /** A topic of rows in JSON. */
+  readonly topic: Topic<string, In | null, string, Out | null>;
+  /** A schema of zod, valibot or arktype, or 'json' for any JSON. Without it, the mutation has no arguments. */
+  readonly args?: Schema;
+  readonly run: MutationFunction<NoInfer<In>, NoInfer<Out>, Args, Result>;
+}
+
+/** A result of `mutation()`. A caller passes `Sent`, and the function gets `Args`. */
+export interface Mutation<
+  Sent = Unchecked,
+  Result = Unchecked,
+  Args = Unchecked,
+  In = Unchecked,
+  Out = Unchecked,
+> {
+  readonly name: string;
+  readonly topic: Topic<string, Unchecked, string, Unchecked>;
+  /** Encodes, lifts and checks the arguments as a topic does its values. */
+  readonly args: Topic<string, Sent, string, Args>;
+  readonly run: MutationFunction<In, Out, Args, Result, Unchecked>;
+  /** If it is set, the server calls it in place of `run`. */
+  readonly runOutside?: OutsideFunction<Args> | undefined;
+  /** A call, as the outbox stores it. */
+  encode(args: Sent): Promise<{ key: null; body: Uint8Array; removed: undefined }>;
+  /** The same mutation with another function for the server. List the result in the app's rules. */
+  onServer<U extends Caller = Caller>(
+    run: MutationFunction<In, Out, Args, Result, U>,
+  ): Mutation<Sent, Result, Args, In, Out>;
+}
+
+/** One call of a mutation whose rows come from a database. */
+export interface OutsideCall<Args> extends MutationContext {
+  readonly topic: string;
+  /** With the user, the room and the topic, these two identify the call. */
+  readonly writer: string;
+  readonly sequence: number;
+  readonly args: Args;
+}
+
+/**
+ * Takes effect once for each call, and always gives the same verdict. A bridge then brings the rows and the result.
+ * `relayed` is set if the bridge has done so before. A rejection means that the call waits.
+ */
+export type OutsideFunction<Args> = (
+  call: OutsideCall<Args>,
+) => Promise<
+  | { readonly errorName: RefusalName; readonly reason: string; readonly cause?: unknown }
+  | { readonly relayed?: { readonly result: string | undefined } }
+>;

@@ -1,0 +1,45 @@
+/** A call of a mutation is a write without a key. Its value has the arguments, and its version is that of the topic. */
+import { SchemaMismatch } from '@odradek/client/client-errors';
+import { lifted, withVersion, type Valued } from '@odradek/client/versions';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { MUTATION_HEADER } from '../records/keys.ts';
+import type { Content } from '../records/room-record.ts';
+import type { Mutation } from './api.ts';
+
+export const NAME_PATTERN = /^[\w.-]{1,100}$/;
+
+export interface Call {
+  readonly name: string;
+  /** Of the arguments. */
+  readonly version: number;
+  readonly value: Uint8Array | null;
+}
+
+export async function contentOfCall(
+  { name, topic, args: format }: Pick<Mutation, 'name' | 'topic' | 'args'>,
+  args: unknown,
+): Promise<Content> {
+  const header = { key: MUTATION_HEADER, value: utf8Encode(`${name}:${format.version ?? 1}`) };
+  return {
+    key: null,
+    value: args === undefined ? null : await format.value.encode(args),
+    headers: withVersion([header], topic.version ?? 1),
+  };
+}
+
+/** Undefined for any other write. */
+export function callOf({ value, headers }: Valued): Call | undefined {
+  const header = headers[0];
+  if (header?.key !== MUTATION_HEADER || header.value === null) return undefined;
+  const parts = /^([\w.-]{1,100}):([1-9]\d{0,8})$/.exec(utf8Decode(header.value));
+  return parts ? { name: parts[1]!, version: Number(parts[2]), value } : undefined;
+}
+
+/** Lifted and checked. Rejects with `SchemaMismatch`. */
+export async function argumentsOf({ name, args }: Mutation, call: Call): Promise<unknown> {
+  const { value } = lifted(args, { value: call.value, headers: withVersion([], call.version) });
+  if (value !== null) return args.value.decode(value);
+  const checked = await args.value.schema?.['~standard'].validate(undefined);
+  if (checked?.issues) throw new SchemaMismatch(`${name} needs arguments`);
+  return checked?.value;
+}

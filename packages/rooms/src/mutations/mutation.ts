@@ -1,0 +1,73 @@
+import type { Format, ReceivedAs, SentAs } from '@odradek/client';
+import { SchemaMismatch } from '@odradek/client/client-errors';
+import { topic as describe } from '@odradek/client/topic';
+import type { RoomContext } from '../client/front/lazy-store.ts';
+import { encodeContent } from '../wire/records.ts';
+import type { Mutation, MutationOptions } from './api.ts';
+import { NAME_PATTERN, contentOfCall } from './call.ts';
+import { CallPredictor } from './predictor.ts';
+
+const OPTIONS = ['topic', 'args', 'run', 'version', 'migrate'];
+
+/**
+ * Describes a function that reads and writes rows of one topic in a room. A page runs it at once as a prediction, and the
+ * server decides. Share the result between both. The topic's views predict it from now on, also after a reload.
+ *
+ * @throws RangeError when the name or an option is invalid
+ */
+export function mutation<In, Out, const Schema extends Format, Result = void>(
+  name: string,
+  options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result> & { readonly args: Schema },
+): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out>;
+/** Describes a mutation without arguments. */
+export function mutation<In, Out, Result = void>(
+  name: string,
+  options: MutationOptions<In, Out, undefined, void, Result>,
+): Mutation<void, Result, void, In, Out>;
+export function mutation(
+  name: string,
+  options: MutationOptions<unknown, unknown, Format | undefined, never, unknown>,
+): Mutation {
+  const { topic, run, version, migrate } = options;
+  const args = describe(name, { value: options.args ?? 'json', version, migrate } as never);
+  const problem = problemOf(name, options) ?? (isJson(args) ? undefined : '`args` must be JSON');
+  if (problem !== undefined) throw new RangeError(`the mutation ${name}: ${problem}`);
+  const described: Mutation = {
+    ...{ name, topic, args: args as Mutation['args'] },
+    run: options.args === undefined ? (tx) => run(tx, undefined as never) : (run as never),
+    async encode(sent) {
+      if (options.args === undefined && sent !== undefined)
+        throw new SchemaMismatch(`${name} has no arguments: give it a schema in \`args\``);
+      const body = encodeContent(await contentOfCall(described, sent));
+      return { key: null, body, removed: undefined };
+    },
+    onServer: (other) => ({ ...described, run: other }),
+  };
+  register(described);
+  return described;
+}
+
+const isJson = ({ value }: Pick<Mutation['topic'], 'value'>): boolean =>
+  value.format?.serde === 'json';
+
+function problemOf(
+  name: string,
+  options: Pick<Mutation, 'topic'> & { readonly run: unknown },
+): string | undefined {
+  const { topic, run } = options;
+  const unknown = Object.keys(options).find((it) => !OPTIONS.includes(it));
+  if (unknown !== undefined) return `\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`;
+  if (!NAME_PATTERN.test(name)) return 'a name has 1 to 100 letters, digits, "_", "." or "-"';
+  if (topic?.keep !== 'latest' || topic.hasSets || !isJson(topic))
+    return "`topic` must have rows in JSON, with keep: 'latest'";
+  return typeof run === 'function' ? undefined : '`run` must be a function';
+}
+
+/** The topic brings the code for predictions to its views. So a page without mutations does not load it. */
+function register(described: Mutation): void {
+  const topic: Mutation['topic'] & { mutations?: Map<string, Mutation> } = described.topic;
+  const mutations = (topic.mutations ?? new Map()).set(described.name, described);
+  const predictorFor = (room: RoomContext): CallPredictor =>
+    new CallPredictor(topic, mutations, room);
+  Object.assign(topic, { mutations, predictorFor });
+}
