@@ -47,6 +47,8 @@ const { outputFiles } = await build({
     'stream-peer-server',
     'actor-host',
     'actor-load',
+    'mutation-server',
+    'mutation-load',
     'profiler',
     'raw-server',
     'raw-append',
@@ -66,6 +68,7 @@ const { outputFiles } = await build({
     '@bokuweb/zstd-wasm',
     'amqplib',
     'kafkajs',
+    'pg',
     '@platformatic/kafka',
   ],
   banner: {

@@ -138,6 +138,12 @@ export const CAMPAIGNS = [
     rounds: 1,
   },
   {
+    name: 'postgres',
+    what: '50 pages call mutations while their servers and Postgres are killed',
+    test: 'test/postgres/kills.test.ts',
+    rounds: 3,
+  },
+  {
     name: 'yjs',
     what: '100,000 keystrokes in a Yjs document, each a write of its own',
     test: 'test/yjs/keystrokes.test.ts',

@@ -83,6 +83,12 @@ const ENTRIES = [
     intro: 'A Yjs document in a room.',
   },
   {
+    title: 'odradek/postgres',
+    file: 'postgres.md',
+    path: NODE_ENTRIES.postgres,
+    intro: "Rooms beside the app's own Postgres.",
+  },
+  {
     title: 'odradek/edge',
     file: 'edge.md',
     path: PAGE_ENTRIES.edge,

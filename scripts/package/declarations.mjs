@@ -9,9 +9,17 @@ import { checkTypes } from '../check/types.mjs';
 import { root } from '../tree.mjs';
 import { NODE_ENTRIES, PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 
-const PROJECTS = ['actors', 'console', 'edge', 'node', 'react', 'state', 'web', 'yjs'].map(
-  (name) => `packages/${name}/tsconfig.json`,
-);
+const PROJECTS = [
+  'actors',
+  'console',
+  'edge',
+  'node',
+  'postgres',
+  'react',
+  'state',
+  'web',
+  'yjs',
+].map((name) => `packages/${name}/tsconfig.json`);
 const FOR_NODE = join(root, '.cache/types');
 /** Declarations of sources that only pages and workers use. */
 const FOR_PAGES = join(FOR_NODE, 'browser');

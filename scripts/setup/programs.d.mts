@@ -16,4 +16,5 @@ export function findChromium(machine?: Machine): string | undefined;
 /** Firefox, or the program that TEST_FIREFOX names. */
 export function findFirefox(machine?: Machine): string | undefined;
 export function findWebKit(machine?: Machine): string | undefined;
+export function findInitdb(machine?: Machine): string | undefined;
 export function findNginx(): string | undefined;

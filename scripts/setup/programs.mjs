@@ -52,6 +52,14 @@ export function findProgram(name, machine = THIS_MACHINE) {
 export const findNginx = (machine = THIS_MACHINE) =>
   findProgram('nginx', machine) ?? ['/usr/sbin/nginx'].find(machine.isFile);
 
+/** Debian has a folder for each version, which is not in the PATH. `postgres` is beside the result. */
+export const findInitdb = (machine = THIS_MACHINE) =>
+  findProgram('initdb', machine) ??
+  machine
+    .list('/usr/lib/postgresql')
+    .map((version) => `/usr/lib/postgresql/${version}/bin/initdb`)
+    .findLast(machine.isFile);
+
 export const findWholeChromium = (machine = THIS_MACHINE) => findBrowser(CHROMIUM, machine);
 
 export const findChromium = (machine = THIS_MACHINE) =>

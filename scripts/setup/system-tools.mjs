@@ -2,7 +2,14 @@
 // only built-in modules of Node, because setup.mjs imports this file before the npm packages are installed.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { findFirefox, findNginx, findProgram, findWebKit, findWholeChromium } from './programs.mjs';
+import {
+  findFirefox,
+  findInitdb,
+  findNginx,
+  findProgram,
+  findWebKit,
+  findWholeChromium,
+} from './programs.mjs';
 
 const APT_LOCK_TIMEOUT_S = 300;
 const HEADLESS_SHELL = 'chromium-headless-shell';
@@ -26,6 +33,7 @@ const TOOLS = [
   { name: 'Xvfb', find: () => findProgram('Xvfb'), packages: { linux: 'xvfb' } },
   { name: 'kcat', find: () => findProgram('kcat'), packages: { linux: 'kcat', darwin: 'kcat' } },
   { name: 'nginx', find: findNginx, packages: { linux: 'nginx', darwin: 'nginx' } },
+  { name: 'Postgres', find: findInitdb, packages: { linux: 'postgresql', darwin: 'postgresql' } },
   {
     name: 'OpenSSL',
     find: () => findProgram('openssl'),

@@ -8,7 +8,16 @@ import { escapeHtml } from './html.mjs';
 /** These pages come first in their folder. The others follow in the order of their titles. */
 const FIRST = {
   start: ['quick-start', 'installation', 'tutorial'],
-  guides: ['rooms', 'rooms-page', 'react', 'yjs', 'state', 'rooms-servers'],
+  guides: [
+    'rooms',
+    'rooms-page',
+    'mutations',
+    'postgres',
+    'react',
+    'yjs',
+    'state',
+    'rooms-servers',
+  ],
   operating: ['production', 'cluster', 'security'],
   reference: ['api', 'command', 'configuration', 'benchmarks'],
   internals: ['architecture'],

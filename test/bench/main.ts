@@ -21,6 +21,7 @@ import { idle } from './idle-scenario.ts';
 import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { millionRooms } from './million-rooms-scenario.ts';
+import { mutations, postgres } from './mutations-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
 import { produce } from './produce-scenario.ts';
 import { profiles } from './profile-scenario.ts';
@@ -97,6 +98,8 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'streams-reads': streamsReads,
   actors,
   'million-actors': millionActors,
+  mutations,
+  postgres,
   restarts,
   replication,
   failover,

@@ -1,4 +1,7 @@
-/** Runs the simulation of rooms under faults. Every third run also changes the app's version. With TEST_TRACE=1 it prints what happens. */
+/**
+ * Runs the simulation of rooms under faults. Two of three runs have mutations, and one of these also changes the app's version.
+ * With TEST_TRACE=1 it prints what happens.
+ */
 import { LAYOUTS, simulateRooms } from '@odradek/simulator/rooms';
 import { hostJobs } from '@odradek/simulator/testing';
 import { describe, expect, it } from 'vitest';
@@ -23,10 +26,12 @@ describe.each(layouts)('rooms under faults, in %s', (layout) => {
     'keep every rule with seed %i',
     async (seed) => {
       const hasDeploys = !failed.includes(seed) && (seed - first!) % 3 === 2;
+      const hasMutations = !failed.includes(seed) && (seed - first!) % 3 > 0;
       const { violation, counts } = await simulateRooms({
         seed,
         layout,
         hasDeploys,
+        hasMutations,
         seconds: SECONDS,
         jobs: hostJobs(),
         print,
@@ -34,6 +39,7 @@ describe.each(layouts)('rooms under faults, in %s', (layout) => {
       expect(violation).toBeUndefined();
       expect(counts.written).toBeGreaterThan(0);
       expect(counts.replaced > 0).toBe(hasDeploys);
+      expect(counts.drawn > 0).toBe(hasMutations);
       expect(counts.directTerms > 0).toBe(layout !== 'gateways');
       report({ runs: 1, ...counts });
     },

@@ -128,7 +128,8 @@ export const startBroker = async ({
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
   const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
-  const { attach, fetch, connectAs, room, recheck, listRooms } = running.rooms ?? WITHOUT_APP;
+  const { attach, fetch, connectAs, room, bridgePort, recheck, listRooms } =
+    running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
   return {
     brokers,
@@ -141,6 +142,7 @@ export const startBroker = async ({
     fetch,
     connectAs,
     room,
+    bridgePort,
     recheck,
     listRooms,
     ...running.monitor,
@@ -201,6 +203,7 @@ const WITHOUT_APP: HostedRooms = {
   attach: needsApp,
   fetch: async () => needsApp(),
   connectAs: async () => needsApp(),
+  bridgePort: () => needsApp(),
   room: needsApp,
   recheck: async () => needsApp(),
   listRooms: async () => needsApp(),

@@ -48,6 +48,8 @@ export interface HostedRooms {
   connectAs<U extends User>(user: U): Promise<RoomClient>;
   /** Reads, writes and deletes a room. No rule applies. Throws RangeError for an invalid name. */
   room(name: string): ServerRoom;
+  /** What `odradek/postgres` uses. It may change between releases. */
+  bridgePort(): ReturnType<RoomServer['bridgePort']>;
   /**
    * Makes all servers ask the rules again. Call it after a change of membership or a sign-out. No record that is written
    * after it has resolved reaches a user who has lost the right.

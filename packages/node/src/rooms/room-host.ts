@@ -153,6 +153,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   };
 
   readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
+  readonly bridgePort: HostedRooms['bridgePort'] = () => this.#server.bridgePort();
   readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
     this.#server.listRooms(topic, options);

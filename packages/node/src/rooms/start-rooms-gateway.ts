@@ -31,7 +31,7 @@ export async function startRoomsGateway(
     await rooms.close();
     throw error;
   }
-  const { attach, fetch, connectAs, room, recheck, listRooms, ready } = rooms;
+  const { attach, fetch, connectAs, room, bridgePort, recheck, listRooms, ready } = rooms;
   const stop = (): Promise<void> => rooms.close();
   rooms.onFailure(() => {
     logger.error('the gateway stops', { error: rooms.failure });
@@ -42,6 +42,7 @@ export async function startRoomsGateway(
     fetch,
     connectAs,
     room,
+    bridgePort,
     recheck,
     listRooms,
     ...monitorOf(rooms),

@@ -7,6 +7,7 @@ import type { IndexStore } from '../index-store/partition-index.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import type { PublicUser } from '../wire/messages.ts';
+import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './pages/saved-page.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
@@ -234,6 +235,8 @@ export interface RoomServer {
     topic: string,
     options?: { readonly after?: string | undefined; readonly count?: number },
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
+  /** For the bridge from a database. */
+  bridgePort(): BridgePort;
   metrics(): readonly MetricFamily[];
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;

@@ -3,6 +3,7 @@ import { AuthenticationFailed } from '@odradek/client';
 import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
+import { bridgePortOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { listRooms } from './list-rooms.ts';
 import {
@@ -106,6 +107,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       await ready;
       return listRooms(logs.partitionsOf(name), after, count);
     },
+    bridgePort: () => bridgePortOf(services, logger, ready),
     metrics: () => roomMetrics(pages),
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];

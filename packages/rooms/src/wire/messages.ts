@@ -30,7 +30,8 @@ export type RefusalName =
   | 'RowMissing'
   | 'QuotaExceeded'
   | 'Superseded'
-  | 'MutationFailed';
+  | 'MutationFailed'
+  | 'ConstraintViolated';
 
 /** A write of the page, as `written` has confirmed it. */
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];

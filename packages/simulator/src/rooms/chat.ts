@@ -3,6 +3,7 @@ import { defineApp, refuse, type App } from '@odradek/rooms/app';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Scheduler } from '../time/scheduler.ts';
 import { meaningOf, releaseOf, type Release, type Stored, type Version } from './releases.ts';
+import { BOARD, MUTATIONS, tickets } from './voter.ts';
 
 export const ROOMS = ['team/1', 'team/2', 'team/3'] as const;
 export const USERS = ['ann', 'bob', 'carl', 'dora'] as const;
@@ -29,10 +30,12 @@ export class Chat {
   /** When a server first asked the rule about each message. Its record was written later. */
   readonly judgedMs = new Map<string, number>();
   areRulesFailing = true;
+  readonly hasMutations: boolean;
   readonly #scheduler: () => Scheduler;
   readonly #random: SeededRandom;
 
-  constructor(scheduler: () => Scheduler, random: SeededRandom) {
+  constructor(scheduler: () => Scheduler, random: SeededRandom, hasMutations = false) {
+    this.hasMutations = hasMutations;
     this.#scheduler = scheduler;
     this.#random = random;
     this.app = this.#appOf(this.release);
@@ -47,9 +50,10 @@ export class Chat {
     const countOf = (row: Stored | null | undefined): number =>
       (row && meaningOf<Row>(version, row)['count']) ?? 0;
     return defineApp({
-      topics: likes ? [messages, tasks, likes] : [messages, tasks],
+      topics: [messages, tasks, ...(likes ? [likes] : []), ...(this.hasMutations ? [tickets] : [])],
       authenticate: (_, { token }) => this.#answer({ id: token! }),
       rooms: {
+        [BOARD]: { read: () => this.#answer(true), mutations: this.hasMutations ? MUTATIONS : [] },
         'team/:id': {
           read: (user, { id }) => this.#answer(!this.banned.has(`${user.id} team/${id}`)),
           write: {

@@ -19,6 +19,7 @@ import { COUNTER, ROOMS, SHARED, idOf, type Chat, type Row, type Said } from './
 import { meaningOf, storedBy, type Release, type Stored } from './releases.ts';
 import type { RoomsWorld } from './rooms-world.ts';
 import { ROOMS_PORT } from './server-node.ts';
+import { BOARD, Voter } from './voter.ts';
 
 export const WINDOW = 10;
 const STORAGE_MS = 1;
@@ -38,6 +39,7 @@ export class Device implements SimulatedClient {
   readonly refused = new Set<string>();
   /** What the loops over `follow` have yielded in all runs, by room. */
   readonly followed = new Map<string, RoomMessage<Said>[]>(ROOMS.map((room) => [room, []]));
+  readonly voter: Voter | undefined;
   readonly #world: RoomsWorld;
   readonly #chat: Chat;
   readonly #storage = new MemoryStorage();
@@ -52,6 +54,8 @@ export class Device implements SimulatedClient {
     this.machine = machine;
     this.user = user;
     this.#random = new SeededRandom(world.environment.seed, machine);
+    if (chat.hasMutations)
+      this.voter = new Voter(machine, this.#random, (problem) => world.violate(problem));
   }
 
   start(): void {
@@ -118,14 +122,17 @@ export class Device implements SimulatedClient {
       room.unread(messages).subscribe(() => {});
       this.#watch(this.#follow(room, process, release));
     }
+    this.voter?.watch(front.room(BOARD));
     while (this.isWriting) {
+      if (this.voter && random.happens(0.2)) await this.voter.call(front.room(BOARD));
       await this.#write(front.room(random.pick(ROOMS)), release);
       if (random.happens(0.7)) await scheduler.sleep(random.waitAround(WRITE_INTERVAL_MS), process);
     }
   }
 
   /** A change of the app's version is never a reason. */
-  #refused({ topic, record, errorName, reason }: RefusedWrite): void {
+  #refused({ topic, mutation, record, errorName, reason }: RefusedWrite): void {
+    if (mutation) return this.#world.violate(`${this.machine}: ${mutation} is refused: ${reason}`);
     if (errorName !== 'NotAllowed' || reason.includes('no topic'))
       this.#world.violate(`${this.machine}: a write to ${topic} is refused: ${reason}`);
     if (topic === 'tasks') return;

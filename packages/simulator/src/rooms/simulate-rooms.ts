@@ -10,6 +10,7 @@ import { Deploys } from './deploys.ts';
 import { Device } from './device.ts';
 import { differencesOf, problemsOfLog, readLog } from './final-check.ts';
 import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
+import { BOARD, problemOfTickets, tickets, ticketsIn, type Tickets } from './voter.ts';
 
 const OF_CLUSTER: readonly FaultKind[] = [
   ...(['kill', 'powerCut', 'powerCutAll', 'stopInOrder', 'pause', 'slowDisk', 'fullDisk'] as const),
@@ -45,6 +46,7 @@ export interface RoomsResult {
       | 'faults'
       | 'directTerms'
       | 'likes'
+      | 'drawn'
       | 'replaced',
       number
     >
@@ -56,6 +58,8 @@ export type RoomsSimulationOptions = Pick<RoomsWorldOptions, 'seed' | 'jobs' | '
   readonly layout: keyof typeof LAYOUTS;
   /** Whether the app goes through its three versions, with a rollback. */
   readonly hasDeploys?: boolean;
+  /** Whether the devices also call mutations, in a room of their own. */
+  readonly hasMutations?: boolean;
 };
 
 export function simulateRooms(options: RoomsSimulationOptions): Promise<RoomsResult> {
@@ -75,6 +79,7 @@ class RoomsSimulation {
     faults: 0,
     directTerms: 0,
     likes: 0,
+    drawn: 0,
     replaced: 0,
   };
   readonly #deploys: Deploys | undefined;
@@ -82,7 +87,11 @@ class RoomsSimulation {
 
   constructor(options: RoomsSimulationOptions) {
     this.#random = new SeededRandom(options.seed, 'rooms');
-    this.#chat = new Chat(() => this.#world.scheduler, new SeededRandom(options.seed, 'rules'));
+    this.#chat = new Chat(
+      () => this.#world.scheduler,
+      new SeededRandom(options.seed, 'rules'),
+      options.hasMutations,
+    );
     this.#world = new RoomsWorld({ ...options, app: this.#chat.app, ...LAYOUTS[options.layout] });
     this.#devices = [...USERS, USERS[0]].map(
       (user, index) => new Device(this.#world, this.#chat, `d${index + 1}`, user),
@@ -166,12 +175,31 @@ class RoomsSimulation {
     );
     for (const problem of problemsOfLog(log, devices)) world.violate(problem);
     await world.reach(() => devices.flatMap((device) => [...differencesOf(log, device)])[0]);
+    if (this.#chat.hasMutations) await this.#checkMutations();
     for (const { directTerms } of world.servers) this.#counts.directTerms += directTerms;
     this.#counts.written = log.said.length;
     this.#counts.likes = log.likes.length;
     this.#counts.replaced = this.#deploys?.replaced ?? 0;
     this.#counts.rowChanges = log.rows.length;
     this.#counts.refused = devices.reduce((sum, { refused }) => sum + refused.size, 0);
+  }
+
+  async #checkMutations(): Promise<void> {
+    const world = this.#world;
+    const server = world.servers.find(({ isReady }) => isReady)!.server!;
+    const rows = await world.result(server.room(BOARD).read(tickets));
+    const stored: Tickets = new Map(rows.map(({ key, value }) => [key!, value!.n]));
+    const problem = problemOfTickets(stored);
+    if (problem !== undefined) world.violate(`the log has ${problem}`);
+    const textOf = (all: Tickets): string => String([...all].sort());
+    for (const { voter, front, machine } of this.#devices) {
+      voter!.check(stored);
+      this.#counts.drawn += voter!.drawn.size;
+      const copy = front!.room(BOARD).rows(tickets);
+      await world.reach(() =>
+        textOf(ticketsIn(copy)) === textOf(stored) ? undefined : `the board of ${machine} differs`,
+      );
+    }
   }
 
   async #banAndReadmit(users: readonly string[]): Promise<void> {
