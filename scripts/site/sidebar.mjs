@@ -17,6 +17,7 @@ const FIRST = {
     'yjs',
     'state',
     'rooms-servers',
+    'changing-an-app',
   ],
   operating: ['production', 'cluster', 'security'],
   reference: ['api', 'command', 'configuration', 'benchmarks'],
