@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|streams|users CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|rooms-in-page|streams|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -401,6 +401,52 @@ const MAKERS = {
     return { storage, left, server };
   },
 
+  /** A page that went offline: a copy of a room, two unsent messages, an unsent row, and a topic of its own broker. */
+  async 'rooms-in-page'() {
+    const product = await import(
+      await writeProgram(`
+        export { startBroker } from './packages/node/src/entries/broker.ts';
+        export { defineApp, topic } from './packages/rooms/src/entry.ts';
+      `)
+    );
+    const app = product.defineApp({
+      topics: [
+        product.topic('messages', { partitions: 1, keep: 'forever' }),
+        product.topic('tasks', { keep: 'latest', partitions: 1 }),
+      ],
+      authenticate: () => ({ id: 'ann' }),
+      origins: ['http://127.0.0.1:*'],
+      rooms: { earlier: { read: () => true, write: { messages: () => true, tasks: () => true } } },
+    });
+    const dataDir = await mkdtemp(join(tmpdir(), 'rooms-in-page-'));
+    const broker = await product.startBroker({ app, port: 0, dataDir });
+    const site = createServer();
+    await once(site.listen(0, '127.0.0.1'), 'listening');
+    broker.attach(site);
+    const page = `
+      import { BusNetwork, openBus, topic } from '@odradek/web/bus';
+      globalThis.fill = async (rooms) => {
+        const network = new BusNetwork();
+        const bus = await openBus({ name: 'chat', user: 'ann', rooms, network });
+        await bus.send(topic('drafts', { keep: 'forever' }), { value: 'a draft' });
+        const room = bus.room('earlier');
+        room.timeline('messages').subscribe(() => {});
+        await (await room.publish('messages', { value: 'sent' })).settled();
+        // The copy is stored after a delay.
+        await new Promise((resolve) => setTimeout(resolve, 3000));
+        network.cut('server');
+        for (const value of ['unsent 1', 'unsent 2']) await room.publish('messages', { value });
+        await room.publish('tasks', { key: 'a', value: 1 });
+      };
+    `;
+    const storage = await fillBrowser(checkout, page, [
+      [`ws://127.0.0.1:${site.address().port}/bus`],
+    ]);
+    await broker.stop();
+    site.close();
+    return { storage, server: await takeFiles(dataDir) };
+  },
+
   async rooms() {
     const program = await writeProgram(`
       import { createServer } from 'node:http';
@@ -482,6 +528,30 @@ const MAKERS = {
       ['ada', 'bob'].map((user) => [storage, user]),
     );
     return fillBrowser(checkout, page, calls);
+  },
+
+  /** The server has a row of each of two versions. A browser has an unsent update of the second. */
+  async versions() {
+    const dataDir = await mkdtemp(join(tmpdir(), 'versions-'));
+    const second = `topic('prices', { keep: 'latest', partitions: 1, version: 2, migrate: { 2: {} } })`;
+    await runProgram(`
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { defineApp, topic } from './packages/rooms/src/entry.ts';
+      for (const [key, prices] of [['first', topic('prices', { keep: 'latest', partitions: 1 })], ['second', ${second}]]) {
+        const app = defineApp({ topics: [prices], authenticate() {}, rooms: { shop: { read: () => true } } });
+        const broker = await startBroker({ app, port: 0, dataDir: '${dataDir}' });
+        await broker.room('shop').publish(prices, { key, value: { price: 1, tax: 1 } });
+        await broker.stop();
+      }
+    `);
+    const page = `
+      import { openRooms, topic } from '@odradek/web/app';
+      globalThis.fill = async () => {
+        const rooms = await openRooms({ name: 'shop', user: 'ada', url: 'ws://127.0.0.1:2/bus' });
+        await rooms.room('shop').update(${second}, 'first', { tax: 5 });
+      };
+    `;
+    return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };
   },
 };
 

@@ -33,6 +33,15 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export type {
+  Caller,
+  Mutation,
+  MutationContext,
+  MutationFunction,
+  MutationOptions,
+  RowTransaction,
+} from './mutations/api.ts';
+export { mutation } from './mutations/mutation.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
@@ -43,6 +52,7 @@ export type {
   FailedWrite,
   HandlerFailures,
   ListedRoom,
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
@@ -51,5 +61,7 @@ export type {
   RoomReadOptions,
   UnfitRecord,
   ServerRoom,
+  ServerWriteOptions,
+  UpdateOptions,
 } from './server/api.ts';
 export type { PublicUser } from './wire/messages.ts';

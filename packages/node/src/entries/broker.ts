@@ -133,7 +133,7 @@ export const startBroker = async ({
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
   const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
-  const { attach, fetch, connectAs, room, recheck, listRooms, eraseAuthor, failures } =
+  const { attach, fetch, connectAs, room, bridgePort, recheck, listRooms, eraseAuthor, failures } =
     running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
   const own =
@@ -154,6 +154,7 @@ export const startBroker = async ({
     fetch,
     connectAs,
     room,
+    bridgePort,
     recheck,
     listRooms,
     eraseAuthor,
@@ -216,6 +217,7 @@ const WITHOUT_APP: HostedRooms = {
   attach: needsApp,
   fetch: async () => needsApp(),
   connectAs: async () => needsApp(),
+  bridgePort: () => needsApp(),
   room: needsApp,
   recheck: async () => needsApp(),
   eraseAuthor: async () => needsApp(),

@@ -3,6 +3,7 @@ import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkedHandlers } from './check-handlers.ts';
+import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
 import type {
@@ -28,7 +29,17 @@ const OPTIONS = [
   'origins',
   'limits',
 ];
-const RULES = ['read', 'write', 'edit', 'remove', 'send', 'presence', 'signals', 'streams'];
+const RULES = [
+  'read',
+  'write',
+  'edit',
+  'remove',
+  'mutations',
+  'send',
+  'presence',
+  'signals',
+  'streams',
+];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
@@ -51,6 +62,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
   const topics = topicsByRuleName(options.topics);
   const actors = checkedKinds(options.actors ?? []);
   const ofActors = actors.flatMap(({ topics: { events, state } }) => [events, state]);
+  const mutations = checkedMutations(options.rooms ?? {}, [...topics.values()]);
   const patterns = Object.entries(options.rooms ?? {}).map(([pattern, rules]) => ({
     parts: partsOf(pattern),
     rules: checkedRules(pattern, rules as RoomRules<User, Params<string>, Topics>, topics, actors),
@@ -60,6 +72,8 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     name,
     topics: new Map([...topics.values(), ...ofActors].map((topic) => [topic.name, topic])),
     actors,
+    mutations,
+    mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
     authenticate,
     origins,
     limits: limitsOf(options.limits),
@@ -69,8 +83,8 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
-        const { read, write, edit, remove, presence, signals, streams } = rules;
-        return { read, write, edit, remove, presence, signals, streams, params };
+        const { read, write, edit, remove, mutations, presence, signals, streams } = rules;
+        return { read, write, edit, remove, mutations, presence, signals, streams, params };
       }
       return undefined;
     },
@@ -141,9 +155,10 @@ function checkedRules(
     byTopic.push([kind.topics.events.name, writeRuleOf(send)]);
   }
   const streams = checkedStreams(`${subject}.streams`, rules.streams);
+  const mutations = new Set(rules.mutations?.map(({ name }) => name));
   const edit = checkedChanges(`${subject}.edit`, rules.edit, topics);
   const remove = checkedChanges(`${subject}.remove`, rules.remove, topics);
-  return { read, write: new Map(byTopic), edit, remove, presence, signals, streams };
+  return { read, write: new Map(byTopic), edit, remove, mutations, presence, signals, streams };
 }
 
 function checkedChanges(

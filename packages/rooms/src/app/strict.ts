@@ -10,6 +10,15 @@ import type { AnyTopic, App, AppOptions, User } from './rules.ts';
 export type { FieldChanges, Migration, Versions } from '@odradek/client';
 export type * from '../client/api.ts';
 export { RoomError } from '../client/errors.ts';
+export type {
+  Caller,
+  Mutation,
+  MutationContext,
+  MutationFunction,
+  MutationOptions,
+  RowTransaction,
+} from '../mutations/api.ts';
+export { mutation } from '../mutations/mutation.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
@@ -18,12 +27,15 @@ export type {
   FailedWrite,
   HandlerFailures,
   ListedRoom,
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
   ServerMessage,
   ServerRecord,
   ServerRoom,
+  ServerWriteOptions,
+  UpdateOptions,
 } from '../server/api.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';

@@ -3,6 +3,7 @@ import { AuthenticationFailed } from '@odradek/client';
 import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
+import { bridgePortOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { eraseAuthor } from './erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
@@ -122,6 +123,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       return eraseAuthor(services, cluster, author, chosen);
     },
     failures: (handler) => handlers.failuresOf(handler),
+    bridgePort: () => bridgePortOf(services, logger, ready),
     metrics: () => roomMetrics(pages),
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];

@@ -1,4 +1,5 @@
 import type { OutgoingMessage } from '@odradek/client';
+import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import type * as api from '../api.ts';
 import { FollowLoop, lastOf } from './follow.ts';
@@ -116,6 +117,13 @@ export class FrontRoom implements api.Room {
 
   async remove(of: api.Readable<unknown>, message: Changed): Promise<api.RoomWrite> {
     return this.#write(this.#topicWith('events', of), encodeChange(message, 0));
+  }
+
+  async mutate<Sent, Result>(
+    mutation: Mutation<Sent, Result>,
+    args: Sent,
+  ): Promise<api.RoomCall<Result>> {
+    return this.#write(this.#front.topicOf(mutation.topic), mutation.encode(args)) as never;
   }
 
   follow<V>(

@@ -2,6 +2,7 @@
 import { VERSION_HEADER } from '@odradek/client/versions';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import type { Call } from '../../mutations/call.ts';
 import { EDITED_HEADER, REPLACES_HEADER, targetOf } from '../../records/changes.ts';
 import { problemOfJson } from '../../records/json.ts';
 import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
@@ -18,7 +19,8 @@ export interface Target {
   readonly own: { readonly writer: string; readonly sequence: number } | undefined;
 }
 
-export type PageWrite = MessageOf<FromPage, 'write'> & Content & { readonly target?: Target };
+export type PageWrite = MessageOf<FromPage, 'write'> &
+  Content & { readonly call?: Call | undefined; readonly target?: Target };
 
 const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
 
@@ -46,6 +48,7 @@ export const noSuchTopic = (name: string): string => `the app has no topic ${JSO
 /** For a topic of the app. */
 export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
   const topic = app.topics.get(write.topic)!;
+  if (write.call !== undefined) return problemOfCall(app, topic, write);
   if (write.target !== undefined && topic.keep === 'latest')
     return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);
   const isRemoval = write.target !== undefined && write.value === null;
@@ -63,6 +66,20 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
       `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
     );
   return undefined;
+}
+
+function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | undefined {
+  const { room, key, value, headers, removed } = write;
+  const { recordBytes, jsonDepth } = app.limits;
+  if ((value?.length ?? 0) > recordBytes)
+    return refused('RecordTooLarge', `the arguments may have ${recordBytes} bytes`);
+  const problem =
+    topic.keep !== 'latest' || key !== null || removed !== undefined
+      ? 'a call of a mutation needs a topic of rows, and has no key'
+      : (problemOfRoom(room) ??
+        problemOfHeaders(headers.slice(1)) ??
+        (value === null ? undefined : problemOfJson(value, jsonDepth)));
+  return problem === undefined ? undefined : refused('InvalidRecord', problem);
 }
 
 export function problemOfContent(

@@ -83,6 +83,7 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   onMark(mark: LogRecord): void {
+    if (mark.mark === 'called') return this.#onCall(mark);
     if (changeIn(mark) === undefined) return;
     if (this.#wantsChanges) return this.onRecord(asSent(mark));
     if (!this.#mustReload(mark.mark === 'erased')) return;
@@ -92,6 +93,16 @@ export class Subscription extends RoomRead implements RoomListener {
     const request = { id, room: membership.room, topic: partition.client.topic };
     failRequest(membership.page, request, 'Unavailable', 'an event has changed: ask again');
     this.end();
+  }
+
+  /** A call that has changed nothing has no record that would end its prediction. */
+  #onCall({ writer, sequence }: LogRecord): void {
+    const { id, membership } = this.parts;
+    const { output } = membership.page;
+    if (writer !== output.writer) return;
+    if (!this.#isLive) this.#held = undefined;
+    else if (membership.maySend) output.send({ type: 'records', id, ownSequence: sequence });
+    else this.#fallBehind();
   }
 
   onDeleted(): void {
@@ -172,12 +183,16 @@ export class Subscription extends RoomRead implements RoomListener {
     const { id, membership } = this.parts;
     const { output } = membership.page;
     for (let isDone = false; !isDone;) {
-      const { offsets, reached, isAll, ofRows } = await attempt.lookUp(() => this.#missed());
-      await attempt.sendAll(offsets);
+      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() =>
+        this.#missed(),
+      );
+      // Only the latest record of each row is sent, so any part of them may have half a mutation.
+      await attempt.sendAll(offsets, ownSequence === undefined ? undefined : true);
       this.#after = reached;
       if (!isAll) continue;
       await attempt.whenAllowed(() => {
-        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows });
+        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
+        else if (ownSequence !== undefined) output.send({ type: 'records', id, ownSequence });
         live = undefined;
         if (this.#held === undefined) return;
         output.sendRecords(id, this.#held.records);
@@ -193,6 +208,8 @@ export class Subscription extends RoomRead implements RoomListener {
     reached: number;
     isAll: boolean;
     ofRows?: { digest: number; deletedAt?: number };
+    /** Set if the topic has mutations. */
+    ownSequence?: number | undefined;
   }> {
     const { membership, partition } = this.parts;
     const range = { after: this.#after, before: partition.nextOffset };
@@ -200,16 +217,20 @@ export class Subscription extends RoomRead implements RoomListener {
     const changesIn = (index: PartitionIndex): Soon<number[]> =>
       this.#wantsChanges ? index.changes(membership.room, range, PAGE_RECORDS_MAX) : [];
     if (partition.hasRows) {
-      const [{ offsets: rows, digest }, deletedAt, erasures] = await partition.ask((index) =>
-        Promise.all([
-          index.rows(membership.room, range.after),
-          index.deletedAt(membership.room),
-          changesIn(index),
-        ]),
+      const { room, page } = membership;
+      const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
+      const [{ offsets: rows, digest }, deletedAt, ownSequence, erasures] = await partition.ask(
+        (index) =>
+          Promise.all([
+            index.rows(room, range.after),
+            index.deletedAt(room),
+            isMutated ? index.lastWrite(room, page.output.writer!) : undefined,
+            changesIn(index),
+          ]),
       );
       const offsets = merged(rows, erasures);
       const ofRows = deletedAt < 0 ? { digest } : { digest, deletedAt };
-      return { offsets, ofRows, reached: range.before - 1, isAll: true };
+      return { offsets, ofRows, ownSequence, reached: range.before - 1, isAll: true };
     }
     const [events, changes] = await partition.ask((index) =>
       Promise.all([
