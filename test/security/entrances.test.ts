@@ -13,7 +13,7 @@ import { ADMIN, startServers, type Servers } from './entrances/servers.ts';
 const rows = (Object.keys(ENTRANCES) as EntranceName[]).flatMap((name) =>
   ENTRANCES[name].servers.map((server) => ({ name, server, ...ENTRANCES[name] })),
 );
-const guarded = rows.filter(({ right }) => right !== 'none');
+const guarded = rows.filter(({ right, identity }) => right !== 'none' && identity !== 'key');
 const CLIENTS = ['nobody', 'stranger', 'withdrawn', 'expired', 'expiring', 'super'] as const;
 const TOKEN_S = 4;
 const nowS = (): number => Math.floor(Date.now() / 1000);
@@ -92,6 +92,20 @@ describe.concurrent.each(guarded)('$title of a $server', ({ server, name }) => {
     expect(await firstRead(probe, { user: ADMIN })).toBe(shownBy(probe));
   });
 });
+
+it.each(rows.filter(({ identity }) => identity === 'key'))(
+  '$title of a $server is closed without keys',
+  async ({ server, paths }) => {
+    const urls: Record<string, string> = { ...servers.rooms.urls, ...servers.roomsInObject.urls };
+    const url = urls[server]!.replace('ws:', 'http:').replace('/bus', `${paths[0]}recheck`);
+    const headers = { authorization: `Bearer ${await servers.tokenOf(ADMIN, nowS() + 3600)}` };
+    const response = await fetch(url, { method: 'POST', headers, body: '{}' });
+    expect([response.status, await response.text()]).toEqual([
+      404,
+      'the app has no `backendKeys`\n',
+    ]);
+  },
+);
 
 it('the entrances that ask nobody name no topic', async () => {
   await servers.administrators.broker.createTopic('merger');

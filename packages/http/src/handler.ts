@@ -1,6 +1,8 @@
 /** Admits a request, and passes it to the part that serves its path. */
 import { baseOf } from '@odradek/transport/http';
 import type { HttpHandler, HttpHandlerOptions } from './api.ts';
+import { serveAction } from './backend/actions.ts';
+import { checkKey } from './backend/keys.ts';
 import { HttpError, unavailable, type Reply } from './call.ts';
 import { Budget } from './front/budget.ts';
 import type { Exchange } from './front/exchange.ts';
@@ -16,12 +18,14 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE'];
 const ALLOW = METHODS.join(', ');
 const START_TIMEOUT_MS = 10_000;
 const WAITING_MAX = 10_000;
+/** Whose share of the handler's memory the backends use. No user's id is empty. */
+const BACKENDS = '';
 const STOPPING = 'the server is stopping';
 
 /** Returns a test of whether the handler at `path` serves a path, which may have a query. All others stay the app's. */
 export function servedBelow(path: string): (target: string) => boolean {
-  const [streams, pages] = [`${baseOf(path)}/streams/`, `${baseOf(path)}/pages/`];
-  return (target) => target.startsWith(streams) || target.startsWith(pages);
+  const parts = ['streams', 'pages', 'backend'].map((part) => `${baseOf(path)}/${part}/`);
+  return (target) => parts.some((part) => target.startsWith(part));
 }
 
 export function createHttpHandler(
@@ -78,6 +82,11 @@ export function createHttpHandler(
       .slice(base.length + 1)
       .split('/');
     if (part === 'pages') return pages.serve(call, [name, ...rest].join('/'));
+    if (part === 'backend') {
+      checkKey(call, app.backendKeys ?? []);
+      call.belongTo(BACKENDS);
+      return serveAction(server, call, [name, ...rest].join('/'));
+    }
     return streams.serve(call, decoded(name), decoded(rest.join('/')));
   }
 

@@ -43,6 +43,7 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
     rooms: at(hasApp ? forPages : []),
     streams: at(hasApp ? forPages : []),
     roomsOverHttp: at(hasApp ? forPages : []),
+    backend: at(hasApp ? forPages : []),
     amqp:
       server === 'amqpGateway' ? at(tcp) : at([named(tcp, config['amqp.listener.name'])], amqpPort),
     amqpOverWebSocket: at(amqpPort === null ? [] : forAll),
@@ -89,7 +90,7 @@ export function admitsAnonymous(entrance: Entrance, parsed: ParsedBrokerConfig):
   const { name, protocol } = entrance.listener;
   const { isEncrypted, isSasl } = LISTENER_PROTOCOLS[protocol];
   const { identity } = ruleOf(entrance);
-  if (identity === 'namedByBroker' || identity === 'app') return false;
+  if (identity === 'namedByBroker' || identity === 'app' || identity === 'key') return false;
   if (identity === 'broker') return !isEncrypted;
   const own = configOfListener(parsed.config, parsed.listenerEntries, name);
   if (isEncrypted && own['ssl.client.auth'] === 'required') return false;

@@ -27,13 +27,13 @@ const namesAt = (config: Readonly<Record<string, string>>, listener: string): st
     .join();
 
 it('offers the pages of an app only rooms, even with AMQP', () => {
-  expect(namesAt({ 'amqp.port': '5672' }, 'WS')).toBe('rooms,streams,roomsOverHttp,health');
+  expect(namesAt({ 'amqp.port': '5672' }, 'WS')).toBe('rooms,streams,roomsOverHttp,backend,health');
   expect(waysAroundRules(withApp({}), 'broker')).toEqual([]);
 });
 
 it('keeps pages from the listener for brokers if they have their own', () => {
   expect(namesAt(IN_CLUSTER, 'WS')).toBe('peer,peerClient,peerTicket,health');
-  expect(namesAt(IN_CLUSTER, 'OTHER')).toBe('rooms,streams,roomsOverHttp,health');
+  expect(namesAt(IN_CLUSTER, 'OTHER')).toBe('rooms,streams,roomsOverHttp,backend,health');
   expect(waysAroundRules(withApp(IN_CLUSTER), 'broker')).toEqual([]);
 });
 

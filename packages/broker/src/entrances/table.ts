@@ -25,9 +25,17 @@ export interface EntranceRule {
    * - `broker`: the certificate of a broker, or the token of a page. Without TLS, everybody is taken for a broker.
    * - `namedByBroker`: the user that a broker names. The broker has a certificate, or confirms it at its own address.
    * - `app`: the user that the app's `authenticate` returns, whatever login the listener demands.
+   * - `key`: a program that has one of the app's `backendKeys`. It may write every room, and read none.
    * - `unknown`: nobody is asked.
    */
-  readonly identity: 'login' | 'certificate' | 'broker' | 'namedByBroker' | 'app' | 'unknown';
+  readonly identity:
+    | 'login'
+    | 'certificate'
+    | 'broker'
+    | 'namedByBroker'
+    | 'app'
+    | 'key'
+    | 'unknown';
   /**
    * - `ofEachRequest`: the rights of the access table (security/access/table.ts).
    * - `ofTheApp`: what the app's rules allow.
@@ -66,7 +74,7 @@ export const ENTRANCES = {
     identity: 'app',
     right: 'ofTheApp',
   },
-  // `attach` and `fetch` open these two as well.
+  // `attach` and `fetch` open these three as well.
   streams: {
     title: '/bus/streams',
     transport: 'handler',
@@ -81,6 +89,14 @@ export const ENTRANCES = {
     paths: ['/bus/pages/'],
     servers: WITH_APP,
     identity: 'app',
+    right: 'ofTheApp',
+  },
+  backend: {
+    title: '/bus/backend',
+    transport: 'handler',
+    paths: ['/bus/backend/'],
+    servers: WITH_APP,
+    identity: 'key',
     right: 'ofTheApp',
   },
   amqp: {

@@ -88,6 +88,40 @@ const by = (id: number, baseSequence: number) => ({
 });
 
 describe('erasure', () => {
+  it("removes one author's records of an owner, up to the mark's limit", async () => {
+    const { log, volume, wait } = await start();
+    const write = (key: string, value: string | null, notes: Record<string, string>): void => {
+      const headers = Object.entries(notes).map(([name, text]) => ({
+        key: `odradek.${name}`,
+        value: asciiBytes(text),
+      }));
+      const record = {
+        timestampMs: START_MS,
+        key: asciiBytes(key),
+        value: value === null ? null : asciiBytes(value),
+        headers,
+      };
+      append(log, [], { records: [record] });
+    };
+    write('a', SECRET, { author: 'ann' });
+    write('a', 'of anna', { author: 'anna' });
+    write('b', 'elsewhere', { author: 'ann' });
+    write('a|', SECRET, { author: 'bob', 'event.author': 'ann' });
+    write('a|', 'of bob', { author: 'ann', 'event.author': 'bob' });
+    write('a|row', 'later', { author: 'ann' });
+    write('a|', null, { mark: 'erased', author: 'ann', before: '5' });
+    await commit(log);
+    await wait();
+    expect(await contentOf(log)).toEqual([
+      '1:a=of anna',
+      '2:b=elsewhere',
+      '4:a|=of bob',
+      '5:a|row=later',
+      '6:a|=null',
+    ]);
+    expect(await filesWithSecret(volume)).toEqual([]);
+  });
+
   const policies: LogConfig['cleanupPolicy'][] = [
     ['delete'],
     ['compact'],

@@ -34,7 +34,7 @@ export interface FetchOptions extends AttachOptions {
 export interface HostedRooms {
   /**
    * Serves pages and streams on the port of the app's HTTP server: the WebSocket at `/bus`, and the requests below
-   * `/bus/streams/` and `/bus/pages/`. Other requests and WebSockets are left to the app. Closing the server
+   * `/bus/streams/`, `/bus/pages/` and `/bus/backend/`. Other requests and WebSockets are left to the app. Closing the server
    * disconnects the pages, and so does the returned function, which undoes the call.
    *
    * @throws TypeError when `server` is not a server of Node, but for example an Express app
@@ -42,7 +42,7 @@ export interface HostedRooms {
    */
   attach(server: AttachableServer, options?: AttachOptions): () => void;
   /**
-   * Answers a request below `/bus/streams/` or `/bus/pages/`, in a server that has `Request` and `Response`: that of Bun,
+   * Answers a request below `/bus/streams/`, `/bus/pages/` or `/bus/backend/`, in a server that has `Request` and `Response`: that of Bun,
    * Deno, Hono or Next.js. Other paths get a 404. It opens no WebSocket, so pages use HTTP.
    *
    * @throws RangeError when `options.path` is invalid

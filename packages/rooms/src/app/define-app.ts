@@ -26,6 +26,7 @@ const OPTIONS = [
   'authenticate',
   'rooms',
   'handlers',
+  'backendKeys',
   'origins',
   'limits',
 ];
@@ -41,6 +42,7 @@ const RULES = [
   'streams',
 ];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
+const KEY = /^[!-~]{32,}$/;
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
 /**
@@ -53,12 +55,19 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
   options: AppOptions<U, T, Patterns>,
 ): App {
   checkNames(options, OPTIONS, 'the app');
-  const { name = 'app', authenticate, origins = [] } = options;
+  const { name = 'app', authenticate, origins = [], backendKeys = [] } = options;
   if (!APP_NAME.test(name))
     throw new RangeError('`name` must have 1 to 64 small letters, digits or hyphens');
   if (typeof authenticate !== 'function') throw new RangeError('`authenticate` must be a function');
   if (!Array.isArray(origins) || origins.some((origin) => typeof origin !== 'string'))
     throw new RangeError('`origins` must be a list such as ["https://app.example.org"]');
+  if (
+    !Array.isArray(backendKeys) ||
+    !backendKeys.every((key) => typeof key === 'string' && KEY.test(key))
+  )
+    throw new RangeError(
+      '`backendKeys` must be a list of secrets, each of at least 32 printable ASCII characters',
+    );
   const topics = topicsByRuleName(options.topics);
   const actors = checkedKinds(options.actors ?? []);
   const ofActors = actors.flatMap(({ topics: { events, state } }) => [events, state]);
@@ -78,6 +87,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     origins,
     limits: limitsOf(options.limits),
     handlers: checkedHandlers(options.handlers ?? {}, topics),
+    backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {

@@ -293,6 +293,8 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   };
   /** By their names, under which the servers remember how far each has come. */
   readonly handlers?: Readonly<Record<string, HandlerOf<NoInfer<T>>>>;
+  /** Secrets of at least 32 characters, with which backends in other languages write and call `recheck` over HTTP. */
+  readonly backendKeys?: readonly string[];
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
   readonly origins?: readonly string[];
   readonly limits?: LimitOptions;
@@ -327,6 +329,7 @@ export interface App {
   readonly origins: readonly string[];
   readonly limits: Limits;
   readonly handlers?: readonly CheckedHandler[];
+  readonly backendKeys?: readonly string[];
   /** Whether any pattern has `streams`. */
   readonly hasStreams?: boolean;
   /** Undefined if no pattern matches. */

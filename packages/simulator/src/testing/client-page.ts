@@ -28,6 +28,10 @@ export class ClientPage {
   clockAheadMs = 0;
   /** The next connections remove these fields from the server's messages, as if it were of an earlier version. */
   hiddenFields: readonly string[] = [];
+  /** Makes the servers take it for a page that was built before events could change. */
+  isBeforeChanges = false;
+  /** The index of the server that it connects to. */
+  server = 0;
   session: RoomSession | undefined;
   readonly #world: RoomsWorld;
   readonly #fronts: RoomFront[] = [];
@@ -108,7 +112,7 @@ export class ClientPage {
     this.dialedAtMs.push(scheduler.nowMs);
     if (this.#isOffline) throw new Error('offline');
     const dial = network.dialFrom(process);
-    const connection = await dial({ host: servers[0]!.machine, port: ROOMS_PORT });
+    const connection = await dial({ host: servers[this.server]!.machine, port: ROOMS_PORT });
     const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
     const send = connection.send.bind(connection);
     connection.send = (chunks) => {
@@ -118,6 +122,7 @@ export class ClientPage {
     };
     countRecords(connection, (count) => (this.receivedRecords += count));
     if (this.hiddenFields.length > 0) hideFields(connection, this.hiddenFields);
+    if (this.isBeforeChanges) withoutChanges(connection);
     this.#connections.push(connection);
     return connection;
   }
@@ -142,6 +147,20 @@ function countRecords(connection: Connection, add: (count: number) => void): voi
         handler.onBytes(bytes, ...rest);
       },
     });
+}
+
+function withoutChanges(connection: Connection): void {
+  const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+  const send = connection.send.bind(connection);
+  connection.send = (chunks) => {
+    const sent: Uint8Array[] = [];
+    for (const chunk of chunks) frames.add(chunk, false);
+    for (let frame; (frame = frames.next());) {
+      Reflect.deleteProperty(frame.message as object, 'changes');
+      sent.push(frameHead(frame.message as never, frame.body.length), frame.body);
+    }
+    return send(sent);
+  };
 }
 
 function hideFields(connection: Connection, fields: readonly string[]): void {

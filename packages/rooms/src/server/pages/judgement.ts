@@ -164,7 +164,7 @@ export class Judgement implements ChangeJudge, Write {
 
   /** A call that the log has lost runs again, on the rows as they are now. */
   async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
-    const lost = acceptedMs && { room: this.room, key: undefined, acceptedMs };
+    const lost = acceptedMs && { room: this.room, key: undefined, author: this.author, acceptedMs };
     const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
     return refusal || judgeCall(this, this.#write, this.#runner);
   }
