@@ -16,6 +16,8 @@ const SCENARIOS = {
   idle: 'memory',
   '10,000 partitions': 'partitions',
   'acks=all': 'replication',
+  mutations: 'mutations',
+  Postgres: 'postgres',
 };
 
 const folder = mkdtempSync(join(tmpdir(), 'odradek-budgets-'));

@@ -1,11 +1,11 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|room-index|room-topics|rooms|rooms-in-page|streams|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -528,6 +528,62 @@ const MAKERS = {
       ['ada', 'bob'].map((user) => [storage, user]),
     );
     return fillBrowser(checkout, page, calls);
+  },
+
+  /**
+   * The log has a call with a key, and an event from Postgres. The database still has that event, a table with a trigger,
+   * and a row that no bridge has taken. A browser has an unsent call.
+   */
+  async mutations() {
+    const folder = await mkdtemp(join(tmpdir(), 'mutations-'));
+    const shared = `
+      const counts = topic('counts', { keep: 'latest', partitions: 1 });
+      const add = mutation('add', { topic: counts, args: 'json', run: async (tx, n) => {
+        for (const key of ['one', 'two']) await tx.set(key, { n });
+        return n;
+      } });`;
+    await runProgram(`
+      import { execFileSync } from 'node:child_process';
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { postgres } from './packages/postgres/src/entry.ts';
+      import { defineApp, mutation, topic } from './packages/rooms/src/entry.ts';
+      import { freePort } from './test/support/free-port.ts';
+      import { poolOf, startPostgres } from './test/support/postgres-server.ts';
+      ${shared}
+      const server = await startPostgres(await freePort());
+      const pool = poolOf(server.urlOf());
+      const db = postgres(pool);
+      const topics = [counts, topic('news', { keep: 'forever', partitions: 1 })];
+      const app = defineApp({ topics, authenticate() {}, rooms: { shop: { read: () => true, mutations: [add] } } });
+      const broker = await startBroker({ app, port: 0, dataDir: '${folder}/data' });
+      await broker.room('shop').mutate(add, 1, { idempotencyKey: 'first' });
+      await db.install();
+      await pool.query("select odradek.publish('shop', 'news', null, '1')");
+      await pool.query('create table saved as table odradek.changes');
+      const bridge = db.bridge(broker);
+      while ((await pool.query('table odradek.changes')).rowCount > 0);
+      await bridge.stop();
+      await pool.query('insert into odradek.changes overriding system value table saved; drop table saved');
+      await pool.query("create table counts as select 'sql' as id, 5 as n");
+      await db.syncTable('counts', { topic: counts, room: "'shop'" });
+      execFileSync('pg_dump', ['--inserts', '--file', '${folder}/dump.sql', server.urlOf()]);
+      await Promise.all([broker.stop(), pool.end()]);
+      await server[Symbol.asyncDispose]();
+    `);
+    const page = `
+      import { mutation, openRooms, topic } from '@odradek/web/app';
+      ${shared}
+      globalThis.fill = async () => {
+        const rooms = await openRooms({ name: 'shop', user: 'ada', url: 'ws://127.0.0.1:2/bus' });
+        await rooms.room('shop').mutate(add, 10);
+      };
+    `;
+    return {
+      // Only psql understands the lines that begin with a backslash.
+      database: (await readFile(join(folder, 'dump.sql'), 'utf8')).replaceAll(/^\\.*$/gm, ''),
+      server: await takeFiles(join(folder, 'data')),
+      storage: await fillBrowser(checkout, page, [[]]),
+    };
   },
 
   /** The server has a row of each of two versions. A browser has an unsent update of the second. */

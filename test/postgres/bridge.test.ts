@@ -1,9 +1,13 @@
 /** Tests `odradek/postgres` against a real server. */
+import { readFileSync } from 'node:fs';
 import { postgres, type Postgres } from '@odradek/postgres';
 import { mutation, refuse, type Mutation } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { blocksOf } from '../readme/blocks.ts';
+import { runBlock } from '../readme/run-block.ts';
 import { freePort } from '../support/free-port.ts';
 import { startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { startSite } from './tracker-site.ts';
 import { SYNCED, TABLES, inSql, news } from './tracker.ts';
@@ -180,4 +184,26 @@ describe('to the database', () => {
     expect(await call.settled()).toMatchObject({ state: 'sent', value: 1 });
     expect(await keysIn('sql/1')).toEqual(['a']);
   });
+});
+
+it('runs the example of the guide with the built package', async () => {
+  const guide = readFileSync(new URL('../../docs/guides/postgres.md', import.meta.url), 'utf8');
+  const [block] = blocksOf(guide);
+  await using folder = await temporaryFolder();
+  const setup = `
+    process.env.DATABASE_URL = '${server.urlOf()}';
+    const first = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+    await first.query("create table issues as select 'a' as id, '7' as team_id, 'Milk' as title, 4 as votes");
+    await first.end();`;
+  const code = `${block!.code}
+    const ann = await broker.connectAs({ id: 'ann', teams: ['7'] });
+    const { value } = await (await ann.room('team/7').mutate(vote, 'a')).settled();
+    console.log(JSON.stringify([value, (await broker.room('team/7').get(issues, 'a')).value]));
+    await bridge.stop();
+    await broker.stop();
+    await pool.end();`;
+  const context = { isCheckout: false, kafka: '', http: '', folder: folder.path, setup };
+  expect(await runBlock({ ...block!, code }, 'postgres', context)).toContain(
+    '[5,{"title":"Milk","votes":5}]',
+  );
 });

@@ -57,8 +57,9 @@ create function odradek.publish(
   values ($1, $2, $3, nullif($4, 'null')::text, $5, $6)
 $$;
 
+-- A plan that was made while the table was empty would scan it for each change of a large transaction.
 create function odradek.take_position() returns trigger
-language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
 begin
   if tg_op = 'INSERT' then
     -- Queues this trigger again, behind the deferred constraints, which may wait for other transactions.

@@ -211,6 +211,8 @@ export interface Room extends Store<RoomStatus> {
     mutation: Mutation<Sent, Result>,
     args: NoInfer<Sent>,
   ): Promise<RoomCall<Result>>;
+  /** Calls a mutation that has no arguments. */
+  mutate<Result>(mutation: Mutation<void, Result>): Promise<RoomCall<Result>>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
   /** `last` is 50 by default. `Infinity` loads all events. */

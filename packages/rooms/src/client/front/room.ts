@@ -111,9 +111,9 @@ export class FrontRoom implements api.Room {
 
   async mutate<Sent, Result>(
     mutation: Mutation<Sent, Result>,
-    args: Sent,
+    args?: Sent,
   ): Promise<api.RoomCall<Result>> {
-    return this.#write(this.#front.topicOf(mutation.topic), mutation.encode(args)) as never;
+    return this.#write(this.#front.topicOf(mutation.topic), mutation.encode(args!)) as never;
   }
 
   follow<V>(
