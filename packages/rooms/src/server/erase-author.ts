@@ -44,7 +44,7 @@ export async function eraseAuthor(
 }
 
 async function eraseIn(
-  { serverWriter }: Services,
+  { logs, serverWriter }: Services,
   log: RoomLog,
   author: string,
 ): Promise<{ readonly records: number; readonly rooms: number }> {
@@ -59,6 +59,8 @@ async function eraseIn(
     for (const record of records) {
       const { room, key, offset, value, mark } = record;
       if (offset >= end || ownerOf(record) !== author) continue;
+      // No server would see a write to a room in another partition than its own.
+      if (room === '' || logs.of(partition.client.topic, room) !== log) continue;
       // A replica may have passed over an earlier mark that it did not know yet.
       if (value !== null || mark === 'erased') rooms.add(room);
       if (value === null) continue;
@@ -75,7 +77,6 @@ async function eraseIn(
   }
   // A later row has no tombstone, so it has to stay in the files.
   const mark = erasureMark(partition.hasRows ? end : undefined);
-  rooms.delete('');
   await inSteps([...rooms], (room) => serverWriter.append(log, { room, key: null, author }, mark));
   return { records: count, rooms: rooms.size };
 }

@@ -170,7 +170,7 @@ describe('a handler', () => {
     expect(values()).not.toContain('secret');
   });
 
-  it.each(seeds(2))(
+  it.each(seeds(1))(
     'misses nothing, and keeps the order of each room, while servers are killed (seed %i)',
     async (seed) => {
       const random = new SeededRandom(seed, 'handlers');

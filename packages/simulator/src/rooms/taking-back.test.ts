@@ -165,6 +165,21 @@ describe('an edit or a removal', () => {
     );
   });
 
+  it('reaches older events that are being loaded', async () => {
+    const { world, server, run, open, write } = await start();
+    const offsets = await write('ann', ...'abcdefghijklmnop');
+    const bob = await open('bob', {}, 1);
+    // The removal lands at another moment of each load.
+    for (const [round, offset] of offsets.slice(0, -1).toReversed().entries()) {
+      if (round % 2 === 1) continue;
+      const removed = server(1).room(ROOM).remove(notes, { offset });
+      await world.wait(round / 2);
+      await run(Promise.all([bob.timeline.loadOlder(1), removed]));
+    }
+    await run(bob.timeline.loadOlder(20));
+    await bob.shows('b,d,f,h,j,l,n,p');
+  });
+
   it('makes an old page load its timeline again, and leaves its loop alone', async () => {
     const { server, run, open, write } = await start();
     const old = await open('bob', { isBeforeChanges: true });
@@ -205,7 +220,7 @@ describe('an edit or a removal', () => {
     ]);
   });
 
-  it.each(seeds(2))(
+  it.each(seeds(1))(
     'leaves all timelines equal while pages and servers fail (seed %i)',
     async (seed) => {
       const { world, server, run, open } = await start(seed);

@@ -40,19 +40,21 @@ export class EventCopy extends Copy<'events'> {
     };
     for (const record of records) {
       const target = targetOf(record);
-      if (target === undefined) this.records.push(put(record));
-      else
-        this.records = this.records.flatMap((it) => {
-          const isMeant =
-            target === ALL_OF_AUTHOR
-              ? it.author === record.author
-              : target.startsWith(`${it.offset}@`);
-          if (!isMeant) return it;
-          this.count(it, -1);
-          if (record.value !== null) return put(editedBy(it, record));
-          edits.push([it.offset, undefined]);
-          return [];
-        });
+      if (target === undefined) {
+        this.records.push(put(record));
+        continue;
+      }
+      const offset = Number.parseInt(target);
+      // Older events that are on their way may lack this change.
+      if (!(offset >= this.#firstOffset)) this.#stopPaging();
+      this.records = this.records.flatMap((it) => {
+        if (target === ALL_OF_AUTHOR ? it.author !== record.author : it.offset !== offset)
+          return it;
+        this.count(it, -1);
+        if (record.value !== null) return put(editedBy(it, record));
+        edits.push([it.offset, undefined]);
+        return [];
+      });
     }
     if (records.some(targetOf)) {
       this.#resent = 'keep';
@@ -106,6 +108,11 @@ export class EventCopy extends Copy<'events'> {
     };
   }
 
+  /** Changes may have removed all records. */
+  get #firstOffset(): number {
+    return (this.records[0] ?? this.position!).offset;
+  }
+
   #most(field: 'count' | 'keep'): number {
     return Math.max(1, ...Array.from(this.interests, ({ want }) => want[field]));
   }
@@ -120,7 +127,7 @@ export class EventCopy extends Copy<'events'> {
     const count = Math.min(PAGE_RECORDS_MAX, this.#most('count') - this.records.length);
     if (this.liveAtMs === undefined || this.#paging || !this.hasOlder || count <= 0) return;
     const { room, topic } = this.name;
-    const before = (this.records[0] ?? this.position!).offset;
+    const before = this.#firstOffset;
     const pages: CopiedRecord[][] = [];
     const short = [...this.interests].filter(({ want }) => want.count > this.records.length);
     const request = { type: 'older', room, topic, before, count } as const;
@@ -131,8 +138,7 @@ export class EventCopy extends Copy<'events'> {
         this.retries(answer, () => this.#fill());
       } else if (answer.type === 'done') {
         this.failure = undefined;
-        if (before === (this.records[0] ?? this.position!).offset)
-          this.#prepend(pages.flat(), answer.hasOlder);
+        if (before === this.#firstOffset) this.#prepend(pages.flat(), answer.hasOlder);
       } else return;
       this.#paging = undefined;
       for (const interest of short) this.stale.add(interest);
