@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -605,6 +605,46 @@ const MAKERS = {
       globalThis.fill = async () => {
         const rooms = await openRooms({ name: 'shop', user: 'ada', url: 'ws://127.0.0.1:2/bus' });
         await rooms.room('shop').update(${second}, 'first', { tax: 5 });
+      };
+    `;
+    return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };
+  },
+
+  /** The server has changed events, an erased author, and a handler with a failure and an unfinished write. A browser has an unsent edit. */
+  async 'taking-back'() {
+    const dataDir = await mkdtemp(join(tmpdir(), 'taking-back-'));
+    await runProgram(`
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { defineApp, topic } from './packages/rooms/src/entry.ts';
+      const { promise: isReached, resolve } = Promise.withResolvers();
+      const handle = ({ value }) => {
+        if (value === 'failed') throw new Error('no mail');
+        if (value === 'open') return resolve(), new Promise(() => {});
+      };
+      const app = defineApp({
+        topics: [topic('notes', { keep: 'forever', partitions: 1 })],
+        authenticate() {},
+        rooms: { chat: { read: () => true } },
+        handlers: { mail: { topic: 'notes', attempts: 1, handle } },
+      });
+      const broker = await startBroker({ app, port: 0, dataDir: '${dataDir}' });
+      const room = broker.room('chat');
+      const write = (value, author) => room.publish('notes', { value, author });
+      await room.edit('notes', await write('first', 'ada'), 'edited');
+      await room.remove('notes', await write('removed', 'ada'));
+      await write('erased', 'bob');
+      await broker.eraseAuthor('bob');
+      await write('failed', 'ada');
+      await write('open', 'ada');
+      await isReached;
+      await broker.stop();
+    `);
+    const page = `
+      import { openRooms } from '@odradek/web/app';
+      globalThis.fill = async () => {
+        const rooms = await openRooms({ name: 'chat', user: 'ada', url: 'ws://127.0.0.1:2/bus' });
+        const { id } = await rooms.room('chat').publish('notes', { value: 'draft' });
+        await rooms.room('chat').edit('notes', { id, offset: -1, timestampMs: 0 }, 'final');
       };
     `;
     return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };

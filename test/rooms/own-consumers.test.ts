@@ -39,7 +39,8 @@ it.each(['consumer', 'classic'] as const)(
       await then();
     }
     // The copy of a running broker is what a crash would leave.
-    const filter = (path: string): boolean => !/lock|~derived/.test(path.slice(folder.path.length));
+    const filter = (path: string): boolean =>
+      !/odradek\.pid|~derived/.test(path.slice(folder.path.length));
     await run('first', () =>
       cp(`${folder.path}/first`, `${folder.path}/second`, { recursive: true, filter }),
     );
