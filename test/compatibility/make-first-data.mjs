@@ -616,7 +616,8 @@ const MAKERS = {
     await runProgram(`
       import { startBroker } from './packages/node/src/entries/broker.ts';
       import { defineApp, topic } from './packages/rooms/src/entry.ts';
-      const { promise: isReached, resolve } = Promise.withResolvers();
+      let resolve;
+      const isReached = new Promise((it) => (resolve = it));
       const handle = ({ value }) => {
         if (value === 'failed') throw new Error('no mail');
         if (value === 'open') return resolve(), new Promise(() => {});
