@@ -68,7 +68,7 @@ function watch(page: RoomClient, board: Board, problems: string[]): void {
         if (new Set(all.map((it) => it[field])).size < all.length)
           problems.push(`${board.room} has a ${field} twice: ${JSON.stringify(rows)}`);
       for (const [key, { votes }] of Object.entries(before))
-        if (!(rows[key]?.votes! >= votes))
+        if ((rows[key]?.votes ?? -1) < votes)
           problems.push(`${board.room}: ${key} goes from ${votes} votes to ${rows[key]?.votes}`);
       before = rows;
     });

@@ -6,7 +6,7 @@ import type { RefusedChange, RoomCollectionOptions } from '@odradek/state/tansta
 import type { RoomClient } from '@odradek/rooms/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entries/broker.ts';
-import { defineApp, refuse, topic } from '../../packages/rooms/src/entry.ts';
+import { defineApp, mutation, refuse, topic } from '../../packages/rooms/src/entry.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { schemaOf } from '../support/schema-of.ts';
 import { until } from '../support/until.ts';
@@ -21,6 +21,14 @@ interface Task {
 const tasks = topic<string, Task>('tasks', { keep: 'latest', merge: 'fields' });
 const notes = topic<string, Task>('notes', { keep: 'latest' });
 const sales = topic<string, number>('sales', { keep: 'forever' });
+const sign = mutation('sign', {
+  topic: notes,
+  async run(tx) {
+    if (tx.isServer) await held.get(tx.room);
+    for (const id of ['a', 'b'])
+      await tx.set(id, { id, text: tx.isServer ? 'stored' : 'predicted' });
+  },
+});
 /** `USER ROOM` */
 const banned = new Set<string>();
 /** While a room is in here, its writes wait. */
@@ -38,6 +46,7 @@ const app = defineApp({
     ':name': {
       read: ({ id }, { name }) => !banned.has(`${id} ${name}`) || refuse('not a member'),
       write: { tasks: mayWrite, notes: mayWrite, sales: mayWrite },
+      mutations: [sign],
     },
   },
 });
@@ -341,4 +350,18 @@ describe('a view of a room', () => {
     await expect(again.ready).rejects.toThrow('not a member');
     await again.close();
   });
+});
+
+it('a collection shows the prediction of a mutation, and then all its rows at once', async () => {
+  const collection = await readyIn(ann, 'signed', { topic: notes });
+  const shown = new Set<string>();
+  collection.subscribeChanges(
+    () => void shown.add(collection.toArray.map(({ text }) => text).join()),
+  );
+  const release = hold('signed');
+  await ann.room('signed').mutate(sign);
+  await until(() => collection.size === 2);
+  release();
+  await until(() => shown.has('stored,stored'));
+  expect([...shown]).toEqual(['predicted,predicted', 'stored,stored']);
 });

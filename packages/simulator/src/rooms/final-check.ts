@@ -29,7 +29,7 @@ export const readLog = async (
   rows: await readAll(cluster, tasks.name),
 });
 
-async function readAll<V>(cluster: Cluster, topic: string): Promise<Logged<V>[]> {
+export async function readAll<V>(cluster: Cluster, topic: string): Promise<Logged<V>[]> {
   const all: Logged<V>[] = [];
   for await (const records of readTopic(cluster, {
     topic,

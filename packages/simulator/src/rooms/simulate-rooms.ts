@@ -8,7 +8,7 @@ import { describeError, startClient } from '../workload/client-host.ts';
 import { Chat, ROOMS, SHARED, USERS } from './chat.ts';
 import { Deploys } from './deploys.ts';
 import { Device } from './device.ts';
-import { differencesOf, problemsOfLog, readLog } from './final-check.ts';
+import { differencesOf, problemsOfLog, readAll, readLog } from './final-check.ts';
 import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
 import { BOARD, problemOfTickets, tickets, ticketsIn, type Tickets } from './voter.ts';
 
@@ -186,9 +186,9 @@ class RoomsSimulation {
 
   async #checkMutations(): Promise<void> {
     const world = this.#world;
-    const server = world.servers.find(({ isReady }) => isReady)!.server!;
-    const rows = await world.result(server.room(BOARD).read(tickets));
-    const stored: Tickets = new Map(rows.map(({ key, value }) => [key!, value!.n]));
+    const { cluster } = startClient(world.environment, 'reader', 'reader of tickets');
+    const rows = await world.result(readAll<{ n: number }>(cluster, tickets.name));
+    const stored: Tickets = new Map(rows.map(({ key, value }) => [key!, value.n]));
     const problem = problemOfTickets(stored);
     if (problem !== undefined) world.violate(`the log has ${problem}`);
     const textOf = (all: Tickets): string => String([...all].sort());
