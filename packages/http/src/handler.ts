@@ -1,4 +1,5 @@
 /** Admits a request, and passes it to the part that serves its path. */
+import type { RoomServer } from '@odradek/rooms/server';
 import { baseOf } from '@odradek/transport/http';
 import type { HttpHandler, HttpHandlerOptions } from './api.ts';
 import { serveAction } from './backend/actions.ts';
@@ -82,11 +83,7 @@ export function createHttpHandler(
       .slice(base.length + 1)
       .split('/');
     if (part === 'pages') return pages.serve(call, [name, ...rest].join('/'));
-    if (part === 'backend') {
-      checkKey(call, app.backendKeys ?? []);
-      call.belongTo(BACKENDS);
-      return serveAction(server, call, [name, ...rest].join('/'));
-    }
+    if (part === 'backend') return serveBackend(server, call, [name, ...rest].join('/'));
     return streams.serve(call, decoded(name), decoded(rest.join('/')));
   }
 
@@ -134,6 +131,12 @@ export function createHttpHandler(
       pages.close();
     },
   };
+}
+
+function serveBackend(server: RoomServer, call: OpenCall, action: string): Promise<Reply> {
+  checkKey(call, server.app.backendKeys ?? []);
+  call.belongTo(BACKENDS);
+  return serveAction(server, call, action);
 }
 
 /** An allowed page may send any header, because `authenticate` may ask for any. */

@@ -1,15 +1,11 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
 import type { Mutation } from '../mutations/api.ts';
-import type { ServerRoom } from '../server/api.ts';
+import type { ServerRoom } from '../server/room-api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
+import type { User } from './user.ts';
 
-/** A user, as `authenticate` returns it. Rules get the whole object. Other users see only `id` and `name`. */
-export interface User {
-  /** The author of the user's records: 1 to 255 bytes. */
-  readonly id: string;
-  readonly name?: string | undefined;
-}
+export type { User };
 
 /** A refusal with a reason for the page. `refuse` creates one. */
 export interface Refusal {

@@ -95,15 +95,16 @@ export class EventCopy extends Copy<'events'> {
   }
 
   protected viewOf({ want }: Interest<'events'>) {
-    const { count, [this.#resent]: sent } = want;
+    const { count } = want;
+    const sent = Math.max(count, want[this.#resent]);
     const { records, hasOlder } = this;
     const isKnown = this.position !== undefined || this.liveAtMs !== undefined;
     return {
       count,
       isFilled: records.length >= count || (isKnown && !hasOlder),
       first: () => ({
-        records: records.slice(-Math.max(count, sent)),
-        hasOlder: hasOlder || records.length > Math.max(count, sent),
+        records: records.slice(-sent),
+        hasOlder: hasOlder || records.length > sent,
       }),
     };
   }
