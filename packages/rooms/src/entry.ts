@@ -8,6 +8,10 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  Edit,
+  HandledWrite,
+  Handler,
+  HandlerContext,
   LimitOptions,
   Limits,
   Login,
@@ -15,6 +19,7 @@ export type {
   Params,
   Rates,
   Refusal,
+  Removal,
   RoomRules,
   Rule,
   Sending,
@@ -28,12 +33,26 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export type {
+  Caller,
+  Mutation,
+  MutationContext,
+  MutationFunction,
+  MutationOptions,
+  RowTransaction,
+} from './mutations/api.ts';
+export { mutation } from './mutations/mutation.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {
+  AuthorErasure,
+  EraseOptions,
+  FailedWrite,
+  HandlerFailures,
   ListedRoom,
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
@@ -42,5 +61,7 @@ export type {
   RoomReadOptions,
   UnfitRecord,
   ServerRoom,
+  ServerWriteOptions,
+  UpdateOptions,
 } from './server/api.ts';
 export type { PublicUser } from './wire/messages.ts';

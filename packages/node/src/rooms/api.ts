@@ -1,6 +1,13 @@
 import type { User } from '@odradek/rooms/app';
 import type { RoomClient } from '@odradek/rooms/client';
-import type { RecheckOptions, RoomServer, ServerRoom } from '@odradek/rooms/server';
+import type {
+  AuthorErasure,
+  EraseOptions,
+  HandlerFailures,
+  RecheckOptions,
+  RoomServer,
+  ServerRoom,
+} from '@odradek/rooms/server';
 
 /** A server of `node:http` or `node:https`, or a secure one of `node:http2` with `allowHTTP1`. */
 export interface AttachableServer {
@@ -27,7 +34,7 @@ export interface FetchOptions extends AttachOptions {
 export interface HostedRooms {
   /**
    * Serves pages and streams on the port of the app's HTTP server: the WebSocket at `/bus`, and the requests below
-   * `/bus/streams/` and `/bus/pages/`. Other requests and WebSockets are left to the app. Closing the server
+   * `/bus/streams/`, `/bus/pages/` and `/bus/backend/`. Other requests and WebSockets are left to the app. Closing the server
    * disconnects the pages, and so does the returned function, which undoes the call.
    *
    * @throws TypeError when `server` is not a server of Node, but for example an Express app
@@ -35,7 +42,7 @@ export interface HostedRooms {
    */
   attach(server: AttachableServer, options?: AttachOptions): () => void;
   /**
-   * Answers a request below `/bus/streams/` or `/bus/pages/`, in a server that has `Request` and `Response`: that of Bun,
+   * Answers a request below `/bus/streams/`, `/bus/pages/` or `/bus/backend/`, in a server that has `Request` and `Response`: that of Bun,
    * Deno, Hono or Next.js. Other paths get a 404. It opens no WebSocket, so pages use HTTP.
    *
    * @throws RangeError when `options.path` is invalid
@@ -48,11 +55,20 @@ export interface HostedRooms {
   connectAs<U extends User>(user: U): Promise<RoomClient>;
   /** Reads, writes and deletes a room. No rule applies. Throws RangeError for an invalid name. */
   room(name: string): ServerRoom;
+  /** What `odradek/postgres` uses. It may change between releases. */
+  bridgePort(): ReturnType<RoomServer['bridgePort']>;
   /**
    * Makes all servers ask the rules again. Call it after a change of membership or a sign-out. No record that is written
    * after it has resolved reaches a user who has lost the right.
    */
   recheck(options?: RecheckOptions): Promise<void>;
+  /**
+   * Erases a user's events, and the rows that the user has written last, in all rooms, browsers and files. It reads all of
+   * the app's topics. If it is interrupted, call it again.
+   */
+  eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
+  /** The writes that a handler has given up. Throws RangeError if the app has no such handler. */
+  failures(handler: string): HandlerFailures;
   /** Lists the rooms that have records in a topic, in no particular order. Pass `next` as `after` to get more. */
   listRooms(
     topic: string,

@@ -176,7 +176,11 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   };
 
   readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
+  readonly bridgePort: HostedRooms['bridgePort'] = () => this.#server.bridgePort();
   readonly recheck: HostedRooms['recheck'] = (options) => this.#server.recheck(options);
+  readonly eraseAuthor: HostedRooms['eraseAuthor'] = (author, options) =>
+    this.#server.eraseAuthor(author, options);
+  readonly failures: HostedRooms['failures'] = (handler) => this.#server.failures(handler);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
     this.#server.listRooms(topic, options);
 

@@ -31,7 +31,18 @@ export async function startRoomsGateway(
     await rooms.close();
     throw error;
   }
-  const { attach, fetch, connectAs, room, recheck, listRooms, ready } = rooms;
+  const {
+    attach,
+    fetch,
+    connectAs,
+    room,
+    bridgePort,
+    recheck,
+    listRooms,
+    eraseAuthor,
+    failures,
+    ready,
+  } = rooms;
   const stop = (): Promise<void> => rooms.close();
   rooms.onFailure(() => {
     logger.error('the gateway stops', { error: rooms.failure });
@@ -42,8 +53,11 @@ export async function startRoomsGateway(
     fetch,
     connectAs,
     room,
+    bridgePort,
     recheck,
     listRooms,
+    eraseAuthor,
+    failures,
     ...monitorOf(rooms),
     ready,
     stop,

@@ -2,6 +2,8 @@
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
+import { checkedHandlers } from './check-handlers.ts';
+import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
 import type {
@@ -17,9 +19,30 @@ import type {
   User,
 } from './rules.ts';
 
-const OPTIONS = ['name', 'topics', 'actors', 'authenticate', 'rooms', 'origins', 'limits'];
-const RULES = ['read', 'write', 'send', 'presence', 'signals', 'streams'];
+const OPTIONS = [
+  'name',
+  'topics',
+  'actors',
+  'authenticate',
+  'rooms',
+  'handlers',
+  'backendKeys',
+  'origins',
+  'limits',
+];
+const RULES = [
+  'read',
+  'write',
+  'edit',
+  'remove',
+  'mutations',
+  'send',
+  'presence',
+  'signals',
+  'streams',
+];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
+const KEY = /^[!-~]{32,}$/;
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
 /**
@@ -32,15 +55,23 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
   options: AppOptions<U, T, Patterns>,
 ): App {
   checkNames(options, OPTIONS, 'the app');
-  const { name = 'app', authenticate, origins = [] } = options;
+  const { name = 'app', authenticate, origins = [], backendKeys = [] } = options;
   if (!APP_NAME.test(name))
     throw new RangeError('`name` must have 1 to 64 small letters, digits or hyphens');
   if (typeof authenticate !== 'function') throw new RangeError('`authenticate` must be a function');
   if (!Array.isArray(origins) || origins.some((origin) => typeof origin !== 'string'))
     throw new RangeError('`origins` must be a list such as ["https://app.example.org"]');
+  if (
+    !Array.isArray(backendKeys) ||
+    !backendKeys.every((key) => typeof key === 'string' && KEY.test(key))
+  )
+    throw new RangeError(
+      '`backendKeys` must be a list of secrets, each of at least 32 printable ASCII characters',
+    );
   const topics = topicsByRuleName(options.topics);
   const actors = checkedKinds(options.actors ?? []);
   const ofActors = actors.flatMap(({ topics: { events, state } }) => [events, state]);
+  const mutations = checkedMutations(options.rooms ?? {}, [...topics.values()]);
   const patterns = Object.entries(options.rooms ?? {}).map(([pattern, rules]) => ({
     parts: partsOf(pattern),
     rules: checkedRules(pattern, rules as RoomRules<User, Params<string>, Topics>, topics, actors),
@@ -50,16 +81,20 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     name,
     topics: new Map([...topics.values(), ...ofActors].map((topic) => [topic.name, topic])),
     actors,
+    mutations,
+    mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
     authenticate,
     origins,
     limits: limitsOf(options.limits),
+    handlers: checkedHandlers(options.handlers ?? {}, topics),
+    backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
-        const { read, write, presence, signals, streams } = rules;
-        return { read, write, presence, signals, streams, params };
+        const { read, write, edit, remove, mutations, presence, signals, streams } = rules;
+        return { read, write, edit, remove, mutations, presence, signals, streams, params };
       }
       return undefined;
     },
@@ -130,7 +165,27 @@ function checkedRules(
     byTopic.push([kind.topics.events.name, writeRuleOf(send)]);
   }
   const streams = checkedStreams(`${subject}.streams`, rules.streams);
-  return { read, write: new Map(byTopic), presence, signals, streams };
+  const mutations = new Set(rules.mutations?.map(({ name }) => name));
+  const edit = checkedChanges(`${subject}.edit`, rules.edit, topics);
+  const remove = checkedChanges(`${subject}.remove`, rules.remove, topics);
+  return { read, write: new Map(byTopic), edit, remove, mutations, presence, signals, streams };
+}
+
+function checkedChanges(
+  subject: string,
+  rules: object = {},
+  topics: ReadonlyMap<string, AnyTopic>,
+): NonNullable<MatchedRules['edit']> {
+  if (typeof rules !== 'object') throw new RangeError(`${subject} must have a rule for each topic`);
+  checkNames(rules, [...topics.keys()], subject);
+  return new Map(
+    Object.entries(rules).map(([name, rule]) => {
+      const topic = topics.get(name)!;
+      if (typeof rule !== 'function' || topic.keep === 'latest')
+        throw new RangeError(`${subject}.${name} must be a function, for a topic of events`);
+      return [topic.name, rule];
+    }),
+  );
 }
 
 function checkedStreams(

@@ -1,6 +1,7 @@
 /** What a page can do with rooms. `openBus` and `connect` both offer it. */
 import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import type { Mutation } from '../mutations/api.ts';
 import type { Content } from '../records/room-record.ts';
 import type { PublicUser } from '../wire/messages.ts';
 
@@ -36,7 +37,9 @@ export interface RoomMessage<V> {
   readonly key: string | null;
   readonly value: V;
   readonly headers: Content['headers'];
-  /** Whether it was written in this browser, and has not come back from the server yet. */
+  /** When the event was last edited. */
+  readonly editedMs?: number | undefined;
+  /** Whether it was written or edited in this browser, and has not come back from the server yet. */
   readonly isPending: boolean;
 }
 
@@ -53,6 +56,17 @@ export interface RoomWrite {
   settled(options?: WaitOptions): Promise<WriteOutcome>;
 }
 
+/** The call of a mutation that is stored in the outbox. */
+export interface RoomCall<Result> extends RoomWrite {
+  /** Waits for the server. `value` is what the mutation has returned there. */
+  settled(
+    options?: WaitOptions,
+  ): Promise<
+    | { readonly state: 'sent'; readonly offset: number; readonly value: Result }
+    | Extract<WriteOutcome, { state: 'refused' }>
+  >;
+}
+
 /** A write that the server has refused. It is kept, and reported again after a reload, until it is discarded or resent. */
 export interface RefusedWrite<V = unknown> {
   /** The `id` of the `RoomWrite`. */
@@ -60,7 +74,9 @@ export interface RefusedWrite<V = unknown> {
   readonly room: string;
   readonly topic: string;
   readonly key: string | null;
-  /** Only the changed fields if the write was an `update`. */
+  /** The name of the mutation, if the write was a call. */
+  readonly mutation?: string | undefined;
+  /** Only the changed fields if the write was an `update`. The arguments if it was a call. */
   readonly value: V;
   readonly errorName: string;
   readonly reason: string;
@@ -192,6 +208,24 @@ export interface Room extends Store<RoomStatus> {
     key: string,
     fields: NoInfer<Partial<NonNullable<V>>>,
   ): Promise<RoomWrite>;
+  /** Gives an event a new value, if the room's `edit` rule allows it. The event may still be pending. */
+  edit<V>(
+    of: Holding<'events', Writable<V>>,
+    message: Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>,
+    value: NoInfer<V>,
+  ): Promise<RoomWrite>;
+  /** Takes an event out of all timelines, if the room's `remove` rule allows it. The event may still be pending. */
+  remove(
+    of: Holding<'events', Readable<unknown>>,
+    message: Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>,
+  ): Promise<RoomWrite>;
+  /** Calls a mutation, exactly once and in order with the other writes. Until its rows arrive, the views show a prediction. */
+  mutate<Sent, Result>(
+    mutation: Mutation<Sent, Result>,
+    args: NoInfer<Sent>,
+  ): Promise<RoomCall<Result>>;
+  /** Calls a mutation that has no arguments. */
+  mutate<Result>(mutation: Mutation<void, Result>): Promise<RoomCall<Result>>;
   /** The records that the server has accepted, each once and in order. A slow loop falls behind and catches up. */
   follow<V>(from: Readable<V>, options?: FollowOptions): AsyncIterable<RoomMessage<V>>;
   /** `last` is 50 by default. `Infinity` loads all events. */

@@ -1,14 +1,16 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
-import type { Cluster, OutgoingMessage, Topic } from '@odradek/client';
+import type { Cluster, Topic } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
-import type { Preloaded } from '../preload/format.ts';
-import type { PublicUser } from '../wire/messages.ts';
+import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './pages/saved-page.ts';
+import type { ServerRoom } from './room-api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
+
+export type * from './room-api.ts';
 
 export interface RoomServerOptions {
   readonly app: App;
@@ -59,89 +61,53 @@ export interface RecheckOptions {
   readonly room?: string;
 }
 
-/** A message that the app's server code writes into a room. */
-export interface ServerMessage<V> extends Pick<
-  OutgoingMessage<string, V>,
-  'key' | 'value' | 'headers'
-> {
-  /** The user in whose name it is written. */
-  readonly author?: string;
-}
-
-/** A connection that shows its presence in a room. */
-export interface OnlineMember {
-  readonly id: string;
-  readonly user: PublicUser;
-  readonly state: unknown;
-}
-
-/** A record that the app's server code has read. */
-export interface ServerRecord<V> {
-  readonly offset: number;
-  readonly timestampMs: number;
-  readonly author: string | null;
-  readonly key: string | null;
-  readonly value: V;
-}
-
-/** The options of `preload`. */
-export interface PreloadOptions<U extends User = User> {
-  /** As `authenticate` returns it. The `read` rule gets this object. */
-  readonly user: U;
-  /** How many events. 50 by default, at most 1,000. */
-  readonly last?: number;
-}
-
-/** A stored record that no migration and schema of this version accepts. */
-export interface UnfitRecord extends Omit<ServerRecord<unknown>, 'value'> {
-  readonly bytes: Uint8Array;
-  readonly problem: string;
-}
-
-/** The options of a room's `read`. */
-export interface RoomReadOptions {
-  readonly last?: number;
-  readonly before?: number;
-  /** Gets each record that is left out because it does not fit the topic. Without it, the server logs a warning. */
-  readonly onUnfit?: (record: UnfitRecord) => void;
-}
-
-/** A room, as the app's server code uses it. No rule applies, except to `preload`. */
-export interface ServerRoom {
-  readonly name: string;
-  /** Writes a record, once and in the order of the calls. Rejects with `OutcomeUnknown` after two minutes. */
-  publish<V>(
-    to: Topic<string, V, unknown, unknown> | string,
-    message: ServerMessage<NoInfer<V>>,
-  ): Promise<{ readonly offset: number }>;
-  /** All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. */
-  read<V>(
-    from: Topic<never, never, unknown, V> | string,
-    options?: RoomReadOptions,
-  ): Promise<ServerRecord<V>[]>;
-  /**
-   * Reads all rows, or the last events, as a user, for that user's page to begin with. Rejects with a `RoomError`:
-   * 'NotAllowed' if the `read` rule refuses, 'RuleFailed', or 'TooLarge' above 5,000 rows or 4 MiB.
-   */
-  preload<U extends User>(
-    from: Topic<never, never, unknown, unknown> | string,
-    options: PreloadOptions<U>,
-  ): Promise<Preloaded>;
-  /** Who shows their presence here, on any server. */
-  members(): OnlineMember[];
-  /**
-   * Deletes the records of the room in all topics, and in the browsers. `isErased` tells whether the cluster also
-   * removes all of them from its files. Apache Kafka keeps the events until their retention ends.
-   */
-  delete(): Promise<{ readonly isErased: boolean }>;
-}
-
 /** A room in one topic. */
 export interface ListedRoom {
   readonly room: string;
   /** Its events, or its rows. */
   readonly count: number;
   readonly lastTimestampMs: number;
+}
+
+/** The options of `eraseAuthor`. */
+export interface EraseOptions {
+  /** Topics to leave alone, for example those with rows that several users share. */
+  readonly except?: readonly (Topic<never, never, unknown, unknown> | string)[];
+}
+
+/** What `eraseAuthor` has done. */
+export interface AuthorErasure {
+  /** Whether the cluster removes all the records from its files. */
+  readonly isErased: boolean;
+  /** How many records it has found, with replaced rows and edits. */
+  readonly records: number;
+  /** What no page gets any more, but stays in the cluster's files, where Kafka programs can read it. */
+  readonly remaining: readonly {
+    readonly topic: string;
+    readonly records: number;
+    /** In words, such as "compaction removes them". */
+    readonly until: string;
+  }[];
+}
+
+/** A write that a handler has given up. */
+export interface FailedWrite {
+  /** The `id` that the handler has got. */
+  readonly id: string;
+  readonly room: string;
+  /** The message of the last error. */
+  readonly error: string;
+  readonly failedMs: number;
+}
+
+/** The writes that a handler has given up, on any server. */
+export interface HandlerFailures {
+  /** Oldest first. */
+  list(): Promise<FailedWrite[]>;
+  /** Calls the handler once more, on this server. If it throws, this rejects, and the failure stays. False if there is none. */
+  retry(id: string): Promise<boolean>;
+  /** False if there is no such failure. */
+  discard(id: string): Promise<boolean>;
 }
 
 export interface SuspendedPage {
@@ -195,6 +161,15 @@ export interface RoomServer {
     topic: string,
     options?: { readonly after?: string | undefined; readonly count?: number },
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
+  /**
+   * Erases a user's events, and the rows that the user has written last, in all rooms, browsers and files. It reads all of
+   * the app's topics. If it is interrupted, call it again.
+   */
+  eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
+  /** Throws RangeError if the app has no such handler. */
+  failures(handler: string): HandlerFailures;
+  /** For the bridge from a database. */
+  bridgePort(): BridgePort;
   metrics(): readonly MetricFamily[];
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;

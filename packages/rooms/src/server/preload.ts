@@ -3,6 +3,7 @@ import type { User } from '../app/rules.ts';
 import { RoomError } from '../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../preload/format.ts';
+import { readCurrent } from './log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from './log/log-record.ts';
 import { kindOfTopic, shownTo } from './pages/actor-records.ts';
 import type { Services } from './pages/page.ts';
@@ -41,7 +42,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
   const show = kind && shownTo(services, kind, topic, user);
   const records: Preloaded['records'][number][] = [];
   for (let [at, bytes] = [0, 0]; at < offsets.length;) {
-    const read = await partition.read(room, offsets.slice(at));
+    const read = await readCurrent(partition, room, offsets.slice(at));
     at += read.count;
     for (const record of show ? read.records.map(show) : read.records) {
       bytes += record.sizeBytes;
@@ -49,6 +50,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
       records.push(packed(record, originOf(record, user)));
     }
   }
+  const { changedAt } = await partition.ask((index) => index.lastChanges(room));
   return {
     version: PRELOADED_VERSION,
     kind: hasRows ? 'rows' : 'events',
@@ -57,6 +59,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
     topic,
     last,
     hasOlder,
+    ...(changedAt >= 0 && { hasChanges: true }),
     records,
   };
 }

@@ -4,22 +4,29 @@ import { isForbiddenSetting } from '@odradek/client/internals';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
+import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
+import { editOf } from '../records/changes.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
 import type {
+  MutateOptions,
   OnlineMember,
   PreloadOptions,
   RoomReadOptions,
   ServerMessage,
   ServerRecord,
   ServerRoom,
+  UpdateOptions,
 } from './api.ts';
+import { changeMark } from './log/change-marks.ts';
+import { currentEvent, readAllCurrent } from './log/current-events.ts';
 import type { RoomLog } from './writes/appender.ts';
 import type { Services } from './pages/page.ts';
 import { problemOfContent } from './pages/write-form.ts';
 import { preload } from './preload.ts';
 import { removeActor } from './remove-actor.ts';
+import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 
 const LAST_DEFAULT = 50;
 const ROWS_PER_STEP = 500;
@@ -61,21 +68,51 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
-    const { key = null, author = null } = message;
+    const { key = null, author = null, idempotencyKey } = message;
     const { value = null, headers = [] } = await serverWriter.inOrder(
       `${topic.name}|${this.name}`,
       toRecord(topic, message),
     );
     const problem = problemOfContent(this.#services.app, topic, { key, value, headers });
     if (problem !== undefined) throw new SchemaMismatch(problem);
-    if (author !== null && typeof author !== 'string')
-      throw new RangeError('`author` must be the id of a user');
+    checkAuthor(author);
     await this.#ready;
     rechecks.expectRecord();
     const log = logs.of(topic.name, this.name);
-    return {
-      offset: await serverWriter.append(log, { room: this.name, key, author }, { value, headers }),
-    };
+    const write = { room: this.name, key, author, idempotencyKey };
+    return { offset: await serverWriter.append(log, write, { value, headers }) };
+  }
+
+  async get<V>(
+    from: Topic<never, never, unknown, V> | string,
+    key: string,
+  ): Promise<ServerRecord<NonNullable<V>> | undefined> {
+    return getRow(this.#placeOf(from), key);
+  }
+
+  async update<V>(
+    to: Topic<string, V, unknown, unknown> | string,
+    key: string,
+    fields: unknown,
+    options: UpdateOptions = {},
+  ): Promise<{ readonly offset: number }> {
+    return { offset: (await updateRow(this.#placeOf(to), key, fields, options)).offset };
+  }
+
+  async mutate<Sent, Result, U extends User>(
+    given: Mutation<Sent, Result>,
+    args: Sent,
+    options: MutateOptions<U> = {},
+  ): Promise<{ readonly offset: number; readonly value: Result }> {
+    if (typeof given?.encode !== 'function') throw new RangeError('pass a result of mutation()');
+    const mutation = this.#services.app.mutations?.get(given.name) ?? given;
+    const { offset, value } = await callMutation(
+      this.#placeOf(mutation.topic),
+      mutation,
+      args,
+      options,
+    );
+    return { offset, value: value as Result };
   }
 
   async read<V>(
@@ -92,7 +129,7 @@ export class TrustedRoom implements ServerRoom {
         ? Array.from((await index.rows(this.name, -1)).offsets)
         : index.events(this.name, { after: -1, before }, last, 'newest'),
     );
-    const records = (await partition.readAll(offsets)).filter(({ room }) => room === this.name);
+    const records = await readAllCurrent(partition, this.name, offsets);
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);
@@ -101,8 +138,10 @@ export class TrustedRoom implements ServerRoom {
     );
     return records.flatMap(({ offset, timestampMs, author, key, value: bytes }, at) => {
       const result = results[at]!;
+      const edit = editOf(records[at]!);
+      const edited = edit !== undefined && { editedMs: Number.parseInt(edit) };
       if (result.status === 'fulfilled')
-        return { offset, timestampMs, author, key, value: result.value };
+        return { offset, timestampMs, author, key, value: result.value, ...edited };
       const problem = messageOf(result.reason);
       if (onUnfit !== undefined)
         onUnfit({ offset, timestampMs, author, key, bytes: bytes!, problem });
@@ -127,6 +166,46 @@ export class TrustedRoom implements ServerRoom {
     return preload(this.#services, { room: this.name, topic, user, last });
   }
 
+  async edit<V>(
+    of: Topic<string, V, unknown, unknown> | string,
+    event: { readonly offset: number },
+    edited: NoInfer<V>,
+  ): Promise<boolean> {
+    const topic = topicOf(this.#services, of);
+    const { value = null, headers = [] } = await toRecord(topic, { value: edited });
+    const problem =
+      value === null
+        ? 'an edit needs a value'
+        : problemOfContent(this.#services.app, topic, { key: '-', value, headers });
+    if (problem !== undefined) throw new SchemaMismatch(problem);
+    return this.#change(topic, event, { value, headers });
+  }
+
+  async remove(
+    of: Topic<never, never, unknown, unknown> | string,
+    event: { readonly offset: number },
+  ): Promise<boolean> {
+    return this.#change(topicOf(this.#services, of), event, { value: null, headers: [] });
+  }
+
+  async #change(
+    topic: AnyTopic,
+    { offset }: { readonly offset: number },
+    content: Parameters<typeof changeMark>[1],
+  ): Promise<boolean> {
+    const { logs, serverWriter } = this.#services;
+    if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
+    if (!Number.isSafeInteger(offset)) throw new RangeError('an event needs its `offset`');
+    await this.#ready;
+    const log = logs.of(topic.name, this.name);
+    await log.partition.sync();
+    const event = await currentEvent(log.partition, this.name, offset);
+    if (event === undefined) return false;
+    const write = { room: this.name, key: null, author: null };
+    await serverWriter.append(log, write, changeMark(event, content));
+    return true;
+  }
+
   members(): OnlineMember[] {
     const members = this.#services.presence.membersOf(this.name);
     return members.map(({ id, user, state }) => ({ id, user, state: JSON.parse(state) }));
@@ -140,6 +219,11 @@ export class TrustedRoom implements ServerRoom {
     const all = [...topics.map((topic) => logs.of(topic, this.name)), logs.state];
     const erased = await Promise.all(all.map((log) => this.#deleteIn(log)));
     return { isErased: erased.every(Boolean) };
+  }
+
+  #placeOf(topic: { readonly name: string } | string): Place {
+    const services = this.#services;
+    return { services, room: this.name, topic: topicOf(services, topic), ready: this.#ready };
   }
 
   async #deleteIn(log: RoomLog): Promise<boolean> {

@@ -28,8 +28,11 @@ export type RefusalName =
   | 'RecordTooLarge'
   | 'SchemaMismatch'
   | 'RowMissing'
+  | 'EventMissing'
   | 'QuotaExceeded'
-  | 'Superseded';
+  | 'Superseded'
+  | 'MutationFailed'
+  | 'ConstraintViolated';
 
 /** A write of the page, as `written` has confirmed it. */
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];
@@ -61,8 +64,19 @@ export type FromPage =
    *
    * Rows: the latest record of each row that has changed behind `after`, in the order of the log. Without `after`, all
    * rows. `last` is ignored.
+   *
+   * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
+   * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
    */
-  | { type: 'follow'; id: number; room: string; topic: string; after?: Position; last?: number }
+  | {
+      type: 'follow';
+      id: number;
+      room: string;
+      topic: string;
+      after?: Position;
+      last?: number;
+      changes?: boolean;
+    }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
   | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
   /** Subscribes to the number of events of other authors behind the user's read marker. Answered by `unread`. */
@@ -83,9 +97,11 @@ export type FromPage =
   | { type: 'verify'; id: number; room: string; topic: string; receipts: readonly Receipt[] }
   /**
    * The body is one record, of which only the content counts. The room need not be joined. `sequence` increases over the
-   * life of the writer, and the writes of one room and topic are sent and take effect in its order. `isRepeated` must be
+   * life of the writer, and the writes of one room are sent and take effect in its order. `isRepeated` must be
    * set if the write may have been sent on an earlier connection. With `removed`, the value has only the changed fields
    * of a row (`updatedRow`). Answered by `written` or `refused`, perhaps after `delayed`.
+   *
+   * A body whose first header is `MUTATION_HEADER` calls a mutation (`callOf`).
    *
    * A write that the log has lost comes again with its old `sequence`, and with the `acceptedMs` of its receipt. It is
    * refused if its row has changed since then.
@@ -173,19 +189,36 @@ export type FromServer =
       errorName: 'NotAllowed' | 'InvalidRoom' | 'TooManyRooms';
       reason: string;
     }
-  /** The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. */
-  | { type: 'records'; id: number; own?: readonly (readonly [number, number])[] }
+  /**
+   * The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. With
+   * `isPartial`, they take effect together with the next `records` that lacks it, or with `live`. The rows then contain
+   * the effects of the writer's writes up to `ownSequence`, also if others have replaced those records.
+   */
+  | {
+      type: 'records';
+      id: number;
+      own?: readonly (readonly [number, number])[];
+      isPartial?: boolean;
+      ownSequence?: number;
+    }
   /**
    * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it drops its copy and follows again without `after`. `deletedAt` is the offset of the room's last
    * deletion, if there was one.
    */
-  | { type: 'live'; id: number; hasOlder?: boolean; digest?: number; deletedAt?: number }
+  | {
+      type: 'live';
+      id: number;
+      hasOlder?: boolean;
+      digest?: number;
+      deletedAt?: number;
+      ownSequence?: number;
+    }
   /**
    * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
    * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
-   * `last` records were missed.
+   * `last` records were missed, or changes that the page cannot be sent.
    */
   | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind' }
   | { type: 'done'; id: number; hasOlder: boolean }
@@ -210,8 +243,8 @@ export type FromServer =
         | 'Unavailable';
       reason: string;
     }
-  /** The record reaches subscriptions before or after this. `acceptedMs` is missing if the log has no such record. */
-  | { type: 'written'; sequence: number; offset: number; acceptedMs?: number }
+  /** The record reaches subscriptions before or after this. `acceptedMs` is missing if the log has no such record. A mutation has returned `value`. */
+  | { type: 'written'; sequence: number; offset: number; acceptedMs?: number; value?: unknown }
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
   /** A write, or without `sequence` the joining of the room, has to wait. */
   | { type: 'delayed'; room: string; sequence?: number; errorName: DelayName; reason: string }

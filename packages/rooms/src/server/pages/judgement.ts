@@ -5,6 +5,7 @@ import type { DelayName } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { whySuperseded } from '../log/history.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { CallRunner, type CallVerdict } from '../mutations/call-runner.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { andThen, type Soon } from '../waiting.ts';
@@ -17,7 +18,9 @@ import {
   type Write,
   type Writer,
 } from '../writes/write.ts';
-import { judgeWrite, type Judge } from './judge-write.ts';
+import { judgeCall } from './judge-call.ts';
+import { judgeChange, type ChangeJudge } from './judge-change.ts';
+import { judgeWrite } from './judge-write.ts';
 import type { Page, Services } from './page.ts';
 import type { PageWrite } from './write-form.ts';
 
@@ -29,11 +32,12 @@ export interface WriteOwner {
   readonly page: Page;
   readonly writer: Writer;
   whyUnreadable(room: string, asker: Asker): Soon<string | undefined>;
+  isUnanswered(sequence: number): boolean;
   delayed(sequence: number, errorName: DelayName): void;
   answer(sequence: number, outcome: Outcome): void;
 }
 
-export class Judgement implements Judge, Write {
+export class Judgement implements ChangeJudge, Write {
   readonly services: Services;
   readonly allowance: Allowance;
   readonly asker: Asker;
@@ -44,7 +48,10 @@ export class Judgement implements Judge, Write {
   readonly author: string;
   readonly isRepeated: boolean;
   readonly needsPrevious: boolean;
+  readonly scope: Write['scope'];
   readonly submitted: Submitted;
+  /** Set for the call of a mutation that the app has. */
+  readonly #runner: CallRunner | undefined;
   readonly #owner: WriteOwner;
   readonly #write: PageWrite;
   readonly #partition: FollowedPartition;
@@ -72,7 +79,19 @@ export class Judgement implements Judge, Write {
     this.#owner = owner;
     this.#write = write;
     this.#partition = partition;
+    const { call } = write;
+    const mutation = call && services.app.mutations?.get(call.name);
+    this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
+    this.scope = call && (this.#runner?.scope ?? 'room');
     this.submitted = appender.submit(this);
+  }
+
+  dependsOn(key: string): boolean {
+    return this.scope === undefined || (this.#runner?.read?.includes(key) ?? false);
+  }
+
+  hasEnded(): boolean {
+    return this.#isEnded;
   }
 
   user(): Soon<User> {
@@ -95,13 +114,19 @@ export class Judgement implements Judge, Write {
   }
 
   /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
-  decide(row: LogRecord | undefined): Soon<Accepted | Outcome> {
-    const { acceptedMs } = this.#write;
+  decide(row: LogRecord | undefined): Soon<Accepted | CallVerdict> {
+    const { acceptedMs, call } = this.#write;
     this.#checkRate();
     this.#release?.();
+    if (call !== undefined) return this.#decideCall(acceptedMs);
     return acceptedMs === undefined
-      ? judgeWrite(this, this.#write, row)
+      ? this.#judge(row)
       : this.#decideLost(row, Math.min(acceptedMs, Math.ceil(this.services.clock.wallTimeMs())));
+  }
+
+  isUnanswered(writer: string, sequence: number): boolean {
+    const isEarlier = writer === this.writer.id && sequence < this.sequence;
+    return isEarlier && this.#owner.isUnanswered(sequence);
   }
 
   onMark(): void {
@@ -127,9 +152,21 @@ export class Judgement implements Judge, Write {
     this.asker.forget();
   }
 
+  #judge(row: LogRecord | undefined): Soon<Accepted | Refused> {
+    const write = this.#write;
+    return write.target ? judgeChange(this, write, write.target) : judgeWrite(this, write, row);
+  }
+
   #checkRate(): void {
     const waitMs = this.allowance.waitMs('work');
     if (waitMs > 0) throw new OverRate(waitMs);
+  }
+
+  /** A call that the log has lost runs again, on the rows as they are now. */
+  async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
+    const lost = acceptedMs && { room: this.room, key: undefined, author: this.author, acceptedMs };
+    const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
+    return refusal || judgeCall(this, this.#write, this.#runner);
   }
 
   async #decideLost(row: LogRecord | undefined, acceptedMs: number): Promise<Accepted | Outcome> {
@@ -138,13 +175,13 @@ export class Judgement implements Judge, Write {
     // What has replaced these fields of a set may be lost for good, and they do no harm.
     if (hasSets && removed.length > 0) return { offset: -1 };
     const mayUndo = this.#partition.hasRows && !hasSets;
-    const lost = { room, key: mayUndo ? key! : undefined, acceptedMs };
+    const lost = { room, key: mayUndo ? key! : undefined, author: this.author, acceptedMs };
     const refusal = await whySuperseded(this.#partition, lost, row);
     if (refusal !== undefined) return refusal;
     this.#checkRate();
-    const decision = await judgeWrite(this, this.#write, row);
+    const decision = await this.#judge(row);
     if ('reason' in decision) return decision;
     const headers = [...decision.headers, textHeader(RESTORED_HEADER, String(acceptedMs))];
-    return { value: decision.value, headers };
+    return { ...decision, headers };
   }
 }

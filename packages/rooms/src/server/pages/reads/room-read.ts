@@ -1,4 +1,5 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
+import { readCurrent } from '../../log/current-events.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { retryPauseMs, type Soon } from '../../waiting.ts';
@@ -34,7 +35,7 @@ export interface Attempt {
   /** Calls `send` at a moment at which the page may read the room. */
   whenAllowed(send: () => void): Promise<void>;
   /** Sends the records at these offsets, as fast as the page reads them. */
-  sendAll(offsets: ArrayLike<number>): Promise<void>;
+  sendAll(offsets: ArrayLike<number>, isPartial?: true): Promise<void>;
 }
 
 export abstract class RoomRead implements Request {
@@ -122,17 +123,17 @@ export abstract class RoomRead implements Request {
       check();
       send();
     };
-    const sendAll = async (offsets: ArrayLike<number>): Promise<void> => {
+    const sendAll = async (offsets: ArrayLike<number>, isPartial?: true): Promise<void> => {
       account.addOffsets(offsets.length);
       try {
         for (let at = 0; at < offsets.length;)
           at += await step(async () => {
             const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
-            const { records, count } = await partition.read(membership.room, some);
+            const { records, count } = await readCurrent(partition, membership.room, some);
             const { showing } = this;
             const show = showing && (await showing);
             if (isOutdated() || membership.state !== 'granted') return 0;
-            output.sendRecords(id, show ? records.map(show) : records);
+            output.sendRecords(id, show ? records.map(show) : records, isPartial);
             return count;
           });
       } finally {
