@@ -270,8 +270,9 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
 
   /** Undefined for a record that is skipped. */
   async #decode(record: ConsumerRecord): Promise<Message<K, V> | undefined> {
-    // A note that the servers of rooms have left for each other.
-    if (record.headers.some(({ key }) => key === 'odradek.mark')) return undefined;
+    // The servers of rooms leave notes for each other. Whoever asks for tombstones gets those that look like one.
+    const isTombstone = record.value === null && this.#topic.tombstones;
+    if (!isTombstone && record.headers.some(({ key }) => key === 'odradek.mark')) return undefined;
     try {
       return await decodeMessage(this.#topic, record);
     } catch (error) {
