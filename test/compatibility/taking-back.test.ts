@@ -21,7 +21,7 @@ const code = `
 
 it('edits, removals, erasures and handlers go on from what format 1 has stored', async () => {
   const { storage, server } = await storedData<{ storage: string; server: StoredFiles }>(
-    'taking-back-9f82cad5',
+    'taking-back-4a3339ed',
   );
   const handled: unknown[] = [];
   const app = defineApp({
