@@ -197,7 +197,7 @@ it.concurrent('starts in a cluster before its topics can be created', async () =
   await start(4, app);
   using ann = await signingIn;
   expect(await ann.write(ROOM, 'messages', { value: 1 })).toMatchObject({ type: 'written' });
-  expect((await fetch(`${first.url}/readyz`)).status).toBe(200);
+  await until(async () => (await fetch(`${first.url}/readyz`)).status === 200);
 });
 
 it.concurrent('stops a member of a cluster if a topic does not fit the app', async () => {

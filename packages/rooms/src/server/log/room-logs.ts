@@ -65,8 +65,7 @@ export class RoomLogs {
 
   /** Resolves when everything that was acknowledged before the call has reached the listeners. */
   async sync(): Promise<void> {
-    const own = [...this.#topics].flatMap(([name, logs]) => (this.#others.has(name) ? [] : logs));
-    await Promise.all(own.map(({ partition }) => partition.sync()));
+    await Promise.all(this.all().map(({ partition }) => partition.sync()));
   }
 
   /** The topics with which any server of the app has ever started. */
@@ -86,21 +85,23 @@ export class RoomLogs {
     names: readonly string[],
     factsOf: (name: string) => Promise<TopicFacts>,
   ): Promise<void> {
-    for (const name of this.#others) {
-      if (names.includes(name)) continue;
-      this.#others.delete(name);
-      for (const log of this.#topics.get(name) ?? []) stop(log);
-      this.#topics.delete(name);
-    }
+    for (const name of this.#others) if (!names.includes(name)) this.#leave(name);
     for (const name of names) {
       this.#others.add(name);
-      if (!this.#topics.has(name)) await this.#followRooms(await factsOf(name));
+      try {
+        if (!this.#topics.has(name)) await this.#followRooms(await factsOf(name));
+      } catch (error) {
+        // With only some of its partitions, rooms would be sought in the wrong ones.
+        this.#leave(name);
+        throw error;
+      }
       await Promise.all(this.partitionsOf(name).map(({ partition }) => partition.sync()));
     }
   }
 
+  /** Without the topics of other versions. */
   all(): RoomLog[] {
-    return [...this.#topics.values()].flat();
+    return [...this.#topics].flatMap(([name, logs]) => (this.#others.has(name) ? [] : logs));
   }
 
   partitionsOf(topic: string): readonly RoomLog[] {
@@ -123,6 +124,11 @@ export class RoomLogs {
     this.#isClosed = true;
     for (const log of [...this.#topics.values()].flat()) stop(log);
     await Promise.all(this.#running);
+  }
+
+  #leave(other: string): void {
+    for (const log of this.#topics.get(other) ?? []) stop(log);
+    for (const all of [this.#others, this.#topics]) all.delete(other);
   }
 
   async #followRooms(topic: TopicFacts): Promise<void> {
