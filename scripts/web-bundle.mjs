@@ -40,7 +40,9 @@ async function bundled(entry) {
     // Puts all code that is loaded together into one file, because gzip compresses one file better than two.
     const apart = chunksOf(await bundle.generate(output));
     const core = new Set(initialChunks(apart, `${entry}.js`).flatMap(({ sources }) => sources));
-    const groups = [{ name: 'core', test: (id) => core.has(id) }];
+    // Only code that loads later needs `joined`, but it is too small for a file of its own.
+    const isCore = (id) => core.has(id) || id.endsWith('joined.ts');
+    const groups = [{ name: 'core', test: isCore }];
     return chunksOf(await bundle.generate({ ...output, codeSplitting: { groups } }));
   } finally {
     await bundle.close();
