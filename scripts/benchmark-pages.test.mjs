@@ -10,6 +10,11 @@ const row = (name, side, median, more = {}) => ({
 });
 
 describe('the page of benchmarks', () => {
+  it('opens with the results, and ends with the method', () => {
+    const page = benchmarks([row('a', 'odradek', 1)], { loneMessage: 16 });
+    expect(page.match(/^## .*/gm)).toEqual(['## Goals', '## a', '## Method']);
+  });
+
   it('names the machine and the commit of each table', () => {
     const page = benchmarks([
       row('a', 'odradek', 1),

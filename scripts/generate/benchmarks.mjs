@@ -1,7 +1,7 @@
 // Creates docs/reference/benchmarks.md from figures/benchmarks.jsonl, which `npm run bench` writes.
 import { goals } from './benchmark-goals.mjs';
 import { notesOn } from './benchmark-limits.mjs';
-import { table } from './markdown.mjs';
+import { GENERATED, table } from './markdown.mjs';
 
 const figure = (value) => value.toLocaleString('en', { maximumFractionDigits: 2 });
 
@@ -74,7 +74,7 @@ const hasWindow = ({ name, unit }) =>
   ) &&
     !name.startsWith('kill'));
 
-const METHOD = `# Benchmarks
+const METHOD = `## Method
 
 \`npm run generate\` creates this page from the results of the benchmark. This command measures all of them again. It
 needs about 60 GB of free disk space. With \`--only tools,start,memory --keep\`, it measures only the README's comparison with Kafka:
@@ -83,7 +83,7 @@ needs about 60 GB of free disk space. With \`--only tools,start,memory --keep\`,
 npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams --out scripts/generate/figures/benchmarks.jsonl
 \`\`\`
 
-- **Method.** Each row of a table is one candidate: a product, a configuration or a baseline. In one round, the
+- **Rounds.** Each row of a table is one candidate: a product, a configuration or a baseline. In one round, the
   candidates of a table are measured one after another, each after a warm-up. In most tables, the server runs on one
   core and the client on the other. Compare only the rows of one table: each table names its own commit and machine.
 - **Window.** A rate or a latency is measured for at least this time, by default for 10 s. A table with a shorter window
@@ -242,10 +242,16 @@ export const benchmarks = (measurements, edgeRows) => {
         .map((note) => `\n\n${note}`)
         .join('')}`,
   );
-  return `${METHOD}
+  return `${GENERATED}
+
+# Benchmarks
+
+Each table names its commit and machine. The [method](#method) and the commands follow the results.
 
 ${goals(measurements, edgeRows)}${sections.join('\n\n')}
-${profiles(measurements)}`;
+${profiles(measurements)}
+${METHOD}
+`;
 };
 
 const groupBy = (measurements) => {

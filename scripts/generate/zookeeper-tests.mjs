@@ -1,6 +1,6 @@
 // Creates docs/reference/zookeeper-tests.md from saved test results. The tests are those of two ZooKeeper client libraries, kazoo
 // and Curator.
-import { table } from './markdown.mjs';
+import { GENERATED, table } from './markdown.mjs';
 
 /** Why tests of kazoo fail with Odradek, by the name of their class. */
 const KAZOO_REASONS = {
@@ -29,7 +29,9 @@ export const zookeeperTests = (kazoo, curator) => {
     ];
   };
   const curatorRow = (side) => (it) => [side, `Curator: ${it.test}`, it.explanation ?? it.reason];
-  return `# The test suites of ZooKeeper's clients
+  return `${GENERATED}
+
+# The test suites of ZooKeeper's clients
 
 Odradek speaks ZooKeeper's protocol, so it can [replace a ZooKeeper ensemble](../guides/zookeeper.md). To check this, the test
 suites of two ZooKeeper client libraries run against it: kazoo (Python) and Curator (Java).
