@@ -1,6 +1,6 @@
 /**
  * Computes the high watermark: the smallest log end offset among the in-sync replicas. The high watermark never moves
- * back (docs/internals/simulator.md, replication rule 2).
+ * back (docs/internals/cluster.md, replication rule 2).
  */
 import { offset, type NodeId, type Offset } from '@odradek/protocol';
 

@@ -14,7 +14,7 @@ export interface IsrState {
   readonly committed: readonly NodeId[];
   /**
    * All replicas that are members, or become members if the proposal is committed. The high watermark waits for all of
-   * them. Otherwise the controller could elect a replica that lacks acknowledged records (docs/internals/simulator.md,
+   * them. Otherwise the controller could elect a replica that lacks acknowledged records (docs/internals/cluster.md,
    * replication rule 4).
    */
   readonly maximal: readonly NodeId[];

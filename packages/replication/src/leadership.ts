@@ -108,7 +108,7 @@ export class Leadership {
   /**
    * The high watermark advances only if the ISR has at least min.insync.replicas members. Only fetches of this leader
    * epoch count. While a change of the ISR is not committed, the high watermark waits for the replicas of the old and
-   * the new ISR (docs/internals/simulator.md, replication rules 2 to 4).
+   * the new ISR (docs/internals/cluster.md, replication rules 2 to 4).
    */
   nextHighWatermark(): Offset {
     const { nodeId } = this.#options;

@@ -5,7 +5,7 @@
  */
 import type { Scheduler } from '../time/scheduler.ts';
 
-/** docs/internals/simulator.md explains the rules. If Jepsen has the same check, the rule has Jepsen's name. */
+/** The checkers in this folder explain the rules. If Jepsen has the same check, the rule has Jepsen's name. */
 export type Rule =
   | 'lost-write'
   | 'lost-read'

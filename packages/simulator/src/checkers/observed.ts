@@ -1,6 +1,6 @@
 /**
  * Passes the internal events of simulated brokers to the checkers, which report violations of the rules in
- * docs/internals/simulator.md.
+ * log-rules.ts, membership-rules.ts and quorum-rules.ts.
  */
 import type { BrokerObserver, ReplicaFacts } from '@odradek/ports';
 import { QuorumRules } from './quorum-rules.ts';

@@ -1,5 +1,5 @@
 /**
- * Injects one fault of a given kind, such as a power cut, into a simulation. docs/internals/simulator.md describes the faults.
+ * Injects one fault of a given kind, such as a power cut, into a simulation. fault-kinds.ts lists the kinds.
  */
 import type { BrokerNode } from '../nodes/broker-node.ts';
 import {
