@@ -68,6 +68,7 @@ function load(name) {
 
 const requireInChunk = (id) => (CHUNK.test(id) ? load(id.slice(2)) : require(id));
 
+/** Ignores a file that is damaged, outdated or writable by other users. */
 function read(name, sourceChecksum) {
   try {
     return withFile(join(FOLDER, name), (file, stats) => {

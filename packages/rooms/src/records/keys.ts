@@ -14,7 +14,7 @@ export const AUTHOR_HEADER = 'odradek.author';
 export const WRITE_HEADER = 'odradek.write';
 /** In a record that a page has sent again after a restore: when it was first accepted, in milliseconds. */
 export const RESTORED_HEADER = 'odradek.restored';
-/** Makes the record a note of the servers, which no page receives. Its key is `ROOM|`, and it has no value. */
+/** Makes the record a note of the servers. In a room its key is `ROOM|`, and only the mark `edited` has a value. */
 export const MARK_HEADER = 'odradek.mark';
 /** The state of the room's stream from this record on, as JSON. */
 export const STREAM_HEADER = 'odradek.stream';

@@ -3,6 +3,7 @@
  * the tabs and the worker exchange over a BroadcastChannel.
  */
 
+/** The state of one broker of a `SharedCluster`. */
 export type BrokerState =
   | 'running'
   | 'starting'

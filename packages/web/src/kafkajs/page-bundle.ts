@@ -40,6 +40,7 @@ export function kafkajsPageBundle(folder: URL = ownFolder()): PageBundleOptions 
       tls: modules,
       assert: pathOf('./node-assert.cjs'),
     },
+    // Only the code in the bundle sees `Buffer` and `process`, not the rest of the page.
     inject: [pathOf(`./node-globals.${ending}`)],
     define: { global: 'globalThis' },
   };

@@ -106,6 +106,7 @@ export class ActiveController {
     if (this.#epoch !== epoch) return;
     // A new controller restarts the session timeouts of all brokers.
     controller.begin();
+    // A broker that has no connection at the takeover is treated like one whose connection has just broken.
     for (const nodeId of unreachable()) controller.heartbeats.linkLost(nodeId);
     this.#arm();
     this.#options.onActive?.();
