@@ -10,8 +10,7 @@ import { encodeContent } from '../wire/records.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
 import { runDraft } from './draft.ts';
-
-type Rows = Map<string, Valued>;
+import { PredictedRows } from './predicted-rows.ts';
 
 /** It holds for as long as the rows that it has read are the same. */
 interface Prediction {
@@ -47,14 +46,14 @@ export class CallPredictor implements Predictor {
     unconfirmed: readonly StoredWrite[],
     isReady: boolean,
   ): Promise<PredictedWrite[]> {
-    const rows: Rows = new Map(confirmed);
+    const rows = new PredictedRows(confirmed);
     const writes: PredictedWrite[] = [];
     const known = this.#known;
     this.#known = new Map();
     for (const write of unconfirmed) {
       const { key, sequence, removed } = write;
       if (key !== null) {
-        put(rows, key, applied<Valued>(this.#topic, rows.get(key), contentOf(write), removed));
+        rows.put(key, applied<Valued>(this.#topic, rows.get(key), contentOf(write), removed));
         writes.push(write);
         continue;
       }
@@ -62,7 +61,7 @@ export class CallPredictor implements Predictor {
       if (prediction === undefined || !holds(prediction, rows))
         prediction = await this.#predict(write, rows, prediction?.isReported ?? false);
       this.#known.set(sequence, prediction);
-      for (const [changed, row] of prediction.rows) put(rows, changed, row);
+      for (const [changed, row] of prediction.rows) rows.put(changed, row);
       writes.push(...prediction.writes);
       // Before the rows are there, a function may well miss one.
       if (isReady) this.#report(prediction);
@@ -71,7 +70,11 @@ export class CallPredictor implements Predictor {
   }
 
   /** A call that is refused, or that this page does not know, changes nothing. */
-  async #predict(write: StoredWrite, rows: Rows, isReported: boolean): Promise<Prediction> {
+  async #predict(
+    write: StoredWrite,
+    rows: PredictedRows,
+    isReported: boolean,
+  ): Promise<Prediction> {
     const prediction: Prediction = {
       ...{ read: new Map(), listedCount: undefined, rows: new Map(), writes: [] },
       ...{ failure: undefined, isReported },
@@ -89,9 +92,10 @@ export class CallPredictor implements Predictor {
       const verdict = await runDraft(mutation, await argumentsOf(mutation, call), context, {
         get: (key) => prediction.read.set(key, rows.get(key)).get(key),
         all() {
-          for (const [key, row] of rows) prediction.read.set(key, row);
-          prediction.listedCount = rows.size;
-          return rows;
+          const all = rows.all();
+          for (const [key, row] of all) prediction.read.set(key, row);
+          prediction.listedCount = all.size;
+          return all;
         },
       });
       if ('reason' in verdict) return Object.assign(prediction, { failure: verdict.cause });
@@ -117,12 +121,7 @@ export class CallPredictor implements Predictor {
   }
 }
 
-function holds({ read, listedCount }: Prediction, rows: Rows): boolean {
+function holds({ read, listedCount }: Prediction, rows: PredictedRows): boolean {
   for (const [key, row] of read) if (rows.get(key) !== row) return false;
   return (listedCount ?? rows.size) === rows.size;
-}
-
-function put(rows: Rows, key: string, row: Valued | undefined): void {
-  if (row?.value) rows.set(key, row);
-  else rows.delete(key);
 }

@@ -43,6 +43,30 @@ describe('a mutation', () => {
     expect([...new Set(shown('a'))].slice(-2)).toEqual([2, 12]);
   });
 
+  it('is predicted on the rows of one moment, also if others arrive while it runs', async () => {
+    const differences: number[] = [];
+    let proceed: (() => void) | undefined;
+    const slow = mutation('slow', {
+      topic: cards,
+      async run(tx) {
+        const first = await tx.get('a');
+        if (tx.isServer) return;
+        if (proceed === undefined) await new Promise<void>((resolve) => (proceed = resolve));
+        differences.push((await tx.list()).get('a')!.n - first!.n);
+      },
+    });
+    const { world, room, server, shown } = await start(boardApp([slow]));
+    await world.result(server().publish(cards, { key: 'a', value: { n: 1 } }));
+    await world.until(() => shown('a').includes(1));
+    void room.mutate(slow);
+    await world.until(() => proceed !== undefined);
+    await world.result(server().publish(cards, { key: 'a', value: { n: 2 } }));
+    await world.wait(1000);
+    proceed!();
+    await world.until(() => shown('a').includes(2));
+    expect(new Set(differences)).toEqual(new Set([0]));
+  });
+
   it('counts once, also if its answer is lost and its row is replaced before the page is back', async () => {
     const { world, page, front, room, server, shown } = await start();
     for (const round of numbers(12)) {

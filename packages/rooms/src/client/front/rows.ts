@@ -9,6 +9,8 @@ import { NOT_READY, View } from './view.ts';
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #records = new Map<string, CopiedRecord>();
+  /** The records that a running prediction reads. They must not change under it. */
+  #lent: ReadonlyMap<string, CopiedRecord> | undefined;
   /** The unconfirmed writes of the last render, by key. */
   #writes = new Map<string, PredictedWrite[]>();
   #predictor: Predictor | undefined;
@@ -44,6 +46,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     const before = this.#records;
     this.#deletedAt = change.deletedAt ?? Infinity;
     if (change.isFirst) this.#records = new Map();
+    else if (before === this.#lent) this.#records = new Map(before);
     for (const record of change.records) {
       const { key, offset, timestampMs, value } = record;
       if (key === null) continue;
@@ -64,13 +67,15 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   protected async render(): Promise<() => void> {
     const [dirty, before, { loading }] = [this.#dirty, this.#writes, this];
-    let [records, unconfirmed] = [this.#records, this.unconfirmed()];
+    const records = this.#records;
+    let unconfirmed = this.unconfirmed();
     this.#dirty = new Set();
     if (this.topic.predictorFor && unconfirmed.some(({ key }) => key === null)) {
       const { wanted } = this;
-      records = new Map(records);
+      this.#lent = records;
       this.#predictor ??= this.topic.predictorFor(this.room);
       unconfirmed = await this.#predictor.expand(records, unconfirmed, loading.isReady);
+      this.#lent = undefined;
       if (wanted !== this.wanted) return () => {};
     } else this.#predictor = undefined;
     this.#writes = new Map();
