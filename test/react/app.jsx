@@ -1,7 +1,7 @@
 // An app with all hooks. hooks.test.ts renders it on a server, and hydrates it in StrictMode.
 import { openBus } from 'odradek/bus';
 import * as hooks from 'odradek/react';
-import { StrictMode, useState } from 'react';
+import { StrictMode, memo, useRef, useState } from 'react';
 
 export const counts = { opened: 0, closed: 0 };
 
@@ -13,6 +13,16 @@ async function open(user) {
   return Object.assign(bus, { close: () => (counts.closed++, close()) });
 }
 
+const Task = memo(({ room }) => {
+  const { row, isReady } = hooks.useRow(room, 'tasks', 'deploy');
+  const renders = useRef(0);
+  return (
+    <p data-renders={isReady ? ++renders.current : 0}>
+      {isReady ? (row?.value.owner ?? 'missing') : 'loading'}
+    </p>
+  );
+});
+
 function Chat({ user }) {
   const { bus, error } = hooks.useBus(() => open(user), [user]);
   const room = bus?.room('team/ann+bob');
@@ -20,6 +30,7 @@ function Chat({ user }) {
     last: 2,
     markRead: true,
   });
+  const refused = hooks.useRefused(bus);
   const shown = {
     error: error?.message,
     connection: hooks.useConnection(bus),
@@ -27,6 +38,7 @@ function Chat({ user }) {
     state: hooks.useRoomStatus(room).state,
     messages: messages.map(({ value, isPending }) => (isPending ? `${value}?` : value)),
     hasOlder,
+    refused: refused.map(({ value }) => value),
     unread: hooks.useUnread(room, 'messages'),
     tasks: [...hooks.useRows(room, 'tasks').rows.keys()],
     members: hooks.usePresence(room, { user }).map(({ state }) => state.user),
@@ -34,6 +46,11 @@ function Chat({ user }) {
   return (
     <>
       <output>{JSON.stringify(shown)}</output>
+      <Task room={room} />
+      <button onClick={() => bus.room('team/eve').publish('messages', { value: refused.length })}>
+        Intrude
+      </button>
+      <button onClick={() => refused[0].discard()}>Discard</button>
       <button onClick={() => loadOlder()}>Older</button>
       <button onClick={() => room.publish('messages', { value: 'mine' })}>Send</button>
     </>

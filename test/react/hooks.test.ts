@@ -105,6 +105,24 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
   }
   await hide(false);
   await shows({ unread: 0 });
+
+  const renders = await page.getAttribute('p:text-is("bob")', 'data-renders');
+  await room.publish(tasks, { key: 'other', value: { owner: 'bob' } });
+  await shows({ tasks: ['deploy', 'other'] });
+  expect(await page.getAttribute('p', 'data-renders')).toBe(renders);
+  await broker.room(room.name).publish(tasks, { key: 'deploy', value: null });
+  await page.waitForSelector('p:text-is("missing")');
+
+  for (const refused of [[0], [0, 1]]) {
+    await page.click('text="Intrude"');
+    await shows({ refused });
+  }
+  const otherTab = await page.context().newPage();
+  await otherTab.goto(page.url());
+  await otherTab.getByText('"refused":[0,1]').waitFor();
+  await otherTab.click('text="Discard"');
+  await shows({ refused: [1] });
+  await otherTab.close();
   expect(errors).toEqual([]);
 
   isDown = true;

@@ -1,10 +1,12 @@
 /** Each hook takes `undefined` for a room, so that a component can render before its bus is open. */
 import type {
   Holding,
+  Loading,
   Member,
   Preloaded,
   Readable,
   Room,
+  RoomMessage,
   RoomStatus,
   RowsSnapshot,
   Store,
@@ -59,6 +61,11 @@ export interface TimelineView<V> extends TimelineSnapshot<V> {
   readonly loadOlder: (count?: number) => Promise<void>;
 }
 
+export interface RowView<V> extends Loading {
+  /** Undefined if the room has no such row. */
+  readonly row: RoomMessage<V> | undefined;
+}
+
 /** The last messages of a topic in a room, with this browser's pending ones. */
 export function useTimeline<V>(
   room: Room | undefined,
@@ -93,6 +100,21 @@ export function useRows<V>(
     [of, preloaded],
   );
   return usePreloaded(rows, preloaded, first, NO_ROWS);
+}
+
+/** One row. A change of another row renders nothing, and copies nothing. */
+export function useRow<V>(
+  room: Room | undefined,
+  of: Holding<'rows', Readable<V>>,
+  key: string,
+): RowView<NonNullable<V>> {
+  const rows = room?.rows(of);
+  const row = useStore(rows && { subscribe: rows.subscribe, getSnapshot: () => rows.get(key) });
+  const { isReady, error } = useStore(
+    rows && { subscribe: rows.subscribe, getSnapshot: () => rows.getLoading() },
+    NO_ROWS,
+  );
+  return { row, isReady, error };
 }
 
 function usePreloaded<Snapshot>(

@@ -46,7 +46,8 @@ export interface OutboxSenderOptions {
    */
   readonly name?: string;
   /**
-   * Whether the server may create missing topics. The server also needs `auto.create.topics.enable`.
+   * Whether the server may create missing topics. For one without `keep` and `partitions`, it also needs
+   * `auto.create.topics.enable`.
    *
    * @defaultValue false
    */

@@ -85,6 +85,8 @@ export interface RefusedWrite<V = unknown> {
     readonly timestampMs: number;
     readonly removed: readonly string[] | undefined;
   };
+  /** False once any tab has discarded or resent it, or the client is closed. */
+  isKept(): boolean;
   /** Deletes it, for all tabs. */
   discard(): Promise<void>;
   /** Writes it again, behind all pending writes. Rejects with RangeError if it was already discarded or resent. */

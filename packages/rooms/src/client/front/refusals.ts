@@ -110,6 +110,7 @@ export class Refusals {
       ...(mutation && { mutation }),
       value: await this.#valueOf(write, !mutation && write.removed === undefined),
       record: { ...contentOf(write), timestampMs: write.timestampMs, removed: write.removed },
+      isKept: () => this.#isKept(write),
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {
         const again = { ...write, timestampMs: clock.wallTimeMs() };
