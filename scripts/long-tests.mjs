@@ -64,6 +64,7 @@ export const LONG_TESTS = [
     'test/security/command.test.ts',
     'test/security/kafkajs.test.ts',
     'test/site/site.test.ts',
+    'test/tracker/tracker.test.ts',
   ],
   [
     'packages/quorum/src/member/known-bugs.test.ts',

@@ -67,16 +67,21 @@ export class ConsolePage implements AsyncDisposable {
 
   /**
    * Takes a screenshot, and expects no errors and no accessibility problems. Browsers report every connection that
-   * fails. After a test has killed a broker, such reports are expected.
+   * fails. After a test has killed a broker, such reports are expected. So are errors that match `expected`.
    */
   async expectNoProblems(
     screenshot: string,
-    { hasLostBroker = false }: { readonly hasLostBroker?: boolean } = {},
+    {
+      hasLostBroker = false,
+      expected,
+    }: { readonly hasLostBroker?: boolean; readonly expected?: RegExp } = {},
   ): Promise<void> {
     mkdirSync(SCREENSHOTS, { recursive: true });
     await this.page.screenshot({ path: join(SCREENSHOTS, `${screenshot}.png`) });
     expect(
-      this.#errors.filter((each) => !hasLostBroker || !each.startsWith('WebSocket connection')),
+      this.#errors
+        .filter((each) => !expected?.test(each))
+        .filter((each) => !hasLostBroker || !each.startsWith('WebSocket connection')),
     ).toEqual([]);
     expect(await this.#accessibilityViolations()).toEqual([]);
   }

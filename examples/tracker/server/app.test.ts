@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import type { RoomClient, RoomWrite } from 'odradek/app';
+import { startTestBroker } from 'odradek/testing';
+import { host } from 'odradek/xstate';
+import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
+import { reminderIdOf, reminders } from '../shared/reminder.ts';
+import {
+  BOARD,
+  asIssue,
+  comments,
+  inboxOf,
+  issues,
+  notices,
+  people,
+  roomOfIssue,
+  type Issue,
+} from '../shared/topics.ts';
+import { appOf } from './app.ts';
+
+const HOUR_MS = 3_600_000;
+
+const broker = await startTestBroker({ app: appOf({ authenticate: async () => undefined }) });
+const [ann, bob] = await Promise.all([
+  broker.connectAs({ id: 'ann' }),
+  broker.connectAs({ id: 'bob' }),
+]);
+for (const user of [ann, bob]) user.onRefused((write) => write.discard());
+after(() => broker.stop());
+
+/** 'sent', or why the write was refused. */
+async function fateOf(write: Promise<RoomWrite>): Promise<string> {
+  const outcome = await (await write).settled();
+  return outcome.state === 'sent' ? 'sent' : outcome.reason;
+}
+const create = (user: RoomClient, id: string, rank = 'a0'): Promise<string> =>
+  fateOf(user.room(BOARD).mutate(createIssue, { id, title: id, status: 'todo', rank }));
+const change = (user: RoomClient, id: string, change: Change): Promise<string> =>
+  fateOf(user.room(BOARD).mutate(changeIssue, { id, change }));
+const stored = async (id: string): Promise<Issue> =>
+  asIssue((await broker.room(BOARD).get(issues, id))?.value)!;
+
+test('issues get consecutive numbers, and none replaces another', async () => {
+  await Promise.all([create(ann, 'one'), create(bob, 'two')]);
+  assert.equal(Math.abs((await stored('one')).number! - (await stored('two')).number!), 1);
+  assert.match(await create(bob, 'one'), /exists/);
+  await assert.rejects(create(bob, 'three', 'z1'), /rank/);
+});
+
+test('everybody has one vote, and cannot write rows directly', async () => {
+  await create(ann, 'voted');
+  await Promise.all(
+    [ann, bob, bob].map((user) => change(user, 'voted', { type: 'vote', isFor: true })),
+  );
+  const board = bob.room(BOARD);
+  assert.notEqual(await fateOf(board.update(issues, 'voted', { voters: [] })), 'sent');
+  assert.notEqual(
+    await fateOf(board.publish(people, { key: 'ann', value: { name: 'x' } })),
+    'sent',
+  );
+  assert.deepEqual((await stored('voted')).voters.toSorted(), ['ann', 'bob']);
+});
+
+test('only its creator or assignee archives an issue, which then stays as it is', async () => {
+  await create(ann, 'old');
+  assert.match(await change(bob, 'old', { type: 'archive' }), /only its creator/);
+  assert.equal(await change(ann, 'old', { type: 'archive' }), 'sent');
+  assert.match(await change(bob, 'old', { type: 'rename', title: 'new' }), /archived/);
+});
+
+test('only its author changes a comment', async () => {
+  await create(ann, 'discussed');
+  const room = roomOfIssue('discussed');
+  await fateOf(ann.room(room).publish(comments, { value: { text: 'mine' } }));
+  const comment = { ...(await broker.room(room).read(comments))[0]!, id: '' };
+  assert.match(
+    await fateOf(bob.room(room).edit(comments, comment, { text: 'his' })),
+    /only its author/,
+  );
+  assert.match(await fateOf(bob.room(room).remove(comments, comment)), /only its author/);
+  assert.equal(await fateOf(ann.room(room).edit(comments, comment, { text: 'hers' })), 'sent');
+});
+
+test('a reminder reaches its owner when it is due, and nobody else', async () => {
+  await using bus = await broker.connect();
+  await using actors = await host(bus, [reminders]);
+  const set = (user: RoomClient, issueId: string, hours: number): Promise<unknown> =>
+    reminders
+      .get(user, reminderIdOf('bob', issueId))
+      .ask({ type: 'set', dueMs: Date.now() + hours * HOUR_MS });
+  await assert.rejects(set(ann, 'foreign', 1), { errorName: 'NotAllowed' });
+  await set(bob, 'postponed', 1);
+  await set(bob, 'postponed', 5);
+  await set(bob, 'due', 2);
+  await actors.advanceTime(3 * HOUR_MS);
+
+  async function firstNotice(user: RoomClient): Promise<unknown> {
+    for await (const { value } of user.room(inboxOf('bob')).follow(notices, { from: 'earliest' }))
+      return value;
+  }
+  assert.deepEqual(await firstNotice(bob), { kind: 'reminder', issueId: 'due' });
+  await assert.rejects(firstNotice(ann), { errorName: 'NotAllowed' });
+});

@@ -1,0 +1,3 @@
+import { createNodeLogger } from 'odradek/broker';
+
+export const log = createNodeLogger({ level: 'warn' });

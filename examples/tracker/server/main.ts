@@ -1,0 +1,62 @@
+/** Starts the database, the broker, the reminders and the site in one process, and stops them in the opposite order. */
+import { once } from 'node:events';
+import type { AppRequest, User } from 'odradek/app';
+import { startBroker } from 'odradek/broker';
+import { host } from 'odradek/xstate';
+import { reminders } from '../shared/reminder.ts';
+import { BOARD, people } from '../shared/topics.ts';
+import { openAccounts } from './accounts.ts';
+import { appOf } from './app.ts';
+import { roomsFolderIn } from './database.ts';
+import { log } from './log.ts';
+import { openPostgres } from './postgres.ts';
+import { settingsOf } from './settings.ts';
+import { createSite } from './site.ts';
+import { openSqlite } from './sqlite.ts';
+
+const settings = settingsOf(process.env, process.argv.includes('--dev'));
+const { HOST, PORT, ORIGIN, DATA_DIR, DATABASE_URL } = settings;
+const database = DATABASE_URL ? await openPostgres(DATABASE_URL, DATA_DIR) : openSqlite(DATA_DIR);
+const accounts = await openAccounts(settings, database, (user): Promise<void> =>
+  broker.recheck({ user }),
+);
+
+async function authenticate(request: AppRequest): Promise<User | undefined> {
+  const user = await accounts.userOf(request);
+  // Nothing waits for this, so that the board can still be read when the disk is full.
+  if (user) introduce(user).catch((error: unknown) => log.warn('a name was not stored', { error }));
+  return user;
+}
+
+/** The board has everybody's name, so that pages know it offline, too. */
+async function introduce({ id, name = '' }: User): Promise<void> {
+  const board = broker.room(BOARD);
+  if ((await board.get(people, id))?.value.name !== name)
+    await board.publish(people, { key: id, value: { name }, author: id });
+}
+
+const app = appOf({ authenticate, mutations: database.mutations, origins: ORIGIN ? [ORIGIN] : [] });
+const broker = await startBroker({ app, dataDir: roomsFolderIn(DATA_DIR), logger: log });
+const feed = await database.feed?.(broker);
+const bus = await broker.connect();
+const actors = await host(bus, [reminders]);
+
+const isReady = async (): Promise<boolean> =>
+  (await broker.readiness()).isReady && database.isReachable();
+const server = await createSite(settings, accounts, isReady);
+broker.attach(server);
+await once(server.listen(PORT, HOST), 'listening');
+
+// The listeners stay, because npm passes on a signal that the terminal has sent already.
+const signal = new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
+process.stdout.write(`Tracker: ${ORIGIN ?? `http://127.0.0.1:${PORT}`}\n`);
+// If the broker fails, so does the process, and its supervisor starts it again.
+await Promise.race([signal, broker.stopped]);
+
+server.close();
+await actors.close();
+await bus.close();
+await feed?.stop();
+await broker.stop();
+await database.close();
+process.exit();

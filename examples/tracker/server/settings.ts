@@ -1,0 +1,34 @@
+/** Reads the environment. README.md lists the variables. */
+import * as z from 'zod';
+
+const Variables = z.object({
+  HOST: z.string().default('127.0.0.1'),
+  PORT: z.coerce.number().int().min(1).max(65_535).default(3000),
+  ORIGIN: z
+    .url({ protocol: /^https?$/ })
+    .transform((url) => new URL(url).origin)
+    .optional(),
+  PROXIES: z.coerce.number().int().min(0).default(0),
+  DATA_DIR: z.string().default('.odradek'),
+  DATABASE_URL: z.string().optional(),
+  SECRET: z.string().default('a secret that is only for development'),
+});
+
+const InProduction = Variables.extend({
+  SECRET: z.string('set SECRET to at least 32 random characters').min(32),
+  INVITE_CODE: z
+    .string('set INVITE_CODE to at least 12 characters, which your team needs to sign up')
+    .min(12),
+});
+
+export interface Settings extends z.infer<typeof Variables> {
+  readonly isDevelopment: boolean;
+  readonly INVITE_CODE?: string;
+}
+
+export function settingsOf(environment: NodeJS.ProcessEnv, isDevelopment: boolean): Settings {
+  const given = Object.fromEntries(Object.entries(environment).filter(([, value]) => value));
+  const { data, error } = (isDevelopment ? Variables : InProduction).safeParse(given);
+  if (error) throw new Error(`the environment is invalid\n${z.prettifyError(error)}`);
+  return { ...data, isDevelopment };
+}

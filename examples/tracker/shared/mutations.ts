@@ -1,0 +1,99 @@
+/** How issues change. The page runs this as a prediction, and the server decides, with or without Postgres. */
+import { mutation, refuse, type Refusal } from 'odradek/app';
+import * as z from 'zod/mini';
+import { isRank } from './ranks.ts';
+import { Id, Issue, LAST_NUMBER, asIssue, issues } from './topics.ts';
+
+const { title, status, priority } = Issue.shape;
+const rank = z.string().check(z.refine(isRank));
+
+const Draft = z.strictObject({ id: Id, title, status, rank });
+export type Draft = z.infer<typeof Draft>;
+
+const Change = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('move'), status, rank }),
+  z.strictObject({ type: z.literal('rename'), title }),
+  z.strictObject({ type: z.literal('prioritize'), priority }),
+  z.strictObject({ type: z.literal('assign'), to: z.nullable(Id) }),
+  z.strictObject({ type: z.literal('vote'), isFor: z.boolean() }),
+  z.strictObject({ type: z.literal('archive') }),
+  z.strictObject({ type: z.literal('restore') }),
+]);
+export type Change = z.infer<typeof Change>;
+
+export interface Cause {
+  readonly user: { readonly id: string };
+  readonly timestampMs: number;
+}
+
+export const EXISTS: Refusal = refuse('this issue exists already');
+
+export function created(draft: Draft, number: number | null, { user, timestampMs }: Cause): Issue {
+  return {
+    number,
+    title: draft.title,
+    status: draft.status,
+    rank: draft.rank,
+    priority: 'normal',
+    creator: user.id,
+    createdMs: timestampMs,
+    assignment: null,
+    voters: [],
+    isArchived: false,
+  };
+}
+
+export const mayArchive = (issue: Issue, userId: string): boolean =>
+  userId === issue.creator || userId === issue.assignment?.to;
+
+export function changed(
+  issue: Issue | undefined,
+  change: Change,
+  { user, timestampMs }: Cause,
+): Issue | Refusal {
+  if (issue === undefined) return refuse('this issue does not exist');
+  if (issue.isArchived && change.type !== 'restore') return refuse('the issue was archived');
+  switch (change.type) {
+    case 'move':
+      return { ...issue, status: change.status, rank: change.rank };
+    case 'rename':
+      return { ...issue, title: change.title };
+    case 'prioritize':
+      return { ...issue, priority: change.priority };
+    case 'assign': {
+      const { to } = change;
+      return { ...issue, assignment: to === null ? null : { to, by: user.id, atMs: timestampMs } };
+    }
+    case 'vote': {
+      const others = issue.voters.filter((id) => id !== user.id);
+      return { ...issue, voters: change.isFor ? [...others, user.id] : others };
+    }
+    case 'archive':
+      if (!mayArchive(issue, user.id)) return refuse('only its creator or assignee may archive it');
+      return { ...issue, isArchived: true };
+    case 'restore':
+      return { ...issue, isArchived: false };
+  }
+}
+
+export const createIssue = mutation('createIssue', {
+  topic: issues,
+  args: Draft,
+  async run(tx, draft) {
+    if (await tx.get(draft.id)) return EXISTS;
+    // A page cannot know which numbers others take meanwhile.
+    if (!tx.isServer) return tx.set(draft.id, created(draft, null, tx));
+    const number = Number((await tx.get(LAST_NUMBER)) ?? 0) + 1;
+    await tx.set(LAST_NUMBER, number);
+    return tx.set(draft.id, created(draft, number, tx));
+  },
+});
+
+export const changeIssue = mutation('changeIssue', {
+  topic: issues,
+  args: z.strictObject({ id: Id, change: Change }),
+  async run(tx, { id, change }) {
+    const result = changed(asIssue(await tx.get(id)), change, tx);
+    return 'refused' in result ? result : tx.set(id, result);
+  },
+});

@@ -1,0 +1,62 @@
+/** The app's data, for the page and the server. */
+import { topic } from 'odradek/app';
+import * as z from 'zod/mini';
+
+/** The room with `issues` and `people`. */
+export const BOARD = 'board';
+/** The room with the `comments` and the description of one issue. */
+export const roomOfIssue = (issueId: string): string => `issue/${issueId}`;
+/** The room with a user's `notices`. */
+export const inboxOf = (userId: string): string => `inbox/${userId}`;
+
+export const STATUSES = ['backlog', 'todo', 'doing', 'done'] as const;
+export const PRIORITIES = ['low', 'normal', 'high', 'urgent'] as const;
+export const NAME_LENGTH_MAX = 60;
+export const TITLE_LENGTH_MAX = 200;
+export const COMMENT_LENGTH_MAX = 4000;
+
+export const Id = z.string().check(z.regex(/^[\w-]{1,64}$/));
+const text = (lengthMax: number): z.ZodMiniString<string> =>
+  z.string().check(z.regex(/\S/), z.maxLength(lengthMax));
+
+export const Issue = z.strictObject({
+  /** Null until the server has given one. */
+  number: z.nullable(z.int()),
+  title: text(TITLE_LENGTH_MAX),
+  status: z.enum(STATUSES),
+  rank: z.string(),
+  priority: z.enum(PRIORITIES),
+  creator: Id,
+  createdMs: z.number(),
+  assignment: z.nullable(z.strictObject({ to: Id, by: Id, atMs: z.number() })),
+  voters: z.array(Id),
+  isArchived: z.boolean(),
+});
+export type Issue = z.infer<typeof Issue>;
+export type Status = Issue['status'];
+export type Priority = Issue['priority'];
+
+/** The key of the one row that is no issue: it has the last number, and changes together with each new issue. */
+export const LAST_NUMBER = '#last';
+export const asIssue = (row: Issue | number | null | undefined): Issue | undefined =>
+  typeof row === 'number' ? undefined : (row ?? undefined);
+
+const Comment = z.strictObject({ text: text(COMMENT_LENGTH_MAX) });
+export type Comment = z.infer<typeof Comment>;
+
+const Notice = z.strictObject({
+  kind: z.enum(['assigned', 'commented', 'reminder']),
+  issueId: Id,
+  by: z.optional(Id),
+});
+export type Notice = z.infer<typeof Notice>;
+
+export const issues = topic('issues', { value: z.union([Issue, z.int()]), keep: 'latest' });
+export const people = topic('people', {
+  value: z.strictObject({ name: z.string() }),
+  keep: 'latest',
+});
+export const comments = topic('comments', { value: Comment, keep: 'forever' });
+export const notices = topic('notices', { value: Notice, keep: 'forever' });
+/** The name of the topic in descriptions.ts. */
+export const DESCRIPTIONS = 'descriptions';

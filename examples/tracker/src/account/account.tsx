@@ -1,0 +1,27 @@
+import { LogOut } from 'lucide-react';
+import type { ReactNode } from 'react';
+import { Avatar } from '../shell/avatar.tsx';
+import { useName, useTeam } from '../team.ts';
+import { signOut } from './session.ts';
+
+export function Account(): ReactNode {
+  const { rooms, userId } = useTeam();
+  const name = useName(userId);
+
+  async function leave(): Promise<void> {
+    const { pending, refused } = rooms.getSnapshot();
+    const unsent = pending + refused;
+    if (unsent === 0 || confirm(`Sign out, and delete your unsaved changes (${unsent})?`))
+      await signOut(rooms, unsent);
+  }
+
+  return (
+    <div className="account row">
+      <Avatar userId={userId} />
+      <span className="grow clipped">{name}</span>
+      <button className="quiet" aria-label="Sign out" title="Sign out" onClick={leave}>
+        <LogOut />
+      </button>
+    </div>
+  );
+}

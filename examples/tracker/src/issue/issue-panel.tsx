@@ -1,0 +1,138 @@
+import { Pencil, X } from 'lucide-react';
+import { usePresence, useRoomStatus, useRow } from 'odradek/react';
+import { Suspense, lazy, useState, type ReactNode } from 'react';
+import { mayArchive } from '../../shared/mutations.ts';
+import { TITLE_LENGTH_MAX, asIssue, issues, roomOfIssue, type Issue } from '../../shared/topics.ts';
+import type { Columns } from '../board/columns.ts';
+import { numberOf } from '../labels.ts';
+import { WhoIsHere } from '../shell/avatar.tsx';
+import { Banner, Banners } from '../shell/banners.tsx';
+import { Composer } from '../shell/composer.tsx';
+import { Dialog } from '../shell/dialog.tsx';
+import { Time } from '../shell/time.tsx';
+import { Connection } from '../shell/toolbar.tsx';
+import { useChange, useName, useTeam } from '../team.ts';
+import { Comments } from './comments.tsx';
+import { Fields } from './fields.tsx';
+import { Vote } from './vote.tsx';
+import './issue.css';
+
+// The board does not wait for the editor and for XState.
+const missing = {
+  default: (): ReactNode => (
+    <p className="error">This part could not be loaded. Reload the page.</p>
+  ),
+};
+const Description = lazy(() => import('./description.tsx').catch(() => missing));
+const Reminder = lazy(() => import('./reminder.tsx').catch(() => missing));
+
+export function IssuePanel({
+  id,
+  columns,
+  onClose,
+}: {
+  id: string;
+  columns: Columns;
+  onClose: () => void;
+}): ReactNode {
+  const { rooms, board, userId } = useTeam();
+  const { row, isReady } = useRow(board, issues, id);
+  const issue = asIssue(row?.value);
+  const room = rooms.room(roomOfIssue(id));
+  const members = usePresence(room, {});
+  const { state, reason } = useRoomStatus(room);
+  const change = useChange(id);
+  return (
+    <Dialog className="issue" aria-label={issue?.title ?? 'Issue'} onDismiss={onClose}>
+      <div className="toolbar">
+        <button className="quiet" aria-label="Close" onClick={onClose}>
+          <X />
+        </button>
+        <b>{issue && numberOf(issue)}</b>
+        <Connection />
+        <WhoIsHere members={members} />
+      </div>
+      <Banners />
+      {reason && <Banner text={reason} />}
+      {issue?.isArchived && (
+        <Banner text="This issue is archived.">
+          <button onClick={() => change({ type: 'restore' })}>Restore</button>
+        </Banner>
+      )}
+      <div className="details stack">
+        {issue ? (
+          <>
+            <Heading id={id} issue={issue} />
+            <div className="fields">
+              <Fields id={id} issue={issue} columns={columns} />
+              <Suspense>
+                <Reminder issueId={id} />
+              </Suspense>
+            </div>
+            {state === 'offline' && (
+              <small>
+                Offline, you see the description and the comments only as far as this device has
+                loaded them.
+              </small>
+            )}
+            <section className="stack">
+              <h3>Description</h3>
+              <Suspense fallback={<div className="editor" />}>
+                <Description room={room} />
+              </Suspense>
+            </section>
+            <Comments room={room} />
+            {!issue.isArchived && mayArchive(issue, userId) && (
+              <button
+                className="quiet archive"
+                onClick={() => change({ type: 'archive' }).then(onClose)}
+              >
+                Archive this issue
+              </button>
+            )}
+          </>
+        ) : (
+          <p className="empty">{isReady ? 'This issue was not found.' : 'Loading'}</p>
+        )}
+      </div>
+    </Dialog>
+  );
+}
+
+function Heading({ id, issue }: { id: string; issue: Issue }): ReactNode {
+  const change = useChange(id);
+  const creator = useName(issue.creator);
+  const [isEditing, setEditing] = useState(false);
+  if (isEditing)
+    return (
+      <Composer
+        name={`title ${id}`}
+        label="Title"
+        action="Save"
+        initial={issue.title}
+        maxLength={TITLE_LENGTH_MAX}
+        autoFocus
+        onSave={(title) => change({ type: 'rename', title }).then(() => setEditing(false))}
+        onDismiss={() => setEditing(false)}
+      />
+    );
+  return (
+    <div>
+      <div className="row">
+        <h2 className="text grow">{issue.title}</h2>
+        <button
+          className="quiet"
+          aria-label="Rename"
+          disabled={issue.isArchived}
+          onClick={() => setEditing(true)}
+        >
+          <Pencil />
+        </button>
+        <Vote id={id} issue={issue} />
+      </div>
+      <small>
+        Opened by {creator} · <Time ms={issue.createdMs} />
+      </small>
+    </div>
+  );
+}

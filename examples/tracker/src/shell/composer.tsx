@@ -1,0 +1,71 @@
+import type { ComponentProps, KeyboardEvent, ReactNode } from 'react';
+import { useDraft } from './draft.ts';
+
+interface Props extends ComponentProps<'textarea'> {
+  /** Names the draft. */
+  readonly name: string;
+  readonly label: string;
+  readonly action: string;
+  readonly initial?: string;
+  /** Enter then begins a new line, and Ctrl+Enter saves. */
+  readonly isMultiline?: boolean;
+  readonly onSave: (text: string) => Promise<unknown>;
+  readonly onDismiss?: () => void;
+}
+
+/** A field whose text becomes a write. If the write cannot be stored, the text comes back. */
+export function Composer({
+  label,
+  action,
+  initial = '',
+  isMultiline,
+  onSave,
+  onDismiss,
+  ...field
+}: Props): ReactNode {
+  const [draft, setDraft] = useDraft(field.name);
+  const text = draft ?? initial;
+  const isEmpty = text.trim() === '';
+
+  async function save(): Promise<void> {
+    if (isEmpty) return;
+    setDraft(null);
+    try {
+      await onSave(text.trim());
+    } catch (error) {
+      setDraft(text);
+      throw error;
+    }
+  }
+
+  function cancel(): void {
+    setDraft(null);
+    onDismiss?.();
+  }
+
+  function onKeyDown(event: KeyboardEvent): void {
+    if (event.nativeEvent.isComposing) return;
+    if (event.key === 'Enter' && (!isMultiline || event.ctrlKey || event.metaKey)) void save();
+    else if (event.key === 'Escape' && onDismiss) cancel();
+    else return;
+    event.preventDefault();
+  }
+
+  return (
+    <div className="composer stack">
+      <textarea
+        {...field}
+        aria-label={label}
+        value={text}
+        onChange={({ target }) => setDraft(target.value)}
+        onKeyDown={onKeyDown}
+      />
+      <div className="row">
+        {onDismiss && <button onClick={cancel}>Cancel</button>}
+        <button className="primary" disabled={isEmpty} onClick={save}>
+          {action}
+        </button>
+      </div>
+    </div>
+  );
+}

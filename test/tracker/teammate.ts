@@ -1,0 +1,109 @@
+/** What a person does in the tracker's page. */
+import type { Locator, Page } from 'playwright-core';
+import { INVITE_CODE } from './tracker-server.ts';
+
+export class Teammate {
+  readonly page: Page;
+  readonly name: string;
+  /** The open issue. */
+  readonly panel: Locator;
+
+  constructor(page: Page, name: string) {
+    [this.page, this.name, this.panel] = [page, name, page.locator('dialog.issue')];
+  }
+
+  async signUp(url: string): Promise<this> {
+    await this.page.goto(url);
+    await this.click('New here? Create an account');
+    await this.field('Name').fill(this.name);
+    await this.field('Invite code').fill(INVITE_CODE);
+    await this.signIn();
+    await this.isSynced();
+    await this.page.evaluate('navigator.serviceWorker.ready');
+    return this;
+  }
+
+  async signIn(password = `the password of ${this.name}`): Promise<void> {
+    await this.field('Email').fill(`${this.name}@example.org`);
+    await this.page.getByLabel('Password').fill(password);
+    await this.page.locator('form .primary').click();
+  }
+
+  field(name: string): Locator {
+    return this.page.getByRole('textbox', { name, exact: true });
+  }
+
+  click(name: string): Promise<void> {
+    return this.page.getByRole('button', { name, exact: true }).click();
+  }
+
+  sees(text: string | RegExp): Promise<void> {
+    return this.page.getByText(text).first().waitFor();
+  }
+
+  isSynced(): Promise<void> {
+    return this.page
+      .locator('.status', { hasText: /^Online$/ })
+      .first()
+      .waitFor();
+  }
+
+  goTo(view: string): Promise<void> {
+    return this.page.getByRole('navigation').getByRole('link', { name: view }).click();
+  }
+
+  column(name: string): Locator {
+    return this.page.getByRole('region', { name });
+  }
+
+  card(title: string): Locator {
+    return this.page.locator('.card', { hasText: title });
+  }
+
+  /** The numbers and titles of the cards, for each column from top to bottom. */
+  board(): Promise<string[][]> {
+    return this.page.evaluate(`[...document.querySelectorAll('.column')].map((column) =>
+      [...column.querySelectorAll('.card')].map((card) =>
+        card.querySelector('.number').textContent + ' ' + card.querySelector('a').textContent))`);
+  }
+
+  async add(column: string, ...titles: readonly string[]): Promise<void> {
+    await this.click(`Add to ${column}`);
+    for (const title of titles) {
+      await this.field('Title').fill(title);
+      await this.page.keyboard.press('Enter');
+      await this.card(title).waitFor();
+    }
+    await this.page.keyboard.press('Escape');
+  }
+
+  async press(title: string, ...keys: readonly string[]): Promise<void> {
+    await this.card(title).getByRole('link').focus();
+    for (const key of keys) await this.page.keyboard.press(key);
+  }
+
+  async vote(title: string): Promise<void> {
+    await this.card(title).getByRole('button').click();
+    await this.card(title).getByRole('button', { pressed: true }).waitFor();
+  }
+
+  async open(title: string): Promise<void> {
+    await this.card(title).getByRole('link').click();
+    await this.field('Description').waitFor();
+  }
+
+  async close(): Promise<void> {
+    await this.page.keyboard.press('Escape');
+    await this.panel.waitFor({ state: 'detached' });
+  }
+
+  async choose(name: string, label: string): Promise<void> {
+    await this.panel.getByRole('combobox', { name }).selectOption({ label });
+  }
+
+  async comment(text: string): Promise<void> {
+    await this.field('New comment').fill(text);
+    await this.click('Comment');
+    await this.panel.locator('.comment', { hasText: text }).waitFor();
+  }
+}

@@ -1,0 +1,156 @@
+/** From the packed package and an empty folder to a tracker in production. Screenshots go to test-results/tracker. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { chromium, type Browser } from 'playwright-core';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ConsolePage } from '../console/console-page.ts';
+import { npm } from '../installations/installation.ts';
+import { testedSources } from '../installations/sources.ts';
+import { Switch } from '../installations/switch.ts';
+import { keepLog } from '../support/broker-logs.ts';
+import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { freePort } from '../support/free-port.ts';
+import { patientContext } from '../support/patient-context.ts';
+import { poolOf, startPostgres } from '../support/postgres-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { catchUp, loseSession, planTogether, workOffline, type Scene } from './story.ts';
+import { Teammate } from './teammate.ts';
+import { INVITE_CODE, TrackerServer } from './tracker-server.ts';
+
+/** What a browser reports about a lost network and a wrong password. */
+const ALLOWED = { hasLostBroker: true, expected: /^Failed to load resource: (net::|.* 401)/ };
+
+let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+let app: string;
+let browsers: readonly [Browser, Browser];
+
+beforeAll(async () => {
+  folder = await temporaryFolder();
+  app = join(folder.path, 'tracker');
+  await using source = await temporaryFolder();
+  npm(folder.path, 'install', '--prefix', '.', testedSources[0]![1](source.path));
+  npm(folder.path, 'exec', '--no', '--call', 'odradek new tracker --template tracker');
+  npm(app, 'install');
+  npm(app, 'run', 'build');
+  npm(app, 'prune', '--omit=dev');
+  const launch = (): Promise<Browser> =>
+    chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
+  browsers = await Promise.all([launch(), launch()]);
+}, 600_000);
+
+afterAll(async () => {
+  await Promise.all(browsers?.map((it) => it.close()) ?? []);
+  await folder[Symbol.asyncDispose]();
+});
+
+async function sceneOf(server: TrackerServer, colorScheme: 'light' | 'dark'): Promise<Scene> {
+  keepLog('the tracker printed', () => [server.output]);
+  const link = await Switch.to(server.port);
+  onTestFinished(() => link[Symbol.asyncDispose]());
+  const tabs = new Map<string, ConsolePage>();
+  async function join(
+    browser: Browser,
+    name: string,
+    width: number,
+    url: string,
+  ): Promise<Teammate> {
+    const context = await patientContext(browser, {
+      colorScheme,
+      viewport: { width, height: 800 },
+    });
+    const tab = new ConsolePage(await context.newPage(), url);
+    tabs.set(name, tab);
+    onTestFinished(() => tab[Symbol.asyncDispose]());
+    return new Teammate(tab.page, name).signUp(url);
+  }
+  return {
+    server,
+    link,
+    ann: await join(browsers[0], 'Ann', 1280, server.url),
+    bob: await join(browsers[1], 'Bob', 390, `http://127.0.0.1:${link.port}`),
+    async look({ name, page }, what) {
+      await page.evaluate('document.getAnimations().forEach((it) => it.finish())');
+      const { width } = page.viewportSize()!;
+      await tabs.get(name)!.expectNoProblems(`../tracker/${what}-${colorScheme}-${width}`, ALLOWED);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+      expect(
+        await page.getByRole('button', { name: 'Dismiss' }).locator('..').allTextContents(),
+      ).toEqual([]);
+    },
+  };
+}
+
+const statusOf = async ({ url }: TrackerServer, path: string): Promise<number> =>
+  (await fetch(url + path)).status;
+
+it('two people use it with nothing but Node', async () => {
+  const DATA_DIR = join(folder.path, 'alone');
+  await using server = await TrackerServer.start(app, { DATA_DIR });
+  const scene = await sceneOf(server, 'light');
+  for (const act of [planTogether, workOffline, catchUp, loseSession]) await act(scene);
+  expect(await server.stop()).toBe(0);
+  expect(existsSync(join(DATA_DIR, 'rooms/.kafka_cleanshutdown'))).toBe(true);
+});
+
+it('two people use it on Postgres', async () => {
+  await using postgres = await startPostgres(await freePort());
+  const DATA_DIR = join(folder.path, 'beside-postgres');
+  await using server = await TrackerServer.start(app, { DATA_DIR, DATABASE_URL: postgres.urlOf() });
+  const scene = await sceneOf(server, 'dark');
+  for (const act of [planTogether, workOffline, catchUp]) await act(scene);
+
+  const pool = poolOf(postgres.urlOf());
+  onTestFinished(() => pool.end());
+  const { rows } = await pool.query(
+    `update issues set title = 'From SQL' where number = 1 returning status, cardinality(voters) as votes`,
+  );
+  expect(rows).toEqual([{ status: 'doing', votes: 2 }]);
+  await scene.ann.card('From SQL').waitFor();
+  await loseSession(scene);
+
+  expect(await statusOf(server, '/readyz')).toBe(200);
+  await postgres.kill();
+  expect([await statusOf(server, '/healthz'), await statusOf(server, '/readyz')]).toEqual([
+    200, 503,
+  ]);
+  expect(await server.stop()).toBe(0);
+  await expect(TrackerServer.start(app, { DATA_DIR })).rejects.toThrow('was used with Postgres');
+});
+
+it('lets in only who has the invite code, from its own origin, and limits the attempts', async () => {
+  const [DATA_DIR, ORIGIN] = [join(folder.path, 'guarded'), 'https://tracker.example.org'];
+  await expect(TrackerServer.start(app, { DATA_DIR, SECRET: '', INVITE_CODE: '' })).rejects.toThrow(
+    /set SECRET[^]*set INVITE_CODE/,
+  );
+  await using server = await TrackerServer.start(app, { DATA_DIR, ORIGIN, PROXIES: '1' });
+  let clients = 0;
+  const signUp = (headers: Record<string, string>, name = 'Eve'): Promise<Response> =>
+    fetch(`${server.url}/api/auth/sign-up/email`, {
+      method: 'POST',
+      headers: {
+        'content-type': 'application/json',
+        origin: ORIGIN,
+        'x-invite-code': encodeURIComponent(INVITE_CODE),
+        'x-forwarded-for': `192.0.2.${++clients}`,
+        ...headers,
+      },
+      body: JSON.stringify({ name, email: 'eve@example.org', password: 'a long password' }),
+    });
+  const refusals = [
+    signUp({ 'x-invite-code': '' }),
+    signUp({ origin: 'https://other.example.org' }),
+    signUp({}, ' '),
+    signUp({}, 'e'.repeat(20_000)),
+  ];
+  expect((await Promise.all(refusals)).map(({ status }) => status)).toEqual([403, 403, 400, 413]);
+  expect((await signUp({})).headers.get('set-cookie')).toMatch(/HttpOnly; Secure/);
+
+  const guess = (): Promise<Response> =>
+    signUp({
+      'x-invite-code': 'a guess',
+      'x-forwarded-for': `192.0.2.${clients}, 192.0.2.250`,
+      'x-client-address': `192.0.2.${clients}`,
+    });
+  const guesses = await Promise.all(Array.from({ length: 10 }, guess));
+  expect(new Set(guesses.map(({ status }) => status))).toEqual(new Set([403, 429]));
+});
