@@ -69,6 +69,7 @@ const { outputFiles } = await build({
     'amqplib',
     'kafkajs',
     'pg',
+    'playwright-core',
     '@platformatic/kafka',
   ],
   banner: {

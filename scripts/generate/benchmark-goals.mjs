@@ -58,6 +58,12 @@ const GOALS = [
     '200 readers with long polls',
     '200 readers of server-sent events',
   ].map((title) => ({ name: `streams: ${title}`, peer: 'durable-streams', atLeast: 2 })),
+  ...['shown', 'confirmed', 'shown, offline'].map((end) => ({
+    name: `tracker: a move until it is ${end}`,
+    side: '10,000 issues',
+    peer: '100 issues',
+    atMost: 2,
+  })),
   { name: '10,000 actors: steps', side: 'durable', peer: 'in memory', atLeast: 0.15 },
   ...['has taken them over', 'has created them'].map((side) => ({
     name: '1,000,000 actors: highest memory of a host',

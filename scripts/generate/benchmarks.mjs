@@ -182,6 +182,10 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
     \`ws\` keep all messages in memory.
 - **A deploy** (\`--only deploy\`). 1,000 clients in one process each write once a second, while their server is
   replaced. It fails if a write is lost, repeated or out of order. The plain start has the same data, and no clients.
+- **The tracker** (\`--only tracker\`) is the template, built for production, without Postgres, in Chromium with a profile on disk.
+  A column renders 20 cards, and more on scrolling. A reload, with the server stopped, lasts from the navigation to the first frame
+  in which all issues are loaded, sorted and counted. A move to another column lasts from the key until the write is in IndexedDB and
+  the card is laid out, or until it has come back from the server. A round gives the median of 5 reloads and of 40 moves.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a
   message is stored there every 310 ms. All members receive everything, but only 20 decode it and measure the latencies.
   These must get every message, and the last position of every cursor. The CPU time and the bytes include what the server

@@ -41,6 +41,7 @@ import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
 import { streams, streamsReads } from './streams-scenario.ts';
 import { tools } from './tools-scenario.ts';
+import { tracker } from './tracker-scenario.ts';
 import { zookeeper } from './zookeeper-scenario.ts';
 
 interface Options {
@@ -102,6 +103,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'million-actors': millionActors,
   mutations,
   postgres,
+  tracker,
   restarts,
   replication,
   failover,
