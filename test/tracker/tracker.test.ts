@@ -13,7 +13,7 @@ import { freePort } from '../support/free-port.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { catchUp, loseSession, planTogether, workOffline, type Scene } from './story.ts';
+import { catchUp, loseSession, planTogether, shows, workOffline, type Scene } from './story.ts';
 import { Teammate } from './teammate.ts';
 import { INVITE_CODE, TrackerServer } from './tracker-server.ts';
 
@@ -106,6 +106,16 @@ it('two people use it on Postgres', async () => {
   );
   expect(rows).toEqual([{ status: 'doing', votes: 2 }]);
   await scene.ann.card('From SQL').waitFor();
+
+  // No trigger sees these changes, as after a restore.
+  expect(await server.stop()).toBe(0);
+  await pool.query(`begin; set local session_replication_role = replica;
+    delete from issues where number in (2, 5); update issues set title = 'Restored' where number = 3; commit`);
+  await server.start();
+  for (const who of [scene.ann, scene.bob]) {
+    await who.page.reload();
+    await shows(who, [], [], ['#3 Restored', '#1 From SQL'], ['#4 Meanwhile']);
+  }
   await loseSession(scene);
 
   expect(await statusOf(server, '/readyz')).toBe(200);

@@ -4,6 +4,7 @@ import type { RoomClient, RoomWrite } from 'odradek/app';
 import { startTestBroker } from 'odradek/testing';
 import { host } from 'odradek/xstate';
 import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
+import { rankBetween } from '../shared/ranks.ts';
 import { reminderIdOf, reminders } from '../shared/reminder.ts';
 import {
   BOARD,
@@ -45,6 +46,16 @@ test('issues get consecutive numbers, and none replaces another', async () => {
   assert.equal(Math.abs((await stored('one')).number! - (await stored('two')).number!), 1);
   assert.match(await create(bob, 'one'), /exists/);
   await assert.rejects(create(bob, 'three', 'z1'), /rank/);
+});
+
+test('ranks stay short at both ends of a large column', () => {
+  let [top, bottom] = ['a0', 'a1'];
+  for (let count = 0; count < 1000; count++) {
+    const [above, below] = [rankBetween(undefined, top), rankBetween(bottom, undefined)];
+    assert.ok(above < top && bottom < below);
+    [top, bottom] = [above, below];
+  }
+  assert.ok(top.length < 12 && bottom.length < 12);
 });
 
 test('everybody has one vote, and cannot write rows directly', async () => {

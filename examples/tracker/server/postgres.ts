@@ -1,5 +1,6 @@
 /** The issues as a table. Mutations are transactions, and every commit reaches the board, also one of another program. */
 import { existsSync, readFileSync } from 'node:fs';
+import type { ServerRoom } from 'odradek/app';
 import { postgres, type SqlFunction } from 'odradek/postgres';
 import pg from 'pg';
 import { EXISTS, changeIssue, changed, createIssue, created } from '../shared/mutations.ts';
@@ -38,11 +39,34 @@ const update: SqlFunction<{ id: string; change: Change }, void> = async (tx, { i
   ]);
 };
 
+/** After a restore of the database or of the data folder, they differ. Pages download only the rows that do. */
+async function repairBoard(pool: pg.Pool, board: ServerRoom): Promise<void> {
+  const shown = Object.fromEntries(
+    (await board.read(issues)).map(({ key, value }) => [key, value]),
+  );
+  const client = await pool.connect();
+  try {
+    await client.query('begin; lock table issues in share mode');
+    await client.query(
+      `select odradek.publish($1, $2, key, stored.value, version => $3)
+       from (select id as key, ${AS_JSON} as value from issues) stored
+       full join jsonb_each($4) shown using (key)
+       where stored.value is distinct from shown.value`,
+      [board.name, issues.name, issues.version ?? 1, JSON.stringify(shown)],
+    );
+    await client.query('commit');
+  } finally {
+    client.release(true);
+  }
+}
+
 export async function openPostgres(connectionString: string, dataDir: string): Promise<Database> {
   if (existsSync(sqliteFileIn(dataDir)))
     throw new Error(`${dataDir} was used without Postgres: choose another DATA_DIR`);
   const pool = new pg.Pool({ connectionString, connectionTimeoutMillis: TIMEOUT_MS });
-  pool.on('error', (error) => log.warn('a connection to Postgres has ended', { error }));
+  pool.on('error', ({ message }) => log.warn('a connection to Postgres has ended', { message }));
+  // The pool listens only to idle connections. Without this, the loss of a busy one ends the process.
+  pool.on('connect', (client) => client.on('error', () => {}));
   await pool.query(readFileSync(new URL('schema.sql', import.meta.url), 'utf8'));
   const db = postgres(pool);
   const probe = { text: 'select', query_timeout: TIMEOUT_MS };
@@ -50,13 +74,8 @@ export async function openPostgres(connectionString: string, dataDir: string): P
     accounts: pool,
     mutations: [db.mutation(createIssue, insert), db.mutation(changeIssue, update)],
     async feed(broker) {
-      const isBoardEmpty = (await broker.listRooms(issues.name)).rooms.length === 0;
-      await db.syncTable('issues', {
-        topic: issues,
-        room: `'${BOARD}'`,
-        value: AS_JSON,
-        copy: isBoardEmpty,
-      });
+      await db.syncTable('issues', { topic: issues, room: `'${BOARD}'`, value: AS_JSON });
+      await repairBoard(pool, broker.room(BOARD));
       return db.bridge(broker);
     },
     isReachable: () =>

@@ -7,6 +7,8 @@ const RANDOM_BITS = 24;
 export function rankBetween(above: string | undefined, below: string | undefined): string {
   if (above !== undefined && above === below) return above;
   let low = generateKeyBetween(above, below);
+  // At the top, step a whole number down, or each rank would be longer than the one before.
+  if (above === undefined) low = generateKeyBetween(undefined, low);
   let high = generateKeyBetween(low, below);
   for (let bit = 0; bit < RANDOM_BITS; bit++)
     if (Math.random() < 0.5) low = generateKeyBetween(low, high);

@@ -4,7 +4,7 @@ import { useEffect, useMemo, type ReactNode } from 'react';
 import { BOARD } from '../shared/topics.ts';
 import { renewSession, signedInUser } from './account/session.ts';
 import { SignIn } from './account/sign-in.tsx';
-import { messageOf, report } from './shell/problem.ts';
+import { messageOf } from './shell/problem.ts';
 import { Shell } from './shell/shell.tsx';
 import { TeamContext } from './team.ts';
 
@@ -20,7 +20,7 @@ export function App(): ReactNode {
 
 function SignedIn({ userId }: { userId: string }): ReactNode {
   const { bus: rooms, error } = useBus(
-    () => openRooms({ name: 'tracker', user: userId, onError: report }),
+    () => openRooms({ name: 'tracker', user: userId }),
     [userId],
   );
   const team = useMemo(() => rooms && { rooms, board: rooms.room(BOARD), userId }, [rooms, userId]);

@@ -1,6 +1,7 @@
 /** The session is a cookie that scripts cannot read. The page remembers only whose it is, so that it can start offline. */
 import { createAuthClient } from 'better-auth/client';
 import type { Rooms, Store } from 'odradek/app';
+import { dismiss } from '../shell/problem.ts';
 
 const KEY = 'tracker user';
 const auth = createAuthClient();
@@ -14,6 +15,15 @@ export const signedInUser: Store<string | null> = {
   },
 };
 
+// Each tab has its own drafts and its own last error.
+let lastUser = signedInUser.getSnapshot();
+signedInUser.subscribe(() => {
+  const user = signedInUser.getSnapshot();
+  if (user !== lastUser) dismiss();
+  if (user === null) sessionStorage.clear();
+  lastUser = user;
+});
+
 function remember(userId: string | undefined): void {
   if (userId === undefined) localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, userId);
@@ -21,10 +31,12 @@ function remember(userId: string | undefined): void {
 }
 
 async function dataOf<Data>(
-  request: Promise<{ data: Data | null; error: { message?: string } | null }>,
+  request: Promise<{ data: Data | null; error: { code?: string; message?: string } | null }>,
 ): Promise<Data> {
   const answer = await request.catch(() => undefined);
   if (answer?.data) return answer.data;
+  if (answer?.error?.code === 'INVALID_ORIGIN')
+    throw new Error(`The server's ORIGIN is not ${location.origin}.`);
   throw new Error(answer?.error?.message ?? 'The server cannot be reached. Try again later.');
 }
 
@@ -46,7 +58,6 @@ export async function signUp(login: Login, name: string, inviteCode: string): Pr
 export async function signOut(rooms: Rooms, discardUnsent: number): Promise<void> {
   await dataOf(auth.signOut());
   await rooms.signOut({ discardUnsent });
-  sessionStorage.clear();
   remember(undefined);
 }
 

@@ -1,6 +1,6 @@
 import { Pencil, X } from 'lucide-react';
 import { usePresence, useRoomStatus, useRow } from 'odradek/react';
-import { Suspense, lazy, useState, type ReactNode } from 'react';
+import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { mayArchive } from '../../shared/mutations.ts';
 import { TITLE_LENGTH_MAX, asIssue, issues, roomOfIssue, type Issue } from '../../shared/topics.ts';
 import type { Columns } from '../board/columns.ts';
@@ -42,6 +42,8 @@ export function IssuePanel({
   const members = usePresence(room, {});
   const { state, reason } = useRoomStatus(room);
   const change = useChange(id);
+  // In another column the card is a new element, to which the browser cannot give the focus back.
+  useEffect(() => () => document.querySelector<HTMLElement>(`[data-issue="${id}"]`)?.focus(), [id]);
   return (
     <Dialog className="issue" aria-label={issue?.title ?? 'Issue'} onDismiss={onClose}>
       <div className="toolbar">
@@ -102,7 +104,7 @@ export function IssuePanel({
 function Heading({ id, issue }: { id: string; issue: Issue }): ReactNode {
   const change = useChange(id);
   const creator = useName(issue.creator);
-  const [isEditing, setEditing] = useState(false);
+  const [isEditing, setEditing] = useState<boolean>();
   if (isEditing)
     return (
       <Composer
@@ -123,6 +125,7 @@ function Heading({ id, issue }: { id: string; issue: Issue }): ReactNode {
         <button
           className="quiet"
           aria-label="Rename"
+          autoFocus={isEditing === false}
           disabled={issue.isArchived}
           onClick={() => setEditing(true)}
         >
@@ -130,7 +133,7 @@ function Heading({ id, issue }: { id: string; issue: Issue }): ReactNode {
         </button>
         <Vote id={id} issue={issue} />
       </div>
-      <small>
+      <small className="text">
         Opened by {creator} · <Time ms={issue.createdMs} />
       </small>
     </div>

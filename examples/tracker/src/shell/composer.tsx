@@ -1,4 +1,4 @@
-import type { ComponentProps, KeyboardEvent, ReactNode } from 'react';
+import { useEffect, useRef, type ComponentProps, type KeyboardEvent, type ReactNode } from 'react';
 import { useDraft } from './draft.ts';
 
 interface Props extends ComponentProps<'textarea'> {
@@ -26,12 +26,15 @@ export function Composer({
   const [draft, setDraft] = useDraft(field.name);
   const text = draft ?? initial;
   const isEmpty = text.trim() === '';
+  const ref = useRef<HTMLTextAreaElement>(null);
+  useEffect(() => void (ref.current!.selectionStart = ref.current!.value.length), []);
 
   async function save(): Promise<void> {
     if (isEmpty) return;
+    ref.current!.focus();
     setDraft(null);
     try {
-      await onSave(text.trim());
+      await onSave((isMultiline ? text : text.replaceAll(/\s+/g, ' ')).trim());
     } catch (error) {
       setDraft(text);
       throw error;
@@ -55,6 +58,7 @@ export function Composer({
     <div className="composer stack">
       <textarea
         {...field}
+        ref={ref}
         aria-label={label}
         value={text}
         onChange={({ target }) => setDraft(target.value)}
