@@ -6,7 +6,8 @@ import { TEMPLATES } from './templates.ts';
 
 const HELP = `
 <directory> must be missing or empty. Without --template, the command asks. The app depends on
-Odradek in the way that this command was installed: by the same git address, file or version.
+Odradek in the way that this command was installed: by the same git address or version. If that
+source, or --odradek, is on this machine, the app gets a copy in vendor/, and so can be moved.
 
 Templates:
 ${Object.entries(TEMPLATES)

@@ -1,7 +1,8 @@
 /** Finds out how the running copy of Odradek was installed, so that a new app can get the same one. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 export interface Manifest {
   readonly name?: string;
@@ -17,6 +18,10 @@ export function manifestIn(folder: string): Manifest | undefined {
     : undefined;
 }
 
+export function writeManifest(folder: string, manifest: object): void {
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+}
+
 function* upFrom(folder: string): Generator<string> {
   yield folder;
   if (dirname(folder) !== folder) yield* upFrom(dirname(folder));
@@ -29,19 +34,43 @@ export function packageOf(file: string): string {
   throw new Error(`${file} is not in the package odradek, which has the templates`);
 }
 
-/** Undefined if nothing tells where the package has come from, as after `npm install --global`. */
-export function dependencyOn(packageFolder: string): string | undefined {
-  if (existsSync(join(packageFolder, '.git'))) return `git+${pathToFileURL(packageFolder)}`;
+export interface Source {
+  /** Whether only this machine has it. `address` is then an absolute path or a `git+file:` address. */
+  readonly isLocal: boolean;
+  readonly address: string;
+}
+
+const TARBALL = /\.(tgz|tar|tar\.gz)$/i;
+const PATH = /^(file:|link:|portal:|\.|~?[/\\]|[a-z]:[/\\]|[^:@#/]+\/[^:#/]+\/)/i;
+
+export const isLocalGit = (address: string): boolean => address.startsWith('git+file:');
+
+/** Reads a dependency as the package.json in `folder` would spell it. */
+export function sourceNamed(address: string, folder: string): Source {
+  const isPath = PATH.test(address) || (TARBALL.test(address) && !address.includes(':'));
+  if (!isPath) return { isLocal: isLocalGit(address), address };
+  const path = address.startsWith('file:///')
+    ? fileURLToPath(address)
+    : address.replace(/^(file|link|portal):/, '').replace(/^~(?=[/\\])/, homedir);
+  return { isLocal: true, address: resolve(folder, path) };
+}
+
+/** Where the package has come from. If nothing tells, as after `npm install --global`, it is its own source. */
+export function sourceOf(packageFolder: string): Source {
+  if (existsSync(join(packageFolder, '.git')))
+    return { isLocal: true, address: `git+${pathToFileURL(packageFolder)}` };
+  const itself = { isLocal: true, address: packageFolder };
   for (const modules of upFrom(packageFolder)) {
     if (basename(modules) !== 'node_modules') continue;
     const manifest = manifestIn(dirname(modules));
     const named = manifest?.dependencies?.['odradek'] ?? manifest?.devDependencies?.['odradek'];
     if (named === undefined) continue;
-    if (!named.startsWith('file:')) return withoutPassword(named);
-    const path = resolve(dirname(modules), named.slice('file:'.length));
-    return existsSync(path) ? `file:${path}` : undefined;
+    if (/^(workspace|catalog):/.test(named)) return itself;
+    const source = sourceNamed(withoutPassword(named), dirname(modules));
+    const isTarball = TARBALL.test(source.address) && existsSync(source.address);
+    return !source.isLocal || isTarball ? source : itself;
   }
-  return undefined;
+  return itself;
 }
 
 /** The package's entry in a lock file, if npm has built it from a git address. `resolved` names the commit. */

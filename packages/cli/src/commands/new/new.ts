@@ -1,18 +1,21 @@
 /** `odradek new`: copies an example, and makes it a project of its own. */
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
 import { statSync, symlinkSync, writeFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EXIT_OK, UsageError, type World } from '../../host/world.ts';
 import { firstLine, printMessage } from '../../output/messages.ts';
 import {
-  dependencyOn,
   lockOfGitBuild,
   manifestIn,
   packageOf,
+  sourceNamed,
+  sourceOf,
+  writeManifest,
   type Manifest,
 } from './dependency.ts';
 import { TEMPLATES } from './templates.ts';
+import { needsBuild, tarballOf } from './vendor.ts';
 
 export interface NewOptions {
   readonly template?: string;
@@ -20,17 +23,25 @@ export interface NewOptions {
 }
 
 const IGNORED = ['node_modules', 'dist', '.odradek', '.wrangler', '.env', '.dev.vars'];
+const NOT_IN_IMAGES = [...IGNORED, '.git', '.env.*', '.npmrc', 'data', '**/*.key', '**/*.pem'];
 const FOR_SERVERS = [
+  'better-auth',
+  'compression',
   'express',
+  'fractional-indexing',
   'iron-session',
   'jose',
+  'kysely',
+  'libsql',
   'odradek',
+  'pg',
+  'tsx',
   'xstate',
   'y-protocols',
   'yjs',
   'zod',
 ];
-const COPY = 'vendor/odradek';
+const COPY = 'vendor/odradek.tgz';
 
 export async function newApp(
   world: World,
@@ -47,25 +58,27 @@ export async function newApp(
     existsSync(join(own, 'examples')) ? 'examples' : 'dist/templates',
     template,
   );
-  const dependency = options.odradek ?? dependencyOn(own);
+  const { isLocal, address } =
+    options.odradek === undefined ? sourceOf(own) : sourceNamed(options.odradek, '.');
+  if (isLocal) await vendor(world, address, join(folder, COPY));
 
   const filter = (path: string): boolean => !IGNORED.includes(basename(path));
   cpSync(source, folder, { recursive: true, filter });
-  if (dependency === undefined) copyPackage(own, join(folder, COPY));
-  else if (options.odradek === undefined) passOnBuild(own, folder, dependency);
+  if (!isLocal && options.odradek === undefined) passOnBuild(own, folder, address);
   writeManifest(
     folder,
-    manifestOfApp(manifestIn(source)!, basename(folder), dependency ?? `file:${COPY}`),
+    manifestOfApp(manifestIn(source)!, basename(folder), isLocal ? `file:${COPY}` : address),
   );
-  const ignored = [...IGNORED, ...(dependency === undefined ? [`!${COPY}/dist`] : [])];
-  writeFileSync(join(folder, '.gitignore'), `${ignored.join('\n')}\n`);
+  writeFileSync(join(folder, '.gitignore'), `${IGNORED.join('\n')}\n`);
+  if (existsSync(join(folder, 'Dockerfile')))
+    writeFileSync(join(folder, '.dockerignore'), `${NOT_IN_IMAGES.join('\n')}\n`);
   const readme = join(folder, 'README.md');
   writeFileSync(
     readme,
     readFileSync(readme, 'utf8').replaceAll(/\[([^\]]+)\]\(\.\.\/[^)]+\)/g, '$1'),
   );
 
-  const from = dependency ?? `a copy in ${COPY}`;
+  const from = isLocal ? `a copy in ${COPY}` : address;
   const quoted = /^[\w./-]+$/.test(directory) ? directory : `"${directory}"`;
   await printMessage(
     world,
@@ -89,12 +102,15 @@ async function ask(world: World): Promise<string> {
   return chosen;
 }
 
-/** An example needs tsx only because `odradek` is TypeScript in a checkout. */
+/** A script has the command `tsx` only because `odradek` is TypeScript in a checkout. A server in TypeScript has `--import=tsx`. */
 function manifestOfApp(example: Manifest, name: string, odradek: string): Manifest {
-  const all = Object.entries({ ...example.devDependencies, odradek }).filter(
-    ([it]) => it !== 'tsx',
+  const scripts = Object.entries(example.scripts ?? {}).map(
+    ([it, line]) => [it, line.replace(/^tsx /, 'node ')] as const,
   );
-  const scripts = Object.entries(example.scripts ?? {});
+  const needsTsx = scripts.some(([, line]) => /--import[= ]tsx\b/.test(line));
+  const all = Object.entries({ ...example.devDependencies, odradek }).filter(
+    ([it]) => it !== 'tsx' || needsTsx,
+  );
   return {
     ...example,
     name: name
@@ -102,20 +118,17 @@ function manifestOfApp(example: Manifest, name: string, odradek: string): Manife
       .replaceAll(/[^a-z0-9-]+/g, '-')
       .replace(/^-+/, '')
       .replace(/^(odradek)?$/, 'app'),
-    scripts: Object.fromEntries(
-      scripts.map(([it, line]) => [it, line.replaceAll(/\btsx /g, 'node ')]),
-    ),
+    scripts: Object.fromEntries(scripts),
     dependencies: Object.fromEntries(all.filter(([it]) => FOR_SERVERS.includes(it))),
     devDependencies: Object.fromEntries(all.filter(([it]) => !FOR_SERVERS.includes(it))),
   };
 }
 
-/** npm would run the scripts of a folder, and install its development tools. */
-function copyPackage(own: string, target: string): void {
-  for (const name of ['dist', 'LICENSE'])
-    cpSync(join(own, name), join(target, name), { recursive: true });
-  const unwanted = { scripts: undefined, devDependencies: undefined, workspaces: undefined };
-  writeManifest(target, { ...manifestIn(own), ...unwanted });
+async function vendor(world: World, source: string, target: string): Promise<void> {
+  if (needsBuild(source)) await printMessage(world, `building ${source}, which can take minutes`);
+  const tarball = tarballOf(source);
+  mkdirSync(dirname(target), { recursive: true });
+  writeFileSync(target, tarball);
 }
 
 /**
@@ -134,8 +147,4 @@ function passOnBuild(own: string, folder: string, odradek: string): void {
   mkdirSync(join(modules, '.bin'));
   if (process.platform !== 'win32')
     symlinkSync('../odradek/dist/bin/odradek.cjs', join(modules, '.bin/odradek'));
-}
-
-function writeManifest(folder: string, manifest: object): void {
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 }
