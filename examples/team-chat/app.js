@@ -1,10 +1,5 @@
-import { getIronSession } from 'iron-session';
 import { defineApp, refuse } from 'odradek/app';
 import { messages, notes, tasks } from './src/topics.js';
-
-const cookie = { cookieName: 'session', cookieOptions: { secure: false } };
-export const sessionOf = (password, request, response = new Response()) =>
-  getIronSession(request, response, { ...cookie, password });
 
 const write = {
   messages: () => true,
@@ -17,8 +12,7 @@ const rooms = {
   'team/:name': { read: () => true, write, presence: true },
   'private/:owner': { read: (user, { owner }) => user.id === owner, write, presence: true },
 };
-export function appOf(password) {
-  if (!(password?.length >= 32)) throw new Error('set SECRET to at least 32 random characters');
-  const authenticate = async (request) => (await sessionOf(password, request))['user'];
-  return defineApp({ topics: { messages, notes, tasks }, authenticate, rooms });
-}
+
+/** @type {(authenticate: import('odradek/app').App['authenticate'], origins?: string[]) => import('odradek/app').App} */
+export const appOf = (authenticate, origins = []) =>
+  defineApp({ topics: { messages, notes, tasks }, authenticate, origins, rooms });

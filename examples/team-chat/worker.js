@@ -1,18 +1,24 @@
 import { defineObject, route } from 'odradek/edge';
-import { appOf, sessionOf } from './app.js';
+import { appOf } from './app.js';
+import { sessionsOf } from './sessions.js';
 
-export class Chat extends defineObject(({ SECRET }) => ({ app: appOf(SECRET) })) {}
+export class Chat extends defineObject((env) => ({ app: appOf(sessionsOf(env).authenticate) })) {}
 
 export default {
-  async fetch(request, { CHATS, ASSETS, SECRET }) {
-    const action = `${request.method} ${new URL(request.url).pathname}`;
-    if (action !== 'POST /sign-in' && action !== 'POST /sign-out')
-      return route(request, CHATS, { tenant: () => 'team' }) ?? ASSETS.fetch(request);
-    const [id, response] = [await request.text(), new Response()];
-    const session = await sessionOf(SECRET, request, response);
-    if (action === 'POST /sign-out') session.destroy();
-    else if (/^\w{1,20}$/.test(id)) await Object.assign(session, { user: { id } }).save();
-    else return new Response(null, { status: 400 });
-    return response;
+  /** @param {Request} request */
+  async fetch(request, env) {
+    const { pathname } = new URL(request.url);
+    if (pathname === '/healthz') return new Response('ok');
+    let sessions;
+    try {
+      sessions = sessionsOf(env);
+    } catch (error) {
+      return new Response(error.message, { status: 503 });
+    }
+    // It does not ask the object, which could then never sleep.
+    if (pathname === '/readyz') return new Response('ok');
+    if (request.method === 'POST' && ['/sign-in', '/sign-out'].includes(pathname))
+      return sessions.answer(request);
+    return route(request, env.CHATS, { tenant: () => 'team' }) ?? env.ASSETS.fetch(request);
   },
 };

@@ -2,19 +2,23 @@ import { SignJWT, jwtVerify } from 'jose';
 import { defineApp } from 'odradek/app';
 import { messages, polls } from './shared.js';
 
-const keyOf = (secret) => {
-  if (!(secret?.length >= 32)) throw new Error('set SECRET to at least 32 characters');
-  return new TextEncoder().encode(secret);
+/**
+ * The users are part of the key, so that no token outlives its user or their password.
+ * @type {(secret?: string, users?: string) => Uint8Array}
+ */
+export const keyOf = (secret = '', users = '') => {
+  if (secret.length < 32) throw new Error('set SECRET to at least 32 random characters');
+  return new TextEncoder().encode(secret + users);
 };
 
 /** The audience keeps the token of one team out of the others. */
-export const tokenOf = (secret, team, user) =>
+export const tokenOf = (key, team, user) =>
   new SignJWT()
     .setProtectedHeader({ alg: 'HS256' })
     .setSubject(user)
     .setAudience(team)
     .setExpirationTime('1d')
-    .sign(keyOf(secret));
+    .sign(key);
 
 const isText = (text) => typeof text === 'string' && text.length > 0 && text.length <= 500;
 /** @param {import('xstate').AnyEventObject} event */
@@ -23,8 +27,7 @@ const isValid = ({ type, question, seconds, isYes }) =>
     ? isText(question) && Number.isInteger(seconds) && seconds >= 1 && seconds <= 86_400
     : type === 'vote' && typeof isYes === 'boolean';
 
-export function appOf(secret, team) {
-  const key = keyOf(secret);
+export function appOf(key, team) {
   return defineApp({
     topics: { messages },
     actors: [polls],

@@ -1,14 +1,19 @@
 import { openRooms } from 'odradek/app';
 import { messages, polls } from './shared.js';
 
-const user = new URLSearchParams(location.search).get('user') ?? 'ada';
 const element = (id) => document.getElementById(id);
 const show = (id, text) => (element(id).textContent = text);
 
-async function credentials() {
-  const response = await fetch('/token', { method: 'POST', body: user });
+/**
+ * @param {{ name: string, password?: string }} login
+ * @returns {Promise<string>} the name
+ */
+async function signIn({ name, password = '' }) {
+  const response = await fetch('/token', { method: 'POST', body: `${name}:${password}` });
   if (!response.ok) throw new Error(await response.text());
-  return response.text();
+  localStorage.setItem(`token of ${name}`, await response.text());
+  localStorage.setItem('user', name);
+  return name;
 }
 
 function render(store, draw) {
@@ -20,23 +25,59 @@ function onSubmit(id, send) {
   const form = document.forms.namedItem(id);
   form.addEventListener('submit', (event) => {
     event.preventDefault();
-    send(Object.fromEntries(new FormData(form))).catch((error) => show('status', error));
+    show('problem', '');
+    send(Object.fromEntries(new FormData(form))).catch((error) => show('problem', error.message));
     form.reset();
   });
 }
 
+/** @type {(name: string) => void} */
+let onSignedIn;
+onSubmit('sign-in', async (login) => onSignedIn(await signIn(login)));
+
+/** @returns {Promise<string>} */
+function askForUser() {
+  show('status', 'Signed out');
+  element('sign-in').hidden = false;
+  return new Promise((resolve) => (onSignedIn = resolve));
+}
+
+/** @returns {Promise<string>} */
+async function findUser() {
+  const name = new URLSearchParams(location.search).get('user') ?? localStorage.getItem('user');
+  if (!name) return askForUser();
+  // In development a name is enough.
+  return localStorage.getItem(`token of ${name}`) ? name : signIn({ name }).catch(askForUser);
+}
+
+const user = await findUser();
+// The server refuses 'none', and then the page asks for a sign-in.
+const credentials = async () => localStorage.getItem(`token of ${user}`) ?? 'none';
 // With a name for each user, two users can be open side by side in one browser.
 const rooms = await openRooms({ name: `polls-${user}`, user, credentials }).catch((error) => {
   show('status', error);
   throw error;
 });
+onSignedIn = (name) => (name === user ? rooms.resume() : location.assign(`/?user=${name}`));
+element('say').hidden = false;
 const lobby = rooms.room('lobby');
 const poll = polls.get(rooms, 'lobby');
 
-rooms.onRefused(({ reason }) => show('status', `Refused: ${reason}`));
-render(rooms, ({ connection, lastError }) =>
-  show('status', `${user} is ${connection}${lastError ? `: ${lastError}` : ''}`),
-);
+rooms.onRefused((write) => {
+  show('problem', `Refused: ${write.reason}`);
+  return write.discard();
+});
+render(rooms, ({ connection, lastError, pending, problems, unauthenticated, outdated }) => {
+  const parts = [
+    `${user} is ${connection}`,
+    pending > 0 && `${pending} unsent`,
+    lastError,
+    ...problems,
+  ];
+  show('status', parts.filter(Boolean).join(', '));
+  element('sign-in').hidden = !unauthenticated;
+  element('outdated').hidden = !outdated;
+});
 
 lobby.presence.set({});
 render(lobby.presence, (members) => show('members', members.map((it) => it.user.id).join(', ')));

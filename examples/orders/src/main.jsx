@@ -4,16 +4,23 @@ import { useConnection } from 'odradek/react';
 import { StrictMode, useCallback, useEffect, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { ITEMS, orders, stock } from './machines.js';
+import { Session, SignIn } from './session.jsx';
 
 const query = new URLSearchParams(location.search);
 // Only in development, so that the built page has no broker.
 const isAlone = import.meta.env.DEV && query.has('alone');
-const user = query.get('user') ?? 'ada';
-document.cookie = `user=${user}`;
+const root = createRoot(document.querySelector('main'));
+const name = query.get('user') ?? localStorage.user ?? 'ada';
+/** @type {string} */
+const user =
+  isAlone || name === localStorage.user
+    ? name
+    : await new Promise((resolve) =>
+        root.render(<SignIn name={query.get('user')} onSignedIn={resolve} />),
+      );
 
-const bus = isAlone
-  ? await (await import('./alone.js')).openAlone()
-  : await openRooms({ name: 'orders', user });
+const rooms = isAlone ? undefined : await openRooms({ name: 'orders', user });
+const bus = isAlone ? await (await import('./alone.js')).openAlone() : rooms;
 
 const TITLES = {
   new: 'What would you like?',
@@ -26,7 +33,7 @@ const TITLES = {
   expired: 'Not paid in time',
 };
 
-const newId = () => `${user}/${crypto.randomUUID().slice(0, 8)}`;
+const newId = () => `${user}/${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}`;
 if (location.hash === '') location.replace(`#${newId()}`);
 function onHashChange(listener) {
   addEventListener('hashchange', listener);
@@ -133,6 +140,7 @@ function App() {
         <h1>Orders</h1>
         <output>{isAlone ? 'no server' : connection}</output>
       </header>
+      {rooms && <Session rooms={rooms} user={user} />}
       <ul aria-label="In stock">
         {ITEMS.map((item) => (
           <Item key={item} item={item} />
@@ -144,7 +152,7 @@ function App() {
   );
 }
 
-createRoot(document.querySelector('main')).render(
+root.render(
   <StrictMode>
     <App />
   </StrictMode>,

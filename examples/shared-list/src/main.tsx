@@ -3,6 +3,7 @@ import { openRooms } from 'odradek/app';
 import { topicCollection } from 'odradek/tanstack-db';
 import type { RefusedChange } from 'odradek/tanstack-db';
 import { createRoot } from 'react-dom/client';
+import { Status, credentials } from './status';
 
 interface Item {
   id: string;
@@ -11,12 +12,13 @@ interface Item {
   addedMs: number;
 }
 
+const rooms = await openRooms({ name: 'shared-list', user: 'guest', credentials });
 const refused = createCollection(
   localOnlyCollectionOptions({ getKey: ({ id }: RefusedChange<string, Item>) => id }),
 );
 const items = createCollection(
   topicCollection({
-    bus: await openRooms({ name: 'shared-list', user: 'guest' }),
+    bus: rooms,
     room: 'list',
     topic: 'items',
     getKey: ({ id }: Item) => id,
@@ -26,7 +28,8 @@ const items = createCollection(
 
 function add(form: FormData): void {
   const text = String(form.get('text'));
-  items.insert({ id: crypto.randomUUID(), text, isDone: false, addedMs: Date.now() });
+  const id = crypto.getRandomValues(new Uint32Array(4)).join('-');
+  items.insert({ id, text, isDone: false, addedMs: Date.now() });
 }
 
 function SharedList() {
@@ -60,6 +63,7 @@ function SharedList() {
           <button onClick={() => discard().then(() => refused.delete(id))}>OK</button>
         </p>
       ))}
+      <Status rooms={rooms} />
     </>
   );
 }
