@@ -1,74 +1,51 @@
-import { createCollection, useLiveQuery } from '@tanstack/react-db';
-import { usePresence, useTimeline } from 'odradek/react';
-import { topicCollection } from 'odradek/tanstack-db';
+import { usePresence, useRoomStatus, useUnsent } from 'odradek/react';
 import { useState } from 'react';
-import { messages, tasks } from './topics.js';
+import { Chat } from './chat.jsx';
+import { Note } from './note.jsx';
+import { Avatar } from './parts.jsx';
+import { Tasks } from './tasks.jsx';
 
-export const Entry = ({ label, onEnter, ...props }) => (
-  <form action={(form) => void onEnter(form.get('text'))}>
-    <input
-      name="text"
-      aria-label={label}
-      placeholder={label}
-      required
-      maxLength={4000}
-      {...props}
-    />
-  </form>
-);
+const STATES = { joined: 'Online', offline: 'Offline', denied: 'No access' };
 
-const describe = ({ user, state }) => `${user.id} is ${state?.isTyping ? 'typing' : 'here'}`;
+/** @param {import('odradek/app').Room} room */
+export const titleOf = ({ name }) =>
+  name.startsWith('private/')
+    ? 'Only you'
+    : name.replace(/^team\/(.)/, (_, first) => first.toUpperCase());
 
-export function Chat({ room }) {
-  const chat = useTimeline(room, messages, { last: 20, markRead: true });
-  const [isTyping, setTyping] = useState(false);
-  const others = usePresence(room, { isTyping }).filter(({ isSelf }) => !isSelf);
-  const send = (text) =>
-    room.publish(messages, { value: { text } }).then(() => setTyping(false), alert);
+/** @param {{ rooms: import('odradek/app').Rooms, room: import('odradek/app').Room, user: string }} props */
+export function Room({ rooms, room, user }) {
+  const { state } = useRoomStatus(room);
+  const unsent = useUnsent(rooms);
+  const here = [...new Set(usePresence(room).map((member) => member.user.id))];
+  // A narrow screen shows one pane at a time.
+  const [pane, setPane] = useState('Chat');
   return (
-    <section aria-label="Chat">
-      <div role="log">
-        {chat.messages.toReversed().map(({ id, author, value, isPending }) => (
-          <p key={id} aria-busy={isPending}>
-            <b>{author}</b> {value.text}
-          </p>
-        ))}
-        {chat.hasOlder && <button onClick={() => chat.loadOlder(20).catch(alert)}>Older</button>}
+    <>
+      <header className="toolbar">
+        <h1 className="grow">{titleOf(room)}</h1>
+        <div className="avatars">
+          {here.slice(0, 5).map((name) => (
+            <Avatar key={name} name={name} />
+          ))}
+        </div>
+        <output className="status" data-connection={state === 'joined' ? 'online' : state}>
+          {STATES[state] ?? 'Connecting'}
+          {unsent > 0 && `, ${unsent} unsent`}
+        </output>
+        <div className="switch">
+          {['Chat', 'Tasks', 'Note'].map((name) => (
+            <button key={name} aria-pressed={name === pane} onClick={() => setPane(name)}>
+              {name}
+            </button>
+          ))}
+        </div>
+      </header>
+      <div className="panes" data-pane={pane}>
+        <Chat room={room} isShown={pane === 'Chat'} />
+        <Tasks rooms={rooms} room={room} user={user} />
+        <Note room={room} user={user} />
       </div>
-      <small>{others.map(describe).join(', ')} </small>
-      <Entry
-        label="Message"
-        onEnter={send}
-        onInput={({ target }) => setTyping(target.value !== '')}
-      />
-    </section>
-  );
-}
-
-export function Tasks({ rooms, room, user }) {
-  const [refusal, onRefused] = useState(null);
-  const options = { bus: rooms, topic: tasks, room: room.name, getKey: (it) => it.id, onRefused };
-  const [list] = useState(() => createCollection(topicCollection(options)));
-  const { data } = useLiveQuery((q) => q.from({ task: list }).orderBy((row) => row.task['text']));
-  const add = (text) => list.insert({ id: crypto.randomUUID(), text, owner: user, isDone: false });
-  return (
-    <section aria-label="Tasks">
-      <Entry label="New task" onEnter={add} />
-      {data.map(({ id, text, owner, isDone, $hasPendingWrites }) => (
-        <label key={id} aria-busy={$hasPendingWrites}>
-          <input
-            type="checkbox"
-            checked={isDone}
-            onChange={() => list.update(id, (task) => void (task.isDone = !isDone))}
-          />
-          {text} <small>{owner}</small>
-        </label>
-      ))}
-      {refusal && (
-        <button role="alert" onClick={() => refusal.discard().then(() => onRefused(null))}>
-          Refused: {refusal.reason}
-        </button>
-      )}
-    </section>
+    </>
   );
 }
