@@ -12,6 +12,13 @@ import { startWorkerd } from './workerd.ts';
 const ROOT = join(import.meta.dirname, '../..');
 /** In this folder, the import `odradek` finds the built package. */
 const FOLDER = join(ROOT, '.cache/reader/edge');
+const PASSWORD = 'the password of cy';
+
+async function signInAsCy(page: Page, password: string): Promise<void> {
+  await page.getByLabel('Name').fill('cy');
+  await page.getByLabel('Password').fill(password);
+  await page.keyboard.press('Enter');
+}
 
 const shows = (page: Page, id: string, text: string): Promise<void> =>
   expect.poll(() => page.locator(`#${id}`).textContent()).toBe(text);
@@ -25,7 +32,11 @@ it('runs a chat and a poll for each team', async () => {
     entry: join(FOLDER, 'src/worker.js'),
     usesPackage: true,
     objects: { TENANTS: 'Tenant' },
-    variables: { TEAMS: ['acme', 'globex'], SECRET: 'a secret that only these tests know' },
+    variables: {
+      TEAMS: ['acme', 'globex'],
+      USERS_GLOBEX: `cy:${PASSWORD}`,
+      SECRET: 'a secret that only these tests know',
+    },
     assets: join(FOLDER, 'public'),
   });
   const { port } = workerd;
@@ -37,6 +48,7 @@ it('runs a chat and a poll for each team', async () => {
   const open = async (team: string, user: string): Promise<Page> => {
     const page = await patientPage(browser);
     await page.goto(`http://${team}.localhost:${port}/?user=${user}`);
+    if (team === 'globex') await signInAsCy(page, PASSWORD);
     await shows(page, 'status', `${user} is online`);
     return page;
   };
@@ -60,9 +72,24 @@ it('runs a chat and a poll for each team', async () => {
   await shows(cy, 'result', 'Lunch? 0 yes, 0 no (closed)');
   await shows(cy, 'log', '');
 
-  const token = await cy.evaluate<string>(
-    "fetch('/token', { method: 'POST', body: 'cy' }).then((it) => it.text())",
-  );
+  await cy.evaluate("localStorage.setItem('token of cy', 'expired')");
+  await cy.reload();
+  await cy.getByLabel('Message').fill('kept');
+  await cy.getByText('Send').click();
+  await signInAsCy(cy, 'not the password');
+  await shows(cy, 'problem', 'The name or the password is wrong.');
+  await cy.getByText('1 unsent').waitFor();
+  await signInAsCy(cy, PASSWORD);
+  await shows(cy, 'status', 'cy is online');
+  await shows(cy, 'log', 'cy: kept');
+
+  const statusOf = async (path: string, init?: RequestInit): Promise<number> =>
+    (await fetch(`http://127.0.0.1:${port}${path}`, init)).status;
+  expect([await statusOf('/healthz'), await statusOf('/readyz')]).toEqual([200, 200]);
+  const headers = { origin: 'https://acme.example.org' };
+  expect(await statusOf('/token', { method: 'POST', body: 'ada', headers })).toBe(403);
+
+  const token = await cy.evaluate<string>("localStorage.getItem('token of cy')");
   const atAcme = connect({ rooms: `ws://127.0.0.1:${port}/bus`, credentials: async () => token });
   await expect(atAcme).rejects.toMatchObject({ name: 'AuthenticationFailed' });
 });

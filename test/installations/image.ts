@@ -13,7 +13,7 @@ const STEP = /^(WORKDIR|COPY|RUN|ENV|HEALTHCHECK|CMD) (.+)$/gm;
  * Matches the paths in a Dockerfile that belong to the image. Other absolute paths belong to the machine that runs the
  * steps.
  */
-const IMAGE_PATH = /(?<![\w.])\/(?=(?:tmp|source|etc\/odradek|var\/lib\/odradek)(?!\w))/g;
+const IMAGE_PATH = /(?<![\w.])\/(?=(?:tmp|source|app|data|etc\/odradek|var\/lib\/odradek)(?!\w))/g;
 /** The steps run as the current user, who cannot change the owner of a file. So this part of a step is left out. */
 const OTHER_USERS = / && chown node .*/;
 

@@ -1,8 +1,9 @@
 /** From an empty folder to a running app, as the quick start describes it. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import axe from 'axe-core';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
@@ -44,6 +45,23 @@ async function enter(page: Page, label: string, text: string): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
+/** Light and dark, on a phone and on a desktop. */
+async function expectAccessible(page: Page): Promise<void> {
+  await page.evaluate(axe.source);
+  for (const width of [390, 1280])
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.setViewportSize({ width, height: 800 });
+      await page.emulateMedia({ colorScheme });
+      const { violations } = await page.evaluate<axe.AxeResults>(
+        "axe.run({ resultTypes: ['violations'] })",
+      );
+      expect(
+        violations.map(({ id, nodes }) => `${width} ${colorScheme} ${id}: ${nodes[0]!.html}`),
+      ).toEqual([]);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+    }
+}
+
 describe.each(testedSources)(
   'odradek new, installed from %s,',
   { timeout: 600_000 },
@@ -68,14 +86,14 @@ describe.each(testedSources)(
         encoding: 'utf8',
       });
 
+    /** The app is moved first, and the source of Odradek is deleted. */
     function install(template: string): string {
       expect(odradekNew(template, '--template', template)).toMatchObject({ status: 0 });
-      const app = join(folder.path, template);
-      // npm would remove this file if it built the package from git a second time.
-      const mark = join(app, 'node_modules/odradek/mark');
-      if (address.startsWith('git+')) writeFileSync(mark, '');
+      const app = join(folder.path, 'moved', template);
+      mkdirSync(join(folder.path, 'moved'), { recursive: true });
+      renameSync(join(folder.path, template), app);
+      rmSync(source.path, { recursive: true, force: true });
       npm(app, 'install');
-      expect(existsSync(mark)).toBe(address.startsWith('git+'));
       return app;
     }
 
@@ -83,7 +101,7 @@ describe.each(testedSources)(
       const startedMs = performance.now() - installedMs;
       const app = install('team-chat');
       const { dependencies } = JSON.parse(readFileSync(join(app, 'package.json'), 'utf8'));
-      expect(dependencies.odradek).toContain(address);
+      expect(dependencies.odradek).toBe('file:vendor/odradek.tgz');
       await using server = await runDev(app);
       await using link = await Switch.to(server.port);
       await using first = await launch();
@@ -94,13 +112,22 @@ describe.each(testedSources)(
         [bob, 'bob', link.port],
       ] as const) {
         await page.goto(`http://127.0.0.1:${port}`);
+        if (page === ada) {
+          await page.getByRole('heading', { name: 'Sign in' }).waitFor();
+          await expectAccessible(page);
+        }
         await enter(page, 'Your name', user);
-        await page.getByText('joined', { exact: true }).waitFor();
+        await page.getByText('Online', { exact: true }).waitFor();
       }
       const sees = (page: Page, ...texts: readonly string[]): Promise<void> =>
         expect
-          .poll(() => page.locator('[role=log] p').allTextContents())
-          .toEqual(texts.toReversed());
+          .poll(() =>
+            page
+              .locator('.message :is(b, .text)')
+              .allTextContents()
+              .then((all) => all.join(' ')),
+          )
+          .toEqual(texts.join(' '));
       await enter(ada, 'Message', 'hello');
       await sees(bob, 'ada hello');
       const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
@@ -108,11 +135,14 @@ describe.each(testedSources)(
 
       link.turnOff();
       await enter(bob, 'Message', 'from the train');
-      await bob.getByText('1 unsent').waitFor();
+      await bob.getByText(', 1 unsent').waitFor();
       await enter(ada, 'Message', 'are you there?');
       await sees(ada, 'ada hello', 'ada are you there?');
-      await ada.getByText('joined', { exact: true }).waitFor();
+      await ada.getByText('Online', { exact: true }).waitFor();
       await sees(bob, 'ada hello', 'bob from the train');
+      await enter(bob, 'New task', 'buy a ticket');
+      await bob.getByText(', 2 unsent').waitFor();
+      await expectAccessible(bob);
       link.turnOn();
       for (const page of [ada, bob])
         await sees(page, 'ada hello', 'ada are you there?', 'bob from the train');
@@ -145,7 +175,10 @@ describe.each(testedSources)(
         [
           'orders',
           'Reserved for you',
-          (page: Page) => page.getByRole('button', { name: 'Order' }).click(),
+          (page: Page) =>
+            enter(page, 'Name', 'ada').then(() =>
+              page.getByRole('button', { name: 'Order' }).click(),
+            ),
         ],
       ])('writes %s', async (template, result, act) => {
         await using server = await runDev(install(template));

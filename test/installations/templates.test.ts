@@ -4,15 +4,20 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { createMachine } from 'xstate';
+import { durable } from '@odradek/actors';
+import { connect } from '../../packages/node/src/entries/index.ts';
 import { TEMPLATES } from '../../packages/cli/src/commands/new/templates.ts';
 import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
+import { ACCESS, passwordOf } from '../rooms/team-chat/chat-server.ts';
 import { freePort } from '../support/free-port.ts';
+import { run } from '../support/run.ts';
 import { until } from '../support/until.ts';
 import { ROOT, environment } from './installation.ts';
 
 /** In this folder, the import `odradek` finds the built package. */
 const READER = join(ROOT, '.cache/reader');
-const SECRET = 'a secret that only these tests know';
+const { SECRET } = ACCESS;
 const PRIVATE = 'not for visitors';
 const PRIVATE_FILES = [
   ...['.env', '.npmrc', '.dev.vars', '.git/config', 'tls.key', 'src/tls.key', 'notes.txt'],
@@ -79,11 +84,14 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
   it('hands out only the built page with `npm start`', async () => {
     const app = writeApp(template);
     write(join(app, 'dist/index.html'), 'the built page');
-    await using server = await runScript(app, 'start', { SECRET });
+    await using server = await runScript(app, 'start', ACCESS);
+    for (const path of ['/healthz', '/readyz'])
+      expect((await fetch(server.url + path)).status).toBe(200);
+    expect(readFileSync(join(app, '.dockerignore'), 'utf8').split('\n')).toContain('.env');
     expect(await server.text('/')).toBe('the built page');
     expect(await leaksOf(server, app)).toEqual([]);
     rmSync(join(app, 'dist'), { recursive: true });
-    if ('build' in scriptsOf(app)) expect(await server.text('/')).toContain('npm run build');
+    expect(await server.text('/')).toContain('npm run build');
     expect(await server.terminate()).toBe(0);
     expect(readdirSync(join(app, 'data'))).toContain('.kafka_cleanshutdown');
   });
@@ -98,6 +106,68 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
   });
 });
 
+it.each(Object.keys(TEMPLATES))('%s passes its own `npm test`', async (template) => {
+  const { code, stdout } = await run('npm', ['test', '--prefix', writeApp(template)], {
+    env: environment(),
+  });
+  expect({ code, stdout: String(stdout) }).toEqual({
+    code: 0,
+    stdout: expect.stringMatching(/ pass [1-9]/),
+  });
+});
+
+it.each([
+  ['team-chat', { HOST: '0.0.0.0' }, 'USERS'],
+  ['orders', { ORIGIN: 'https://app.example.org' }, 'USERS'],
+  ['orders', { USERS: 'ada:short' }, 'USERS'],
+  ['shared-list', {}, 'PASSWORD'],
+])('%s does not start with %o, and asks for %s', async (template, variables, missing) => {
+  await using server = await runScript(writeApp(template), 'start', { SECRET, ...variables });
+  expect(server).toMatchObject({
+    exitCode: 1,
+    output: expect.stringContaining(`Error: set ${missing}`),
+  });
+});
+
+it.each([
+  ['serve.js', ['orders', 'shared-list']],
+  ['Dockerfile', ['orders', 'shared-list']],
+  ['users.js', ['orders', 'edge/src']],
+  ['sessions.js', ['orders']],
+  ['session-routes.js', ['orders']],
+])('%s of team-chat is the same in %j', (file, others) => {
+  const textIn = (folder: string): string =>
+    readFileSync(join(ROOT, 'examples', folder, file), 'utf8');
+  for (const other of others) expect(textIn(other)).toBe(textIn('team-chat'));
+});
+
+it('orders behind https checks passwords, sets a secure cookie, and hosts its actors', async () => {
+  const origin = 'https://app.example.org';
+  await using server = await runScript(writeApp('orders'), 'start', { ...ACCESS, ORIGIN: origin });
+  const signIn = (body: string): Promise<Response> =>
+    fetch(`${server.url}/sign-in`, { method: 'POST', body });
+  for (const wrong of ['ada', 'cy:', `ada:${passwordOf('bob')}`])
+    expect((await signIn(wrong)).status).toBe(401);
+  const cookie = (await signIn(`ada:${passwordOf('ada')}`)).headers.get('set-cookie')!;
+  expect(cookie).toContain('; Secure');
+  await using ada = await connect({
+    rooms: `ws://${new URL(server.url).host}/bus`,
+    headers: { origin, cookie: cookie.split(';')[0]! },
+  });
+  const order = durable(
+    'order',
+    createMachine({ initial: 'new', states: { new: {}, reserving: {}, unpaid: {} } }),
+  ).get(ada, 'ada/1');
+  const { context } = await order.ask({
+    type: 'place',
+    item: 'star',
+    quantity: 1,
+    payWithinMs: 600_000,
+  });
+  expect(context).toMatchObject({ customer: 'ada' });
+  expect(await server.terminate()).toBe(0);
+});
+
 describe('team-chat in production', () => {
   it.each([undefined, 'too short'])('stops at once if its secret is %s', async (secret) => {
     const app = writeApp('team-chat');
@@ -106,7 +176,7 @@ describe('team-chat in production', () => {
     expect(readdirSync(app)).not.toContain('data');
   });
 
-  it('refuses the cookies of development, and fields that its schemas do not have', async () => {
+  it('refuses the cookies of development, a proxy without USERS, and fields that its schemas do not have', async () => {
     const app = writeApp('team-chat');
     await using development = await runScript(app, 'dev');
     await using production = await runScript(app, 'start', { SECRET, DATA_DIR: 'real' });
@@ -128,6 +198,8 @@ describe('team-chat in production', () => {
       'written',
       'refused',
     ]);
+    const proxied = { method: 'POST', body: 'ann', headers: { 'x-forwarded-for': '127.0.0.1' } };
+    expect((await fetch(`${production.url}/sign-in`, proxied)).status).toBe(403);
     const tooLarge = { method: 'POST', body: 'a'.repeat(200_000) };
     expect(await (await fetch(`${production.url}/sign-in`, tooLarge)).text()).not.toContain(ROOT);
   });

@@ -5,6 +5,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ACCESS, passwordOf } from '../rooms/team-chat/chat-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
 import { run } from '../support/run.ts';
@@ -36,6 +37,7 @@ async function startShop() {
   const [port, brokerPort, folder] = [await freePort(), await freePort(), await temporaryFolder()];
   const env = {
     ...process.env,
+    ...ACCESS,
     PORT: String(port),
     BROKER_PORT: String(brokerPort),
     BROKERS: `127.0.0.1:${brokerPort}`,
@@ -49,8 +51,11 @@ async function startShop() {
   });
   return {
     /** Resolves when the program has printed its line. */
-    async start(file: string): Promise<ChildProcess> {
-      const child = spawn(process.execPath, [file], { cwd: FOLDER, env });
+    async start(file: string, variables = {}): Promise<ChildProcess> {
+      const child = spawn(process.execPath, file.split(' '), {
+        cwd: FOLDER,
+        env: { ...env, ...variables },
+      });
       let [output, errors] = ['', ''];
       children.push(child);
       child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -76,6 +81,13 @@ const shows = (page: Page, selector: string, ...texts: string[]): Promise<void> 
 const press = (page: Page, name: string): Promise<void> =>
   page.locator(`button:text-is("${name}")`).dispatchEvent('click');
 
+async function signIn(page: Page, name: string): Promise<void> {
+  await page.fill('[name=name]', name);
+  await page.fill('[name=password]', passwordOf(name));
+  await press(page, 'Sign in');
+  await shows(page, 'output', 'online');
+}
+
 async function order(page: Page, seconds: number): Promise<void> {
   await shows(page, 'h2', 'What would you like?');
   await page.fill('[name=seconds]', String(seconds));
@@ -91,7 +103,7 @@ async function expiresOnce(page: Page, spools: number): Promise<void> {
 it('runs in tabs alone, and goes on when the hosting tab is closed or frozen', async () => {
   const shop = await startShop();
   // It only serves the files.
-  await shop.start('server.js');
+  await shop.start('server.js --no-host');
   const first = await shop.open('?alone#ada/1');
   await shows(first, 'h2', 'What would you like?');
   const second = await shop.open('?alone#ada/1');
@@ -110,22 +122,24 @@ it('runs in tabs alone, and goes on when the hosting tab is closed or frozen', a
   await shows(third, 'ul li:first-child', '7 spools');
 });
 
-it('runs on a broker with two hosts: offline, for one user only, and when the hosts are killed', async () => {
+it('runs on a broker with two hosts: offline, signed out, for one user only, and when the hosts are killed', async () => {
   const shop = await startShop();
-  const server = await shop.start('server.js');
+  const server = await shop.start('server.js --no-host');
   const ada = await shop.open('#ada/1');
-  await shows(ada, 'output', 'online');
+  await signIn(ada, 'ada');
   await kill(server);
   await order(ada, 600);
   await shows(ada, '[aria-busy=true] :is(h2, p)', 'Asking the stock', '3 × spool for ada');
 
-  await shop.start('server.js');
+  await shop.start('server.js --no-host', { SECRET: 'another secret, which ends all sessions' });
   await ada.reload();
+  await signIn(ada, 'ada');
   await shows(ada, '[aria-busy=true] h2', 'Asking the stock');
   const hosts = await Promise.all([shop.start('host.js'), shop.start('host.js')]);
   await shows(ada, '[aria-busy=false] h2', 'Reserved for you');
 
   const bob = await shop.open('?user=bob#ada/1', 'localhost');
+  await signIn(bob, 'bob');
   await press(bob, 'Pay');
   await shows(bob, '[role=alert]', 'Refused: this is not your order OK');
   await shows(bob, 'h2', 'Reserved for you');

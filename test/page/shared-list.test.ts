@@ -1,10 +1,11 @@
 /**
  * Tests examples/shared-list, a web application in which several people edit one list. In the test, two people change
- * the list while the server is down. When the server is back, their browsers send the changes, and the server refuses
+ * the list while the server is down. When the server is back with another password, they sign in again. Their
+ * browsers send the changes, and the server refuses
  * one that is too long. Both people must then see all the other changes.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ChatServer, buildExample } from '../rooms/team-chat/chat-server.ts';
+import { ACCESS, ChatServer, buildExample } from '../rooms/team-chat/chat-server.ts';
 import { tabBrowsers } from '../support/tab-browsers.ts';
 import type { Tab } from '../support/tab-browsers.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -16,6 +17,18 @@ class Person {
 
   constructor(tab: Tab) {
     this.#tab = tab;
+  }
+
+  async signsIn(password: string): Promise<void> {
+    const isAsked = (): Promise<boolean> =>
+      this.#tab.evaluate(() => document.querySelector('[name=password]') !== null);
+    await until(isAsked);
+    await this.#tab.evaluate((typed) => {
+      const input = document.querySelector<HTMLInputElement>('[name=password]')!;
+      input.value = typed;
+      input.form!.requestSubmit();
+    }, password);
+    await until(async () => !(await isAsked()));
   }
 
   async adds(...texts: readonly string[]): Promise<void> {
@@ -93,6 +106,7 @@ describe.each(tabBrowsers)('the shared list in $name', ({ start }) => {
       return new Person(opened);
     };
     const [ada, bob] = [await open(0, 'ada'), await open(1, 'bob')];
+    for (const person of [ada, bob]) await person.signsIn(ACCESS.PASSWORD);
     const known = ['milk', 'bread', 'tea', 'salt', 'rice', 'soap'];
     await ada.adds(...known);
     for (const person of [ada, bob]) await expect.poll(() => person.sees()).toEqual(known);
@@ -111,7 +125,8 @@ describe.each(tabBrowsers)('the shared list in $name', ({ start }) => {
         ...['dates ?', `${'x'.repeat(20)} ?`],
       ]);
 
-    await server.start();
+    await server.start({ PASSWORD: 'another password' });
+    for (const person of [ada, bob]) await person.signsIn('another password');
     const expected = [
       ...['milk +', 'bread +', 'soap +', 'apples', 'pears', 'plums', 'figs', 'dates'],
       ...['cups', 'plates', 'forks', 'knives', 'spoons'],

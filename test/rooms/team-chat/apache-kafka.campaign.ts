@@ -35,7 +35,7 @@ describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
         property,
       ]);
       await tools.run('org.apache.kafka.tools.ConsoleProducer', [...target, ...reader], { input });
-      await bob.clicks('team/random');
+      await bob.opens('Random');
       await shows(bob, { messages: ['robot the build is green'] });
 
       const formatter = ['print.key=true', 'print.headers=true'].flatMap((property) => [

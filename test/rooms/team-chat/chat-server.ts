@@ -10,10 +10,15 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-export const EXAMPLE = join(ROOT, 'examples/team-chat');
 /** In this folder, the import `odradek` finds the built package. */
 const FOLDER = join(ROOT, '.cache/reader/team-chat');
-const PRODUCTION = { NODE_ENV: 'production', SECRET: 'a secret that only these tests know' };
+export const passwordOf = (name: string): string => `the pässword of ${name}`;
+export const ACCESS = {
+  SECRET: 'a secret that only these tests know',
+  USERS: ['ada', 'bob'].map((name) => `${name}:${passwordOf(name)}`).join(),
+  PASSWORD: passwordOf('the list'),
+};
+const PRODUCTION = { NODE_ENV: 'production', ...ACCESS };
 
 export async function buildChat(): Promise<void> {
   await buildExample('team-chat');
@@ -41,7 +46,7 @@ export const startChatObject = (): Promise<Workerd> =>
     entry: join(FOLDER, 'worker.js'),
     usesPackage: true,
     objects: { CHATS: 'Chat' },
-    variables: { SECRET: PRODUCTION.SECRET },
+    variables: ACCESS,
     assets: join(FOLDER, 'dist'),
   });
 
@@ -70,13 +75,14 @@ export class ChatServer {
     return new ChatServer(await freePort(), await temporaryFolder(), variables);
   }
 
-  async start(): Promise<void> {
+  async start(variables: Record<string, string> = {}): Promise<void> {
     const env = {
       ...process.env,
       ...PRODUCTION,
       PORT: String(this.port),
       DATA_DIR: this.#folder.path,
       ...this.#variables,
+      ...variables,
     };
     const child = (this.#child = spawn(process.execPath, ['server.js'], {
       cwd: this.example,

@@ -1,9 +1,11 @@
 /** A person who uses the team chat in a tab. */
 import type { Tab, TabBrowser } from '../../support/tab-browsers.ts';
 import { until } from '../../support/until.ts';
+import { passwordOf } from './chat-server.ts';
 
 /** What the page shows. Messages and tasks that are not sent yet end with "?". */
 export interface Screen {
+  readonly signIn: string;
   readonly status: string;
   readonly rooms: readonly string[];
   readonly messages: readonly string[];
@@ -26,26 +28,39 @@ export class Person {
   /** Opens a tab. With a name, signs in. */
   static async open(browser: TabBrowser, origin: string, name?: string): Promise<Person> {
     const person = new Person(await browser.open(`${origin}/?tab=${++tabCount}`));
-    if (name !== undefined) await person.enters('Your name', name);
+    if (name !== undefined) await person.signsIn(name);
     await person.#waitsFor('nav');
     return person;
+  }
+
+  async signsIn(name: string): Promise<void> {
+    await this.#waitsFor('[name=password]');
+    await this.#tab.evaluate(
+      (values) => {
+        const form = document.querySelector('form')!;
+        form.querySelectorAll('input').forEach((input, index) => (input.value = values[index]!));
+        form.requestSubmit();
+      },
+      [name, passwordOf(name)],
+    );
+  }
+
+  async opens(room: string): Promise<void> {
+    await this.clicks(room);
+    await until(
+      async () =>
+        (await this.#tab.evaluate(() => document.querySelector('h1')!.textContent)) === room,
+    );
   }
 
   async enters(label: string, ...texts: readonly string[]): Promise<void> {
     await this.#waitsFor(`[aria-label="${label}"]`);
     await this.#tab.evaluate(
-      async ([name, all]) => {
+      ([name, all]) => {
         const input = document.querySelector<HTMLInputElement>(`[aria-label="${name}"]`)!;
         for (const text of all) {
           input.value = text;
           input.form!.requestSubmit();
-          // React empties the form after each entry. Timers would be slow in a hidden tab.
-          while (all.length > 1 && input.value !== '')
-            await new Promise((resolve) => {
-              const { port1, port2 } = new MessageChannel();
-              port1.onmessage = resolve;
-              port2.postMessage(null);
-            });
         }
       },
       [label, texts] as const,
@@ -79,11 +94,11 @@ export class Person {
     );
   }
 
-  /** Clicks on the button or task whose text begins so, as soon as there is one. */
+  /** Clicks on the link, button or task whose text begins so, as soon as there is one. */
   clicks(text: string): Promise<void> {
     return until(() =>
       this.#tab.evaluate((wanted) => {
-        const all = [...document.querySelectorAll<HTMLElement>('button, label')];
+        const all = [...document.querySelectorAll<HTMLElement>('a, button, label')];
         const found = all.find((each) => each.textContent.startsWith(wanted));
         found?.click();
         return found !== undefined;
@@ -93,17 +108,20 @@ export class Person {
 
   sees(): Promise<Screen> {
     return this.#tab.evaluate(() => {
-      const texts = (selector: string): string[] =>
+      const texts = (selector: string, parent: ParentNode = document): string[] =>
+        [...parent.querySelectorAll(selector)].map((each) => each.textContent.trim());
+      const items = (selector: string): string[] =>
         [...document.querySelectorAll(selector)].map(
           (each) =>
-            `${each.querySelector(':checked') ? '+' : ''}${each.textContent.trim()}${each.getAttribute('aria-busy') === 'true' ? '?' : ''}`,
+            `${each.querySelector(':checked') ? '+' : ''}${texts('b, .text, small', each).join(' ')}${each.querySelector('.unsent') ? '?' : ''}`,
         );
       return {
+        signIn: texts('.welcome .muted').join(),
         status: texts('output').join(),
         rooms: texts('nav [aria-current]'),
-        messages: texts('[role=log] p').toReversed(),
+        messages: items('.message'),
         others: texts('[aria-label=Chat] > small').join(),
-        tasks: texts('[aria-label=Tasks] label'),
+        tasks: items('.task'),
         refusal: texts('[role=alert]').join(),
         note: [...document.querySelectorAll('.cm-line')]
           .flatMap((line) =>
@@ -120,9 +138,16 @@ export class Person {
     return this.#tab.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
   }
 
+  /** The page asks before it deletes a refused write. */
   async signsOut(): Promise<void> {
+    const { refusal } = await this.sees();
+    await this.#waitsFor(refusal === '' ? 'dialog:not(:has(p))' : 'dialog p');
     await this.clicks('Sign out');
-    await this.#waitsFor('[aria-label="Your name"]');
+    if (refusal !== '') {
+      await this.#waitsFor('dialog[open]');
+      await this.clicks('Delete and sign out');
+    }
+    await this.#waitsFor('[name=password]');
   }
 
   closes(): Promise<void> {

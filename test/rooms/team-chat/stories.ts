@@ -12,14 +12,10 @@ export const numbered = (prefix: string, count: number, first = 0): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${first + index}`);
 
 /** The two host names give them separate cookies and storage in one browser. */
-export async function signIn(
-  browser: TabBrowser,
-  port: number,
-  suffix = '',
-): Promise<[Person, Person]> {
+export async function signIn(browser: TabBrowser, port: number): Promise<[Person, Person]> {
   return [
-    await Person.open(browser, `http://127.0.0.1:${port}`, `ada${suffix}`),
-    await Person.open(browser, `http://localhost:${port}`, `bob${suffix}`),
+    await Person.open(browser, `http://127.0.0.1:${port}`, 'ada'),
+    await Person.open(browser, `http://localhost:${port}`, 'bob'),
   ];
 }
 

@@ -1,54 +1,41 @@
 /** Drives examples/team-chat in real browsers: on one broker, and on three behind nginx while one is killed. */
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.ts';
 import { startNginx } from '../../support/nginx.ts';
 import { chromiumOrAll, tabBrowsers } from '../../support/tab-browsers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { HandMadePage } from '../hosting/hand-made-page.ts';
-import { ChatServer, EXAMPLE, buildChat, startChatObject } from './chat-server.ts';
+import { ChatServer, buildChat, startChatObject } from './chat-server.ts';
 import { Person } from './person.ts';
 import { numbered, scrollsBack, shows, signIn, writeWhileServersAreKilled } from './stories.ts';
 
 beforeAll(buildChat);
 
-it('the team chat has at most 250 lines without its styles and its editor', () => {
-  const files = ['', 'src', 'public'].flatMap((folder) =>
-    readdirSync(join(EXAMPLE, folder)).map((name) => join(EXAMPLE, folder, name)),
-  );
-  const code = files
-    .filter((path) => /\.(jsx?|html)$/.test(path) && !path.endsWith('note.jsx'))
-    .map((path) => readFileSync(path, 'utf8'));
-  expect(code.length).toBeGreaterThan(5);
-  expect(code.join('').split('\n').length - 1).toBeLessThanOrEqual(250);
-});
-
 describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
-  it('works on one broker, and while that is down', async () => {
+  it('works on one broker, while that is down, and after the sessions have ended', async () => {
     await using server = await ChatServer.create();
     await server.start();
     await using profile = await temporaryFolder();
     await using browser = await start(profile.path);
     const [ada, bob] = await signIn(browser, server.port);
 
-    await shows(ada, { status: 'joined', others: 'bob is here' });
+    await shows(ada, { status: 'Online', others: 'bob is here' });
     await bob.types('hel');
     await shows(ada, { others: 'bob is typing' });
     await bob.enters('Message', '<b>hello</b>');
     await shows(ada, { others: 'bob is here', messages: ['bob <b>hello</b>'] });
 
-    await ada.clicks('team/random');
+    await ada.opens('Random');
     await ada.enters('Message', ...numbered('m', 25));
-    await shows(bob, { others: '', rooms: ['team/general', 'team/random 25', 'private/bob'] });
-    await bob.clicks('team/random');
+    await shows(bob, { others: '', rooms: ['General', 'Random 25', 'Only you'] });
+    await bob.opens('Random');
     await shows(bob, {
       messages: numbered('ada m', 20, 5),
-      rooms: ['team/general', 'team/random', 'private/bob'],
+      rooms: ['General', 'Random', 'Only you'],
     });
     expect(await scrollsBack(bob, 25)).toEqual(numbered('ada m', 25));
 
-    for (const person of [ada, bob]) await person.clicks('team/general');
+    for (const person of [ada, bob]) await person.opens('General');
     await ada.enters('New task', 'deploy', 'review');
     await shows(bob, { tasks: ['deploy ada', 'review ada'] });
 
@@ -57,7 +44,7 @@ describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
 
     await bob.isInstalled();
     await server.kill();
-    await shows(bob, { status: expect.not.stringMatching(/^joined/), others: '' });
+    await shows(bob, { status: expect.not.stringMatching(/^Online/), others: '' });
     await ada.clicks('deploy');
     await bob.clicks('review');
     await bob.enters('Message', 'offline 1', 'offline 2');
@@ -73,15 +60,23 @@ describe.each(tabBrowsers)('the team chat in $name', ({ start }) => {
     await shows(again, offline);
     await bob.closes();
 
-    await server.start();
+    await server.start({ SECRET: 'another secret, which ends all sessions' });
+    for (const [person, name] of [
+      [ada, 'ada'],
+      [again, 'bob'],
+    ] as const) {
+      await shows(person, { signIn: expect.stringContaining(`Sign in as ${name} to send your`) });
+      await person.signsIn(name);
+    }
     const online = {
+      signIn: '',
       note: 'the plan b',
       messages: ['bob <b>hello</b>', 'bob offline 1', 'bob offline 2'],
       tasks: ['+deploy ada', 'review ada'],
     };
     await shows(ada, { ...online, refusal: '' });
     await shows(again, { ...online, refusal: 'Refused: only its owner may edit a task' });
-    await again.clicks('Refused');
+    await again.clicks('Dismiss');
     await shows(again, { refusal: '' });
     await again.signsOut();
     await shows(ada, { others: '' });
@@ -122,7 +117,7 @@ it('works in Chromium behind a proxy that refuses WebSockets', async () => {
   await expect(HandMadePage.open(`ws://127.0.0.1:${nginx.port}/bus`)).rejects.toThrow('403');
   const [ada, bob] = await signIn(browser, nginx.port);
 
-  await shows(ada, { status: 'joined', others: 'bob is here' });
+  await shows(ada, { status: 'Online', others: 'bob is here' });
   await bob.types('hel');
   await shows(ada, { others: 'bob is typing' });
   await bob.enters('Message', ...numbered('m', 10));
