@@ -5,7 +5,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { TEMPLATES } from '../../packages/cli/src/commands/new/templates.ts';
-import { ACCESS } from '../rooms/team-chat/chat-server.ts';
+import { ACCESS } from '../support/template-access.ts';
 import { freePort } from '../support/free-port.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';

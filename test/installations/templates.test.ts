@@ -9,11 +9,12 @@ import { durable } from '@odradek/actors';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { TEMPLATES } from '../../packages/cli/src/commands/new/templates.ts';
 import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
-import { ACCESS, passwordOf } from '../rooms/team-chat/chat-server.ts';
+import { ACCESS, passwordOf } from '../support/template-access.ts';
 import { freePort } from '../support/free-port.ts';
 import { run } from '../support/run.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { ROOT, environment } from './installation.ts';
+import { ROOT, copyBuild, environment } from './installation.ts';
 
 /** In this folder, the import `odradek` finds the built package. */
 const READER = join(ROOT, '.cache/reader');
@@ -203,6 +204,22 @@ describe('team-chat in production', () => {
     const tooLarge = { method: 'POST', body: 'a'.repeat(200_000) };
     expect(await (await fetch(`${production.url}/sign-in`, tooLarge)).text()).not.toContain(ROOT);
   });
+});
+
+it('an app keeps a remote git address, and gets its build and its commit', async () => {
+  await using folder = await temporaryFolder();
+  const at = (path: string): string => join(folder.path, path);
+  const odradek = 'git+https://example.org/odradek.git';
+  const packages = { 'node_modules/odradek': { resolved: `${odradek}#1234567` } };
+  write(at('package.json'), JSON.stringify({ dependencies: { odradek } }));
+  write(at('node_modules/.package-lock.json'), JSON.stringify({ packages }));
+  copyBuild(at('node_modules/odradek'));
+  const args = [at('node_modules/odradek/dist/bin/odradek.cjs'), 'new', at('app'), '-t', 'edge'];
+  expect(await run(process.execPath, args)).toMatchObject({ code: 0 });
+  const read = (path: string): unknown => JSON.parse(readFileSync(at(path), 'utf8'));
+  expect(read('app/package.json')).toMatchObject({ dependencies: { odradek } });
+  expect(read('app/package-lock.json')).toMatchObject({ packages });
+  expect(read('app/node_modules/odradek/package.json')).toMatchObject({ name: 'odradek' });
 });
 
 it('edge has no `npm start`, because its production is a deployment', () => {

@@ -5,7 +5,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ACCESS, passwordOf } from '../rooms/team-chat/chat-server.ts';
+import { ACCESS, passwordOf } from '../support/template-access.ts';
 import { freePort } from '../support/free-port.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
 import { run } from '../support/run.ts';

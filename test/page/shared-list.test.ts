@@ -5,9 +5,10 @@
  * one that is too long. Both people must then see all the other changes.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ACCESS, ChatServer, buildExample } from '../rooms/team-chat/chat-server.ts';
+import { ChatServer, buildExample } from '../rooms/team-chat/chat-server.ts';
 import { tabBrowsers } from '../support/tab-browsers.ts';
 import type { Tab } from '../support/tab-browsers.ts';
+import { ACCESS } from '../support/template-access.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 

@@ -6,18 +6,13 @@ import { basename, join } from 'node:path';
 import { startWorkerd, type Workerd } from '../../edge/workerd.ts';
 import { freePort } from '../../support/free-port.ts';
 import { run } from '../../support/run.ts';
+import { ACCESS } from '../../support/template-access.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 /** In this folder, the import `odradek` finds the built package. */
 const FOLDER = join(ROOT, '.cache/reader/team-chat');
-export const passwordOf = (name: string): string => `the pässword of ${name}`;
-export const ACCESS = {
-  SECRET: 'a secret that only these tests know',
-  USERS: ['ada', 'bob'].map((name) => `${name}:${passwordOf(name)}`).join(),
-  PASSWORD: passwordOf('the list'),
-};
 const PRODUCTION = { NODE_ENV: 'production', ...ACCESS };
 
 export async function buildChat(): Promise<void> {

@@ -1,7 +1,7 @@
 /** A person who uses the team chat in a tab. */
 import type { Tab, TabBrowser } from '../../support/tab-browsers.ts';
 import { until } from '../../support/until.ts';
-import { passwordOf } from './chat-server.ts';
+import { passwordOf } from '../../support/template-access.ts';
 
 /** What the page shows. Messages and tasks that are not sent yet end with "?". */
 export interface Screen {
