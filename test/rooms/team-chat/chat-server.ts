@@ -6,14 +6,14 @@ import { basename, join } from 'node:path';
 import { startWorkerd, type Workerd } from '../../edge/workerd.ts';
 import { freePort } from '../../support/free-port.ts';
 import { run } from '../../support/run.ts';
+import { ACCESS } from '../../support/template-access.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-export const EXAMPLE = join(ROOT, 'examples/team-chat');
 /** In this folder, the import `odradek` finds the built package. */
 const FOLDER = join(ROOT, '.cache/reader/team-chat');
-const PRODUCTION = { NODE_ENV: 'production', SECRET: 'a secret that only these tests know' };
+const PRODUCTION = { NODE_ENV: 'production', ...ACCESS };
 
 export async function buildChat(): Promise<void> {
   await buildExample('team-chat');
@@ -41,7 +41,7 @@ export const startChatObject = (): Promise<Workerd> =>
     entry: join(FOLDER, 'worker.js'),
     usesPackage: true,
     objects: { CHATS: 'Chat' },
-    variables: { SECRET: PRODUCTION.SECRET },
+    variables: ACCESS,
     assets: join(FOLDER, 'dist'),
   });
 
@@ -70,13 +70,14 @@ export class ChatServer {
     return new ChatServer(await freePort(), await temporaryFolder(), variables);
   }
 
-  async start(): Promise<void> {
+  async start(variables: Record<string, string> = {}): Promise<void> {
     const env = {
       ...process.env,
       ...PRODUCTION,
       PORT: String(this.port),
       DATA_DIR: this.#folder.path,
       ...this.#variables,
+      ...variables,
     };
     const child = (this.#child = spawn(process.execPath, ['server.js'], {
       cwd: this.example,
