@@ -24,8 +24,7 @@ export async function serve(title, broker, { routes, beforeStop } = {}) {
   const server = createServer(web);
   web.get('/healthz', (_, response) => response.send('ok'));
   web.get('/readyz', async (_, response) => {
-    const readiness = await broker.readiness();
-    response.status(readiness.isReady ? 200 : 503).json(readiness);
+    response.sendStatus((await broker.readiness()).isReady ? 200 : 503);
   });
   if (routes) web.use(routes);
   const vite = isDevelopment ? await import('vite') : undefined;

@@ -1,7 +1,7 @@
 /** What the servers of the apps that `odradek new` writes hand out without a login, and whom they let in. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
@@ -73,7 +73,8 @@ async function leaksOf(server: Server, app: string): Promise<string[]> {
   const stored = readdirSync(join(app, 'data'), { recursive: true, encoding: 'utf8' });
   const log = stored.find((name) => name.endsWith('.log'))!;
   const leaks: string[] = [];
-  for (const name of [...PRIVATE_FILES, 'server.js', `data/${log}`])
+  const own = ['server.js', 'server/main.ts', 'data/accounts.sqlite', `data/${log}`];
+  for (const name of [...PRIVATE_FILES, ...own.filter((it) => existsSync(join(app, it)))])
     for (const path of [`/${name}`, `/${name}?raw`, `/@fs/${app}/${name}`]) {
       const response = await fetch(server.url + path);
       if (response.ok || (await response.text()).includes(PRIVATE)) leaks.push(path);
@@ -94,7 +95,9 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     rmSync(join(app, 'dist'), { recursive: true });
     expect(await server.text('/')).toContain('npm run build');
     expect(await server.terminate()).toBe(0);
-    expect(readdirSync(join(app, 'data'))).toContain('.kafka_cleanshutdown');
+    expect(readdirSync(join(app, 'data'), { recursive: true }).join()).toContain(
+      '.kafka_cleanshutdown',
+    );
   });
 
   it("hands out only the page's sources with `npm run dev`", async () => {
@@ -130,10 +133,19 @@ it.each([
   });
 });
 
+it('tracker does not offer its development server to others', async () => {
+  await using server = await runScript(writeApp('tracker'), 'dev', {
+    ORIGIN: 'https://app.example.org',
+  });
+  expect(server).toMatchObject({ exitCode: 1, output: expect.stringContaining('use `npm start`') });
+});
+
 it.each([
   ['serve.js', ['orders', 'shared-list']],
   ['Dockerfile', ['orders', 'shared-list']],
   ['users.js', ['orders', 'edge/src']],
+  ['src/theme.css', ['tracker']],
+  ['public/service-worker.js', ['tracker']],
   ['sessions.js', ['orders']],
   ['session-routes.js', ['orders']],
 ])('%s of team-chat is the same in %j', (file, others) => {

@@ -3,5 +3,6 @@ export const passwordOf = (name: string): string => `the pässword of ${name}`;
 export const ACCESS = {
   SECRET: 'a secret that only these tests know',
   USERS: ['ada', 'bob'].map((name) => `${name}:${passwordOf(name)}`).join(),
+  INVITE_CODE: passwordOf('the team'),
   PASSWORD: passwordOf('the list'),
 };

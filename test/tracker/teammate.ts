@@ -1,6 +1,6 @@
 /** What a person does in the tracker's page. */
 import type { Locator, Page } from 'playwright-core';
-import { INVITE_CODE } from './tracker-server.ts';
+import { ACCESS, passwordOf } from '../support/template-access.ts';
 
 export class Teammate {
   readonly page: Page;
@@ -16,14 +16,14 @@ export class Teammate {
     await this.page.goto(url);
     await this.click('New here? Create an account');
     await this.field('Name').fill(this.name);
-    await this.field('Invite code').fill(INVITE_CODE);
+    await this.field('Invite code').fill(ACCESS.INVITE_CODE);
     await this.signIn();
     await this.isSynced();
     await this.page.evaluate('navigator.serviceWorker.ready');
     return this;
   }
 
-  async signIn(password = `the password of ${this.name}`): Promise<void> {
+  async signIn(password = passwordOf(this.name)): Promise<void> {
     await this.field('Email').fill(`${this.name}@example.org`);
     await this.page.getByLabel('Password').fill(password);
     await this.page.locator('form .primary').click();

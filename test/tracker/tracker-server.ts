@@ -4,10 +4,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../support/free-port.ts';
+import { ACCESS } from '../support/template-access.ts';
 import { until } from '../support/until.ts';
-
-export const INVITE_CODE = 'only for these tests';
-const SECRET = 'Qm4vX9tLr2ZpK7wYd5HsB8nCf3JgA6eU';
 
 export class TrackerServer implements AsyncDisposable {
   readonly port: number;
@@ -31,8 +29,7 @@ export class TrackerServer implements AsyncDisposable {
     this.#variables = {
       PATH: process.env['PATH'],
       PORT: String(port),
-      SECRET,
-      INVITE_CODE,
+      ...ACCESS,
       ...variables,
     };
   }

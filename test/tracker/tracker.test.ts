@@ -12,10 +12,11 @@ import { chromiumFlags, findChromium } from '../support/chromium.ts';
 import { freePort } from '../support/free-port.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
+import { ACCESS } from '../support/template-access.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { catchUp, loseSession, planTogether, shows, workOffline, type Scene } from './story.ts';
 import { Teammate } from './teammate.ts';
-import { INVITE_CODE, TrackerServer } from './tracker-server.ts';
+import { TrackerServer } from './tracker-server.ts';
 
 /** What a browser reports about a lost network and a wrong password. */
 const ALLOWED = { hasLostBroker: true, expected: /^Failed to load resource: (net::|.* 401)/ };
@@ -140,7 +141,7 @@ it('lets in only who has the invite code, from its own origin, and limits the at
       headers: {
         'content-type': 'application/json',
         origin: ORIGIN,
-        'x-invite-code': encodeURIComponent(INVITE_CODE),
+        'x-invite-code': encodeURIComponent(ACCESS.INVITE_CODE),
         'x-forwarded-for': `192.0.2.${++clients}`,
         ...headers,
       },

@@ -14,6 +14,11 @@ const Variables = z.object({
   SECRET: z.string().default('a secret that is only for development'),
 });
 
+const InDevelopment = Variables.refine(
+  ({ HOST, ORIGIN }) => ['127.0.0.1', 'localhost'].includes(HOST) && ORIGIN === undefined,
+  'anybody can sign up in development: with this HOST or ORIGIN, use `npm start`',
+);
+
 const InProduction = Variables.extend({
   SECRET: z.string('set SECRET to at least 32 random characters').min(32),
   INVITE_CODE: z
@@ -28,7 +33,7 @@ export interface Settings extends z.infer<typeof Variables> {
 
 export function settingsOf(environment: NodeJS.ProcessEnv, isDevelopment: boolean): Settings {
   const given = Object.fromEntries(Object.entries(environment).filter(([, value]) => value));
-  const { data, error } = (isDevelopment ? Variables : InProduction).safeParse(given);
+  const { data, error } = (isDevelopment ? InDevelopment : InProduction).safeParse(given);
   if (error) throw new Error(`the environment is invalid\n${z.prettifyError(error)}`);
   return { ...data, isDevelopment };
 }
