@@ -31,7 +31,15 @@ it.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))(
 
     const PORT = String(await freePort());
     const ORIGIN = `http://127.0.0.1:${PORT}`;
-    const env = { ...image.environment, ...ACCESS, PORT, ORIGIN, BROKER_PORT: '0' };
+    expect(image.environment['HOST']).toBe('0.0.0.0');
+    const env = {
+      ...image.environment,
+      ...ACCESS,
+      HOST: '127.0.0.1',
+      PORT,
+      ORIGIN,
+      BROKER_PORT: '0',
+    };
     const isHealthy = (): boolean =>
       spawnSync(image.health[0]!, image.health.slice(1), { cwd, env }).status === 0;
     expect(isHealthy()).toBe(false);
