@@ -8,6 +8,9 @@ import * as Y from 'yjs';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { notes, piecesOf, startNoteServer, type Editor } from './notes.ts';
 
+/** The default of `limits.recordBytes`. */
+const RECORD_BYTES = 262_144;
+
 const reads = (editor: Editor, text: string): Promise<void> =>
   expect.poll(() => editor.text.toString()).toBe(text);
 
@@ -145,7 +148,16 @@ it('takes a restore from before the first word for no deletion', async () => {
 it('moves what does not fit into its row any more, when a long history is sent again', async () => {
   const { server, restore } = await startWithBackup();
   const ada = await server.open('ada');
-  for (let round = 0; round < 30; round++) {
+  // Which row is free depends on timing, so the history grows until one row has got more than it can hold.
+  const updates = vi.spyOn(ada.client.room('note'), 'update').mock.calls;
+  const bytesAddedTo = (row: string): number =>
+    updates.flatMap(([, key, fields]) => (key === row ? Object.values(fields) : [])).join('')
+      .length;
+  for (
+    let round = 0;
+    updates.every(([, key]) => bytesAddedTo(key) <= RECORD_BYTES * 1.1);
+    round++
+  ) {
     ada.text.delete(0, ada.text.length);
     ada.text.insert(0, `${round} `.padEnd(8000, 'x'));
     await ada.provider.flush();
@@ -159,7 +171,7 @@ it('moves what does not fit into its row any more, when a long history is sent a
   const next = new RoomProvider(ada.client.room('note'), notes);
   await expect.poll(() => ada.client.getSnapshot()).toMatchObject({ pending: 0, refused: 0 });
   expect(next.getSnapshot().error).toBeUndefined();
-  expect((await server.open('bob')).text.toString().slice(0, 3)).toBe('29 ');
+  expect((await server.open('bob')).text.toString()).toBe(ada.text.toString());
 });
 
 it('lets no user remove the head or change its format', async () => {
