@@ -5,8 +5,8 @@
  */
 import { cp, rm } from 'node:fs/promises';
 import { Admin, Producer } from '@odradek/client';
-import { Outbox, OutboxFull } from '@odradek/client/outbox';
-import { describe, expect, it } from 'vitest';
+import { Outbox, OutboxFull, OutboxSender } from '@odradek/client/outbox';
+import { describe, expect, it, vi } from 'vitest';
 import { until } from '../support/until.ts';
 import { OutboxSetup, text } from './outbox-setup.ts';
 
@@ -389,5 +389,33 @@ describe('after a loss of data, an outbox', () => {
       expect(await outbox.settled(lost)).toMatchObject({ errorName: 'StorageCleared' });
       setup.proxy.heal();
     }
+  });
+
+  it('loses no new record if the storage is cleared while a sender makes a plan', async () => {
+    await using setup = await OutboxSetup.start();
+    const outbox = await setup.outbox();
+    const server = setup.serverCluster();
+    await using old = new OutboxSender(setup.localCluster(), server, { mayCreateTopics: true });
+    for (const value of numbers(0, 2))
+      await outbox.settled(await outbox.append('earlier', { value: text(value) }));
+
+    const lost = outbox.append('before', { value: text('lost') });
+    const metadata = server.metadata.bind(server);
+    vi.spyOn(server, 'metadata').mockImplementationOnce(async (options) => {
+      await lost;
+      await until(() => outbox.getSnapshot().pending === 1);
+      await setup.clearLocal();
+      await until(() => outbox.getSnapshot().notices.length > 0);
+      return metadata(options);
+    });
+    await until(() => old.actor.getSnapshot().matches('stalled'));
+
+    const appended = await outbox.append('after', { value: text('new') });
+    await using _next = setup.sender({ mayCreateTopics: true });
+    await expect
+      .poll(() => outbox.fateOf(appended))
+      .toMatchObject({ state: 'sent', topic: 'after' });
+    expect([...(await setup.read('after')).values()]).toEqual([['new']]);
+    expect(old.actor.getSnapshot().context.error).toMatchObject({ name: 'SenderFenced' });
   });
 });

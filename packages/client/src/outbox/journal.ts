@@ -27,7 +27,7 @@ export interface JournalRecord {
   readonly ledger: Ledger;
 }
 
-/** Another sender has taken over this outbox. This one has stopped. Only one may run at a time. */
+/** This sender has stopped, because another has taken over the outbox or the local storage was cleared. */
 export class SenderFenced extends ClientError {
   override readonly name = 'SenderFenced';
   readonly retriable = false;
@@ -120,6 +120,7 @@ export class Journal {
   readonly #producer: Producer;
   readonly #writer: string;
   #expectedOffset = 0;
+  #topicId: string | undefined;
 
   constructor(producer: Producer, source: JournalSource) {
     this.#source = source;
@@ -130,14 +131,18 @@ export class Journal {
 
   /** Returns the last ledger. From now on, this writer continues the journal. */
   async recover(): Promise<Ledger> {
+    this.#topicId = await this.#currentTopicId();
     const { endOffset, latest } = await latestOf(this.#source);
     this.#expectedOffset = endOffset;
     return upgraded(latest?.ledger ?? EMPTY_LEDGER);
   }
 
-  /** Rejects with `SenderFenced` when another sender has written. */
+  /** Rejects with `SenderFenced` when another sender has written, or the storage was cleared. */
   async write(record: Omit<JournalRecord, 'version' | 'writer' | 'expectedOffset'>): Promise<void> {
     for (;;) {
+      // In a new journal, the old position would make every later sender skip the first new entries.
+      if ((await this.#currentTopicId()) !== this.#topicId)
+        throw new SenderFenced('the storage of this outbox was cleared: start a new sender');
       const expectedOffset = this.#expectedOffset;
       const whole: JournalRecord = { version: 1, writer: this.#writer, expectedOffset, ...record };
       const { offset } = await this.#producer.send(this.#source.topic, {
@@ -153,5 +158,10 @@ export class Journal {
           'another sender has taken over this outbox: only one may run at a time',
         );
     }
+  }
+
+  async #currentTopicId(): Promise<string | undefined> {
+    const { local, topic } = this.#source;
+    return (await local.topic(topic)).topicId;
   }
 }
