@@ -1,5 +1,5 @@
-// Finds the pages of the manual, their links and their headings, and counts their words.
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+// Finds the pages of the manual, their links and their headings.
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './tree.mjs';
 
@@ -20,22 +20,6 @@ export const manualPages = () => [
     .filter((page) => existsSync(join(root, page))),
   ...FOLDERS.flatMap(pagesIn),
 ];
-
-/** Counts as `wc -w` does, so code counts too. */
-export const wordsIn = (text) => text.match(/\S+/g)?.length ?? 0;
-
-/** The marker is the first line of the page, or follows its title. */
-const GENERATED_PAGE = /^(# .*\s+)?<!-- (Generated|Written) by /;
-const GENERATED_BLOCK = /^<!-- (.+): written by [^]*?^<!-- (\1 end|end of \1) -->/gm;
-
-export const withoutGenerated = (text) =>
-  GENERATED_PAGE.test(text) ? '' : text.replaceAll(GENERATED_BLOCK, '');
-
-/** Counts the words of all pages in docs/ that no script writes. */
-export const handWrittenWords = () =>
-  ['docs/index.md', ...FOLDERS.flatMap(pagesIn)]
-    .map((page) => wordsIn(withoutGenerated(readFileSync(join(root, page), 'utf8'))))
-    .reduce((sum, words) => sum + words, 0);
 
 const withoutCode = (text) => text.replaceAll(/^ *```[^]*?^ *```/gm, '');
 
