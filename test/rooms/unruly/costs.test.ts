@@ -22,7 +22,8 @@ const write: Send = (page, room, sequence) =>
   page.send({ type: 'write', sequence, room, topic: 'tasks' }, bodyOf({ key: 'a', value: 1 }));
 
 it('charges at least what the heap grows by', async () => {
-  const server = await startSmallServer();
+  // What the timeouts of waiting rules allocate would count for whichever step is measured just then.
+  const server = await startSmallServer({ ruleTimeoutMs: 600_000 });
   const ratios: Record<string, number> = {};
   const kept: HandMadePage[] = [];
   using _ = { [Symbol.dispose]: () => kept.forEach((page) => page[Symbol.dispose]()) };

@@ -1,4 +1,4 @@
-// An app with the default limits, on the built package. `/memory` tells what is left after a garbage collection.
+// An app on the built package. `/memory` tells what is left after a garbage collection.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { startBroker } from 'odradek/broker';
@@ -17,6 +17,7 @@ const roomWith = (read, write) => ({
 });
 
 const app = defineApp({
+  limits: JSON.parse(process.argv[3]),
   topics: [
     topic('messages', { keep: 'forever' }),
     topic('tasks', { keep: 'latest', merge: 'fields' }),

@@ -13,11 +13,20 @@ export interface SmallServer {
   memory(): Promise<NodeJS.MemoryUsage>;
 }
 
-export async function startSmallServer(): Promise<SmallServer> {
+/** `limits` replace those that an app has by default. */
+export async function startSmallServer(
+  limits: Readonly<Record<string, number>> = {},
+): Promise<SmallServer> {
   const folder = await mkdtemp(join(READER, 'unruly-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   await copyFile(new URL('server.mjs', import.meta.url), join(folder, 'server.mjs'));
-  const args = ['--max-old-space-size=128', '--expose-gc', 'server.mjs', 'data'];
+  const args = [
+    '--max-old-space-size=128',
+    '--expose-gc',
+    'server.mjs',
+    'data',
+    JSON.stringify(limits),
+  ];
   const server = await startServerProcess<{ port: number }>(folder, args);
   onTestFinished(async () => void (await server.stop()));
   const host = `127.0.0.1:${server.printed.port}`;
