@@ -14,7 +14,7 @@ export function firstRecordSite(
 ): Promise<SiteFiles>;
 export function startRoomServer(folder: string): Promise<RoomServer>;
 export function measureFirstRecord(
-  browser: Browser,
+  browser: Pick<Browser, 'newContext'>,
   files: SiteFiles,
   options?: { readonly rooms?: RoomServer; readonly encoding?: Site['encoding'] },
 ): Promise<{

@@ -7,26 +7,24 @@ import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import type { Locator, Page } from 'playwright-core';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
 import type { ConsolePage } from './console-page.ts';
 import { Controls } from './controls.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const LONG = 'x'.repeat(70_000);
 /** With this many records, a search takes long enough to be stopped. */
 const MANY = 400_000;
 
 describe('all controls of the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
   const controls = new Controls();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   let console: ConsolePage;
   let page: Page;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
     const { admin, producer } = bus;
     await admin.createTopics([
@@ -50,7 +48,7 @@ describe('all controls of the console', () => {
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   const button = (name: string, exact = true): Locator => page.getByRole('button', { name, exact });

@@ -5,12 +5,11 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
-import type { Browser, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
 import type { Endpoint } from '@odradek/ports';
 import { keepLog } from '../support/broker-logs.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 
 const SCREENSHOTS = join(import.meta.dirname, '../../test-results/console');
@@ -118,18 +117,14 @@ interface Axe {
   }>;
 }
 
-/** One browser for all pages of a test file. */
+/** Opens the pages of a test file, and closes those that are left. */
 export class ConsoleBrowser implements AsyncDisposable {
-  #browser: Browser | undefined;
+  readonly #browser = sharedChromium();
 
   async open(
     { host, port }: Endpoint,
     { isNarrow = false, isDark = false }: PageOptions = {},
   ): Promise<ConsolePage> {
-    this.#browser ??= await chromium.launch({
-      executablePath: findChromium(),
-      args: [...chromiumFlags],
-    });
     const context = await patientContext(this.#browser, {
       viewport: isNarrow ? NARROW : WIDE,
       colorScheme: isDark ? 'dark' : 'light',
@@ -140,7 +135,7 @@ export class ConsoleBrowser implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#browser?.close();
+    await this.#browser.close();
   }
 }
 

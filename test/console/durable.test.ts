@@ -5,9 +5,8 @@ import { Transactions } from '@odradek/client/transactions';
 import { createClientHost } from '@odradek/node';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { durable, host, type ActorHost } from '../../packages/actors/src/entry.ts';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const MANY = 1200;
@@ -47,14 +46,13 @@ const machine = createMachine({
 const orders = durable('order', machine, { partitions: 1 });
 
 describe('durable actors in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   let running: ActorHost;
   const send = (id: string, type: string) => orders.get(bus, id).send({ type });
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka], onError: () => {} });
     running = await host(bus, [orders]);
     await orders.get(bus, 'old').ask({ type: 'order' });
@@ -77,7 +75,7 @@ describe('durable actors in the console', () => {
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   it('are counted, drawn, mended and removed', async () => {

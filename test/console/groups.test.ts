@@ -2,16 +2,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const MARKUP = '<img src=x onerror="globalThis.injected=1">/../#?&%2e';
 
 describe('groups in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   const connectAs = (clientId: string): Promise<Bus> =>
     connect({ host: createClientHost(), brokers: [broker.kafka], clientId });
@@ -21,7 +19,7 @@ describe('groups in the console', () => {
     );
   };
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connectAs('tests');
     await bus.admin.createTopics([
       { name: 'orders', partitions: 3 },
@@ -33,7 +31,7 @@ describe('groups in the console', () => {
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   it('explain how to start when there are none', async () => {

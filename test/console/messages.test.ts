@@ -2,9 +2,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect, topic } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const MARKUP = [
   '<img src=x onerror="globalThis.injected=1">',
@@ -15,18 +14,17 @@ const MARKUP = [
 ];
 
 describe('messages in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
   });
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   const fill = async (name: string, partitions: number, records: number): Promise<void> => {

@@ -7,11 +7,10 @@ import type { Page } from 'playwright-core';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { expectWithin, isMeasured, samples } from '../support/timing.ts';
 import { ConsoleBrowser } from './console-page.ts';
 import type { ConsolePage } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const RECORDS = isMeasured ? 1_000_000 : 100_000;
 const PARTITIONS = 4;
@@ -21,12 +20,11 @@ const BUFFERED = 50_000;
 const ROUNDS = samples(4);
 
 describe(`the console with ${RECORDS.toLocaleString('en')} records`, () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
     await bus.admin.createTopic({ name: 'million', partitions: PARTITIONS });
     const encoder = new TextEncoder();
@@ -49,7 +47,7 @@ describe(`the console with ${RECORDS.toLocaleString('en')} records`, () => {
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   it('opens at any position, scrolls without pauses and uses little memory', async () => {

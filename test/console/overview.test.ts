@@ -2,23 +2,21 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 describe('the overview in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });
   });
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   it('draws the current rates, and does not change while it is paused', async () => {

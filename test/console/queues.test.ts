@@ -3,19 +3,17 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '@odradek/client';
 import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { ConsoleBrowser } from './console-page.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 describe('queues in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let bus: Bus;
   const connectAs = (clientId: string): Promise<Bus> =>
     connect({ host: createClientHost(), brokers: [broker.kafka], clientId });
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     bus = await connectAs('tests');
     await bus.admin.createTopic({ name: 'emails', partitions: 1 });
     for (let n = 0; n < 20; n += 1) await bus.send('emails', { value: n });
@@ -23,7 +21,7 @@ describe('queues in the console', () => {
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await bus.close();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   it('show the members that share a partition, and how many messages are not finished', async () => {

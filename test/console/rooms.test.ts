@@ -4,31 +4,29 @@ import { startGateway, type EmbeddedGateway } from '../../packages/node/src/entr
 import { defineApp, refuse } from '../../packages/rooms/src/entry.ts';
 import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
 import { messages, tasks, siteOf, teamApp } from '../rooms/hosting/team-site.ts';
-import { controlBrokers } from '../support/broker-control-node.ts';
-import type { ControlledBroker } from '../support/broker-control.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { until } from '../support/until.ts';
 import { ConsoleBrowser } from './console-page.ts';
 import { Controls } from './controls.ts';
+import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const ROOM = 'team/ann+bob';
 const MARKUP = '<img src=x onerror=alert(1)>';
 const logger = quietLogger('the rooms');
 
 describe('rooms in the console', () => {
-  const brokers = controlBrokers();
   const browser = new ConsoleBrowser();
-  let broker: ControlledBroker;
+  let broker: SharedBroker;
   let address: string;
   let gateway: EmbeddedGateway | undefined;
   beforeAll(async () => {
-    broker = await brokers.start();
+    broker = await sharedBroker();
     address = `${broker.kafka.host}:${broker.kafka.port}`;
   });
   afterAll(async () => {
     await browser[Symbol.asyncDispose]();
     await gateway?.stop();
-    await brokers[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
   });
 
   async function fill(rooms: EmbeddedGateway): Promise<void> {

@@ -2,10 +2,10 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../packages/node/src/entries/index.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startWorkerd } from './workerd.ts';
 
@@ -40,10 +40,7 @@ it('runs a chat and a poll for each team', async () => {
     assets: join(FOLDER, 'public'),
   });
   const { port } = workerd;
-  const browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  const browser = sharedChromium();
   onTestFinished(() => browser.close());
   const open = async (team: string, user: string): Promise<Page> => {
     const page = await patientPage(browser);

@@ -5,8 +5,8 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
+import { patientPage } from '../support/patient-context.ts';
 import type { Installation } from './installation.ts';
 import { serveFolder } from './serve-folder.ts';
 import type { Support, Tool } from './tool.ts';
@@ -142,12 +142,9 @@ async function served(
 }
 
 async function inBrowser(origin: string, broker: string): Promise<Support> {
-  const browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  const browser = sharedChromium();
   try {
-    const page = await browser.newPage();
+    const page = await patientPage(browser);
     const errors: string[] = [];
     page.on('pageerror', (error) => errors.push(String(error)));
     await page.goto(`${origin}/?broker=${broker}`);

@@ -70,7 +70,7 @@ export const npm = (cwd: string, ...args: readonly string[]): string =>
     cwd,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
-    // npm may need the extra certificates for its registry (scripts/test.mjs).
+    // npm may need the extra certificates for its registry (scripts/run-suite.mjs).
     env: { NODE_EXTRA_CA_CERTS: process.env['TEST_EXTRA_CA_CERTS'], ...environment() },
   });
 

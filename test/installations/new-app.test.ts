@@ -4,20 +4,18 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { freePort } from '../support/free-port.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { needsUnix } from '../support/systems.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { environment, npm } from './installation.ts';
+import { environment } from './installation.ts';
+import { TARBALL } from './installed-build.ts';
 import { testedSources } from './sources.ts';
 import { Switch } from './switch.ts';
-
-const launch = (): Promise<Browser> =>
-  chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 
 async function runDev(folder: string): Promise<AsyncDisposable & { readonly port: number }> {
   needsUnix('process groups');
@@ -65,19 +63,16 @@ async function expectAccessible(page: Page): Promise<void> {
 describe.each(testedSources)(
   'odradek new, installed from %s,',
   { timeout: 600_000 },
-  (name, addressOf) => {
+  (name, source) => {
     let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-    let source: typeof folder;
-    let address: string;
     let installedMs: number;
     beforeAll(async () => {
-      [folder, source] = [await temporaryFolder(), await temporaryFolder()];
-      address = addressOf(source.path);
+      folder = await temporaryFolder();
       const startedMs = performance.now();
-      npm(folder.path, 'install', '--prefix', '.', address);
+      await source.installPackage(folder.path);
       installedMs = performance.now() - startedMs;
     });
-    afterAll(() => Promise.all([folder, source].map((it) => it[Symbol.asyncDispose]())));
+    afterAll(() => folder[Symbol.asyncDispose]());
 
     const odradekNew = (...args: readonly string[]): { status: number | null; stderr: string } =>
       spawnSync('npx', ['--no', 'odradek', 'new', ...args], {
@@ -92,8 +87,8 @@ describe.each(testedSources)(
       const app = join(folder.path, 'moved', template);
       mkdirSync(join(folder.path, 'moved'), { recursive: true });
       renameSync(join(folder.path, template), app);
-      rmSync(source.path, { recursive: true, force: true });
-      npm(app, 'install');
+      rmSync(join(folder.path, TARBALL), { force: true });
+      source.installApp(app);
       return app;
     }
 
@@ -104,9 +99,8 @@ describe.each(testedSources)(
       expect(dependencies.odradek).toBe('file:vendor/odradek.tgz');
       await using server = await runDev(app);
       await using link = await Switch.to(server.port);
-      await using first = await launch();
-      await using second = await launch();
-      const [ada, bob] = [await patientPage(first), await patientPage(second)];
+      await using browser = sharedChromium();
+      const [ada, bob] = [await patientPage(browser), await patientPage(browser)];
       for (const [page, user, port] of [
         [ada, 'ada', server.port],
         [bob, 'bob', link.port],
@@ -182,7 +176,7 @@ describe.each(testedSources)(
         ],
       ])('writes %s', async (template, result, act) => {
         await using server = await runDev(install(template));
-        await using browser = await launch();
+        await using browser = sharedChromium();
         const page = await patientPage(browser);
         await page.goto(`http://127.0.0.1:${server.port}`);
         await act(page);

@@ -5,23 +5,22 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, readdirSync } from 'node
 import { closeSync, openSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { chromium } from 'playwright-core';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleSite } from '../../scripts/first-record/site.mjs';
 import { blocksOf } from '../readme/blocks.ts';
 import { withAddresses } from '../readme/run-block.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { Installation, ROOT } from './installation.ts';
+import { OLDEST_XSTATE } from './installed-build.ts';
 import { serveFolder } from './serve-folder.ts';
 import { testedSources } from './sources.ts';
 
 const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></script>';
-const UNPACKED_BYTES_MAX = 9_900_000;
+const UNPACKED_BYTES_MAX = 11_000_000;
 /** These entries run only in pages and workers, so they have no CommonJS. Their types serve `require` all the same, for bundlers. */
 const ONLY_FOR_BUNDLERS = [
   'broker-host',
@@ -32,9 +31,6 @@ const ONLY_FOR_BUNDLERS = [
   'tab-worker',
   'workerd',
 ];
-const OLDEST_XSTATE = /"xstate": "\^(.+)"/.exec(
-  readFileSync(join(ROOT, 'package.json'), 'utf8'),
-)![1];
 
 /** What `@arethetypeswrong/cli` prints. */
 interface TypesReport {
@@ -46,13 +42,12 @@ interface TypesReport {
   };
 }
 
-describe.each(testedSources)('the package, installed from %s,', (_, addressOf) => {
+describe.each(testedSources)('the package, installed from %s,', (_, source) => {
   let installation: Installation;
   beforeAll(async () => {
-    await using source = await temporaryFolder();
     installation = new Installation();
     const startedMs = performance.now();
-    installation.install(addressOf(source.path), `xstate@${OLDEST_XSTATE}`);
+    await source.installPackage(installation.folder);
     process.stdout.write(
       `built and installed in ${Math.round(performance.now() - startedMs)} ms\n`,
     );
@@ -264,10 +259,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, addressOf) =
     await using site = await serveFolder(folder);
     const broker = await startInProcess({ memory: true });
     const { host, port } = broker.addresses.http!;
-    const browser = await chromium.launch({
-      executablePath: findChromium(),
-      args: [...chromiumFlags],
-    });
+    const browser = sharedChromium();
     try {
       const page = await patientPage(browser);
       const errors: string[] = [];

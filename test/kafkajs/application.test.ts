@@ -8,9 +8,8 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessBroker } from '../support/in-process-broker.ts';
@@ -84,10 +83,7 @@ async function inNode(
 
 async function inPage(entry: string, topic: string, from?: string): Promise<Outcome> {
   await bundleForPage(entry, join(folder.path, `${topic}.js`), from);
-  const browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  const browser = sharedChromium();
   try {
     const page = await patientPage(browser);
     const errors: string[] = [];

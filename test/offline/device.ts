@@ -1,9 +1,10 @@
 /** A browser with storage and a clock of its own, and the application of promise.test.ts in its tabs. */
 import type { Notice } from '@odradek/client/outbox';
-import type { Browser, BrowserContext, Page } from 'playwright-core';
+import type { BrowserContext, Page } from 'playwright-core';
 import { movableClocks } from '../page/clocks.ts';
 import { serveSite, type ServedSite } from '../page/page.ts';
 import { patientContext } from '../support/patient-context.ts';
+import type { SharedChromium } from '../support/shared-chromium.ts';
 import { TABLES, topicOf, type Server, type Table, type User } from './server.ts';
 
 const APPLICATION = `
@@ -77,7 +78,7 @@ export interface Tab extends InPage {
 }
 
 export interface Surroundings {
-  readonly browser: Browser;
+  readonly browser: SharedChromium;
   readonly server: Server;
   readonly site: ServedSite;
   /** Receives the errors that pages do not catch. */

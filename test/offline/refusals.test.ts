@@ -1,8 +1,7 @@
 /** Tests what a collection in a page shows when the server refuses its topic or its login. */
-import { chromium } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { serveSite } from '../page/page.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { Server, topicOf } from './server.ts';
 
@@ -32,10 +31,7 @@ it('a collection reports a missing right as an error, and goes on working when t
   await using server = await Server.start();
   await server.write('rows', [{ key: 'a', value: { id: 'a' } }]);
   await using site = await serveSite({ code });
-  await using browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  await using browser = sharedChromium();
   const page = await (await patientContext(browser)).newPage();
   await page.goto(site.origin);
   const visit = (...args: readonly string[]): Promise<unknown> =>

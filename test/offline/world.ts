@@ -1,9 +1,8 @@
 /** A server, a laptop that meets faults, and the check of the promise that both must keep (promise.test.ts). */
 import type { Notice, RecordRange } from '@odradek/client/outbox';
 import type { Randomness } from '@odradek/protocol/testing';
-import { chromium } from 'playwright-core';
 import { expect } from 'vitest';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { Device, serveApplication, type Shown, type Surroundings, type Tab } from './device.ts';
 import { Server, TABLES, topicOf, type Table, type User } from './server.ts';
 
@@ -33,10 +32,7 @@ export class World implements AsyncDisposable {
     const server = await Server.start();
     const clock = { wrongMs: 0 };
     const site = await serveApplication(() => server.aheadMs + clock.wrongMs);
-    const browser = await chromium.launch({
-      executablePath: findChromium(),
-      args: [...chromiumFlags],
-    });
+    const browser = sharedChromium();
     const surroundings = { browser, server, site, errors: [] };
     return new World(surroundings, await Device.create(surroundings, 'ada'), randomness, clock);
   }

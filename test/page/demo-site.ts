@@ -3,11 +3,10 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { build, preview } from 'vite';
 import { keepLog } from '../support/broker-logs.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -40,10 +39,7 @@ export async function startDemo(): Promise<DemoSite> {
   await build(options);
   const server = await preview({ ...options, preview: { host: '127.0.0.1', port: 0 } });
   const url = server.resolvedUrls!.local[0]!;
-  const browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  const browser = sharedChromium();
   return {
     url,
     async visitor(contextOptions) {

@@ -3,10 +3,9 @@
  * so the test puts a TLS proxy in front of the broker. The broker advertises the proxy's address. The same proxy also
  * serves the page. docs/reference/browser.md describes this configuration for nginx.
  */
-import { chromium } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { controlBrokers } from '../support/broker-control-node.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { startHttpsProxy } from '../support/https-proxy.ts';
 import { until } from '../support/until.ts';
@@ -45,14 +44,11 @@ it('a page over https reaches a broker behind a proxy, and reconnects when the p
     'odradek.websocket.allowed.origins': proxy.origin,
   });
   proxy.broker = (await brokers.start()).webSocket;
-  // The certificate is self-signed.
-  const browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags, '--ignore-certificate-errors'],
-  });
+  const browser = sharedChromium();
   try {
     for (const upstream of [`wss://localhost:${proxy.port}`, `localhost:${proxy.port}`]) {
-      const context = await patientContext(browser);
+      // The certificate is self-signed.
+      const context = await patientContext(browser, { ignoreHTTPSErrors: true });
       const page = await context.newPage();
       await page.goto(proxy.origin);
       await page.waitForFunction(() => 'tab' in globalThis);

@@ -6,11 +6,10 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
-import { chromium } from 'playwright-core';
-import type { Browser, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { build } from 'esbuild';
 import type { OutputFile } from 'esbuild';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 
 export interface OpenPage extends AsyncDisposable {
@@ -56,15 +55,11 @@ export const startSite = async (
 ): Promise<Site> => {
   let policy = '';
   const site = await serveSite(entry, { files, policy: () => policy, ...(prelude && { prelude }) });
-  let browser: Browser | undefined;
+  const browser = sharedChromium();
 
   return {
     url: site.origin,
     async open(contentPolicy) {
-      browser ??= await chromium.launch({
-        executablePath: findChromium(),
-        args: [...chromiumFlags],
-      });
       policy = contentPolicy;
       const context = await patientContext(browser);
       const page = await context.newPage();
@@ -85,7 +80,7 @@ export const startSite = async (
       };
     },
     async [Symbol.asyncDispose]() {
-      await browser?.close();
+      await browser.close();
       await site[Symbol.asyncDispose]();
     },
   };

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   FIRST_RECORD_KIB,
@@ -13,7 +13,7 @@ import {
 } from '../../scripts/first-record/measure.mjs';
 import { bundleSite, serveSite } from '../../scripts/first-record/site.mjs';
 import type { Site, SiteFiles } from '../../scripts/first-record/site.mjs';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { OTHER_BROWSERS } from '../support/other-browsers.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { until } from '../support/until.ts';
@@ -36,14 +36,13 @@ const EVERYTHING = {
   isErased: true,
 };
 
-let browser: Browser;
+const browser = sharedChromium();
 let files: SiteFiles;
 beforeAll(async () => {
   files = await bundleSite(
     INSTALLED,
     readFileSync(new URL('pieces-app.js', import.meta.url), 'utf8'),
   );
-  browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 });
 afterAll(() => browser.close());
 

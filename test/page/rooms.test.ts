@@ -1,7 +1,7 @@
 /** Tests pages with rooms that are bundled from the built package: their weight, and the places where they must start. */
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   FIRST_MESSAGE_KIB,
@@ -11,7 +11,7 @@ import {
 } from '../../scripts/first-record/measure.mjs';
 import { bundleSite } from '../../scripts/first-record/site.mjs';
 import { storedData, unpack, type StoredFiles } from '../compatibility/stored-data.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { INSECURE_HOST, sharedChromium } from '../support/shared-chromium.ts';
 import { OTHER_BROWSERS } from '../support/other-browsers.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
@@ -41,21 +41,13 @@ interface Profile {
   readonly server: StoredFiles;
 }
 
-let browser: Browser;
+const browser = sharedChromium();
 let site: RoomsSite;
 beforeAll(async () => {
   site = await startRoomsSite({
     app: [INSTALLED, SOURCES.app],
     bus: [INSTALLED, SOURCES.bus],
     late: [INSTALLED, textOf('late-bus-app.js')],
-  });
-  browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [
-      ...chromiumFlags,
-      '--host-resolver-rules=MAP laptop.test 127.0.0.1',
-      '--no-proxy-server',
-    ],
   });
 });
 afterEach(() => {
@@ -189,7 +181,7 @@ describe.each(IMPORTS)('a page with odradek/%s', (name) => {
     const page = await site.visit(
       context,
       name,
-      site.files.origin.replace('127.0.0.1', 'laptop.test'),
+      site.files.origin.replace('127.0.0.1', INSECURE_HOST),
     );
     expect(await page.evaluate('isSecureContext')).toBe(false);
     await expectVolatile(page, `http-${name}`);

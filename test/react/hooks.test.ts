@@ -4,13 +4,13 @@ import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { build, type BuildOptions, type OutputFile } from 'esbuild';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { READER } from '../readme/run-block.ts';
 import { messages, siteOf, tasks, teamApp } from '../rooms/hosting/team-site.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { run } from '../support/run.ts';
 
@@ -37,9 +37,6 @@ const serving =
     response.setHeader('content-type', file ? 'text/javascript' : 'text/html');
     response.end(file?.contents ?? `${html}<script type="module" src="/stdin.js"></script>`);
   };
-
-const launch = (): Promise<Browser> =>
-  chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 
 function errorsOf(page: Page): string[] {
   const errors: string[] = [];
@@ -73,7 +70,7 @@ it('the hooks render on a server, hydrate, and open one bus in StrictMode', asyn
   let isDown = false;
   site.server.on('connection', (socket) => (isDown ? socket.destroy() : sockets.push(socket)));
 
-  await using browser = await launch();
+  await using browser = sharedChromium();
   const page = await patientPage(browser);
   const errors = errorsOf(page);
   await page.goto(`http://${site.host}/`);
@@ -168,7 +165,7 @@ it('a page with preloaded records is never empty, and does not download them aga
     broker,
     serving(outputFiles!, `<main>${html}</main><script>data = ${data}</script>`),
   );
-  await using browser = await launch();
+  await using browser = sharedChromium();
   const page = await patientPage(browser);
   const errors = errorsOf(page);
   let received = '';

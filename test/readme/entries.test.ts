@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveFolder } from '../installations/serve-folder.ts';
 import { serveSite } from '../page/page.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { until } from '../support/until.ts';
@@ -123,10 +123,7 @@ describe('in Node', () => {
 });
 
 describe('in a page', () => {
-  let browser: Browser;
-  beforeAll(async () => {
-    browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
-  });
+  const browser = sharedChromium();
   afterAll(() => browser.close());
 
   /** Bundles and runs the code, which must print `result`. `more` can then look at the page. */

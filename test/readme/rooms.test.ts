@@ -6,12 +6,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import type { EmbeddedBroker } from '../../packages/node/src/entries/testing.ts';
 import { serveSite } from '../page/page.ts';
 import { listening } from '../rooms/hosting/team-site.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { until } from '../support/until.ts';
 import { blocksOf, givenBy } from './blocks.ts';
@@ -63,10 +62,7 @@ it('a page reads, writes, is refused, shows its presence, signals and signs out'
   broker.attach(server);
   onTestFinished(() => void server.close());
 
-  await using browser = await chromium.launch({
-    executablePath: findChromium(),
-    args: [...chromiumFlags],
-  });
+  await using browser = sharedChromium();
   const page = await patientPage(browser);
   const lines: string[] = [];
   const errors: string[] = [];

@@ -2,10 +2,10 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Installation, copyBuild, packPackage } from '../installations/installation.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { freePort } from '../support/free-port.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startServerProcess } from './hosting/server-process.ts';
@@ -38,7 +38,7 @@ const OFFLINE = {
   NEXT_TELEMETRY_DISABLED: '1',
   NODE_OPTIONS: `--require ${join(folder, 'only-local.cjs')}`,
 };
-let browser: Browser;
+const browser = sharedChromium();
 let client: string;
 
 function write(files: Readonly<Record<string, string>>): void {
@@ -60,10 +60,9 @@ beforeAll(async () => {
   });
   const stdin = { contents: CLIENT, resolveDir: folder };
   client = (await build({ stdin, bundle: true, format: 'esm', write: false })).outputFiles[0]!.text;
-  browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 });
 afterAll(async () => {
-  await browser?.close();
+  await browser.close();
   installation[Symbol.dispose]();
 });
 

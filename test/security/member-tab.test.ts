@@ -10,12 +10,12 @@ import { pathToFileURL } from 'node:url';
 import { connect, type Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { SignJWT, exportJWK, generateKeyPair, type CryptoKey } from 'jose';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { JoinOptions, MemberApp } from '../page/member-app.ts';
 import { serveSite, type ServedSite } from '../page/page.ts';
 import { createAuthority, type TestAuthority } from '../support/certificates.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
@@ -32,7 +32,7 @@ const log = logRecorder();
 
 let authority: TestAuthority;
 let site: ServedSite;
-let browser: Browser;
+const browser = sharedChromium();
 let key: CryptoKey;
 let voters: string;
 let ports: readonly number[];
@@ -107,13 +107,9 @@ describe('a broker in a tab, in a cluster with TLS', () => {
       ),
     );
     bus = await connect({ host: createClientHost(), brokers: brokers[0]!.bootstrap });
-    browser = await chromium.launch({
-      executablePath: findChromium(),
-      args: [...chromiumFlags],
-    });
   });
   afterAll(async () => {
-    await browser?.close();
+    await browser.close();
     await bus?.close();
     await Promise.all(brokers.map((it) => it.dispose()));
     await site?.[Symbol.asyncDispose]();

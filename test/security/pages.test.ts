@@ -9,11 +9,11 @@ import { pathToFileURL } from 'node:url';
 import { connect } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { SignJWT, exportJWK, generateKeyPair, type CryptoKey } from 'jose';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveSite, type ServedSite } from '../page/page.ts';
 import { createAuthority, type TestAuthority } from '../support/certificates.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { freePort } from '../support/free-port.ts';
@@ -73,7 +73,7 @@ declare const tab: Tab;
 let authority: TestAuthority;
 let broker: InProcessBroker;
 let site: ServedSite;
-let browser: Browser;
+const browser = sharedChromium();
 let key: CryptoKey;
 const log = logRecorder();
 
@@ -124,10 +124,9 @@ describe('a page', () => {
     });
     await using bus = await connect({ host: createClientHost(), brokers: broker.bootstrap });
     await bus.admin.createTopic({ name: 'orders', partitions: 1 });
-    browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
   });
   afterAll(async () => {
-    await browser?.close();
+    await browser.close();
     await broker?.dispose();
     await site?.[Symbol.asyncDispose]();
     await authority?.[Symbol.asyncDispose]();

@@ -5,12 +5,11 @@
  */
 import { build } from 'esbuild';
 import { runInThisContext } from 'node:vm';
-import { chromium } from 'playwright-core';
 import type { SimulationOptions, SimulationResult } from '@odradek/simulator';
 import { describe, expect, it } from 'vitest';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
+import { patientPage } from '../support/patient-context.ts';
 
-const executablePath = findChromium();
 type Simulation = Omit<SimulationOptions, 'jobs'>;
 const SIMULATIONS: readonly Simulation[] = [
   { seed: 1, seconds: 10, brokers: 2, shape: 'each' },
@@ -50,12 +49,9 @@ describe('a simulation', () => {
       const [inNode, again] = await hashesInNode(script);
       expect(new Set(inNode).size).toBe(SIMULATIONS.length);
       expect(again).toEqual(inNode);
-      const browser = await chromium.launch({
-        executablePath: executablePath,
-        args: [...chromiumFlags],
-      });
+      const browser = sharedChromium();
       try {
-        const page = await browser.newPage();
+        const page = await patientPage(browser);
         const inWorker = await page.evaluate(pageScript(script));
         expect(inWorker).toEqual(inNode);
       } finally {

@@ -8,11 +8,10 @@ import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
-import { chromium } from 'playwright-core';
-import type { Browser, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConsolePage } from '../console/console-page.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { run } from '../support/run.ts';
 import type { Finished } from '../support/run.ts';
@@ -34,7 +33,7 @@ let folder: TemporaryFolder;
 let built: Finished;
 let server: Server;
 let host: string;
-let browser: Browser;
+const browser = sharedChromium();
 
 const build = (out: string): Promise<Finished> =>
   run(process.execPath, [join(ROOT, 'scripts/site.mjs'), '--out', out], {
@@ -58,11 +57,10 @@ beforeAll(async () => {
   server.keepAliveTimeout = 0;
   await once(server, 'listening');
   host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  browser = await chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
 }, 2 * BUILD_MS_MAX);
 
 afterAll(async () => {
-  await browser?.close();
+  await browser.close();
   server?.close();
   await folder?.[Symbol.asyncDispose]();
 });

@@ -250,11 +250,17 @@ const alive = new Set<ChildProcess>();
 export function killOnExit(child: ChildProcess): void {
   if (alive.size === 0 && !process.listeners('exit').includes(killAll)) {
     process.on('exit', killAll);
-    // Vitest ends a worker with SIGTERM. Without this handler there would be no 'exit' event.
-    process.once('SIGTERM', () => process.exit(143));
+    exitOnTermination();
   }
   alive.add(child);
   child.on('exit', () => alive.delete(child));
+}
+
+const terminate = (): void => process.exit(143);
+
+/** Vitest ends a worker with SIGTERM. Without a handler there would be no 'exit' event. */
+export function exitOnTermination(): void {
+  if (!process.listeners('SIGTERM').includes(terminate)) process.once('SIGTERM', terminate);
 }
 
 function killAll(): void {

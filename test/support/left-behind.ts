@@ -22,13 +22,15 @@ export interface Leftover {
 
 const { clearTimeout } = globalThis;
 const timers = new Map<Timer, { stack?: string }>();
+const resources = new Set<Leftover>();
+const shared = new WeakSet<object>();
 let sweepAt = TIMERS_BEFORE_SWEEP;
 let isRecording = false;
 
 /** Returns a function that lists what was started after this call and is still there. */
 export function watchForLeftovers(): () => readonly Leftover[] {
   if (!isRecording) recordTimers();
-  const earlier = new Set<unknown>([...handles(), ...timers.keys()]);
+  const earlier = new Set<unknown>([...handles(), ...timers.keys(), ...resources]);
   return () => [
     ...[...timers]
       .filter(([timer]) => !earlier.has(timer) && !timer._destroyed && timer.hasRef())
@@ -37,7 +39,22 @@ export function watchForLeftovers(): () => readonly Leftover[] {
         end: () => clearTimeout(timer),
       })),
     ...handles().flatMap((handle) => (earlier.has(handle) ? [] : leftoversOf(handle))),
+    ...[...resources].filter((resource) => !earlier.has(resource)),
   ];
+}
+
+/** Lets the chosen child processes, and the pipes to them, stay for later files. */
+export function shareBetweenFiles(isChosen: (child: ChildProcess) => boolean): void {
+  for (const child of handles())
+    if (child instanceof ChildProcess && isChosen(child))
+      for (const handle of [child, ...child.stdio]) if (handle) shared.add(handle);
+}
+
+/** Counts something inside a shared process as left behind, until the returned function is called. */
+export function trackResource(description: string, end: () => void): () => void {
+  const resource = { description, end };
+  resources.add(resource);
+  return () => void resources.delete(resource);
 }
 
 function recordTimers(): void {
@@ -61,12 +78,12 @@ function sweep(): void {
 }
 
 /** Node's documented function returns only the kinds of the handles. */
-const handles = (): readonly unknown[] =>
-  (process as unknown as { _getActiveHandles(): unknown[] })._getActiveHandles();
+const handles = (): readonly object[] =>
+  (process as unknown as { _getActiveHandles(): object[] })._getActiveHandles();
 
 /** The listeners are removed first, because a client would connect again. */
-function leftoversOf(handle: unknown): readonly Leftover[] {
-  if (handle === process.stdout || handle === process.stderr) return [];
+function leftoversOf(handle: object): readonly Leftover[] {
+  if (handle === process.stdout || handle === process.stderr || shared.has(handle)) return [];
   if (handle instanceof ChildProcess)
     return [
       {

@@ -6,7 +6,7 @@ import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playw
 import { WAIT_MS_MAX } from './until.ts';
 
 export async function patientContext(
-  browser: Browser,
+  browser: Pick<Browser, 'newContext'>,
   options?: BrowserContextOptions,
 ): Promise<BrowserContext> {
   const context = await browser.newContext(options);
@@ -15,5 +15,5 @@ export async function patientContext(
 }
 
 /** Opens a page in a context of its own. The context ends with the browser. */
-export const patientPage = async (browser: Browser): Promise<Page> =>
+export const patientPage = async (browser: Pick<Browser, 'newContext'>): Promise<Page> =>
   (await patientContext(browser)).newPage();

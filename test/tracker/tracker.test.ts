@@ -1,14 +1,14 @@
 /** From the packed package and an empty folder to a tracker in production. Screenshots go to test-results/tracker. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { chromium, type Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ConsolePage } from '../console/console-page.ts';
 import { npm } from '../installations/installation.ts';
-import { testedSources } from '../installations/sources.ts';
+import { copyInstalledBuild } from '../installations/installed-build.ts';
+import { installLocked } from '../installations/locked.ts';
 import { Switch } from '../installations/switch.ts';
 import { keepLog } from '../support/broker-logs.ts';
-import { chromiumFlags, findChromium } from '../support/chromium.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
 import { freePort } from '../support/free-port.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
@@ -23,24 +23,20 @@ const ALLOWED = { hasLostBroker: true, expected: /^Failed to load resource: (net
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let app: string;
-let browsers: readonly [Browser, Browser];
+const browser = sharedChromium();
 
 beforeAll(async () => {
   folder = await temporaryFolder();
   app = join(folder.path, 'tracker');
-  await using source = await temporaryFolder();
-  npm(folder.path, 'install', '--prefix', '.', testedSources[0]![1](source.path));
+  await copyInstalledBuild(folder.path);
   npm(folder.path, 'exec', '--no', '--call', 'odradek new tracker --template tracker');
-  npm(app, 'install');
+  installLocked(app);
   npm(app, 'run', 'build');
   npm(app, 'prune', '--omit=dev');
-  const launch = (): Promise<Browser> =>
-    chromium.launch({ executablePath: findChromium(), args: [...chromiumFlags] });
-  browsers = await Promise.all([launch(), launch()]);
 }, 600_000);
 
 afterAll(async () => {
-  await Promise.all(browsers?.map((it) => it.close()) ?? []);
+  await browser.close();
   await folder[Symbol.asyncDispose]();
 });
 
@@ -49,12 +45,7 @@ async function sceneOf(server: TrackerServer, colorScheme: 'light' | 'dark'): Pr
   const link = await Switch.to(server.port);
   onTestFinished(() => link[Symbol.asyncDispose]());
   const tabs = new Map<string, ConsolePage>();
-  async function join(
-    browser: Browser,
-    name: string,
-    width: number,
-    url: string,
-  ): Promise<Teammate> {
+  async function join(name: string, width: number, url: string): Promise<Teammate> {
     const context = await patientContext(browser, {
       colorScheme,
       viewport: { width, height: 800 },
@@ -67,8 +58,8 @@ async function sceneOf(server: TrackerServer, colorScheme: 'light' | 'dark'): Pr
   return {
     server,
     link,
-    ann: await join(browsers[0], 'Ann', 1280, server.url),
-    bob: await join(browsers[1], 'Bob', 390, `http://127.0.0.1:${link.port}`),
+    ann: await join('Ann', 1280, server.url),
+    bob: await join('Bob', 390, `http://127.0.0.1:${link.port}`),
     async look({ name, page }, what) {
       await page.evaluate('document.getAnimations().forEach((it) => it.finish())');
       const { width } = page.viewportSize()!;

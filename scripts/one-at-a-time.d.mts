@@ -1,0 +1,1 @@
+export function oneAtATime(work: () => void, onWait?: () => void): Promise<void>;
