@@ -7,8 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { FIXED_SEED } from './scripts/fixed-seed.mjs';
 import { leftOutOfPart } from './scripts/long-tests.mjs';
-import { OPTIMIZE_LATER } from './scripts/v8-flags.mjs';
+import { filesInSuite } from './scripts/suites.mjs';
+import { COLLECT_LATER, OPTIMIZE_LATER } from './scripts/v8-flags.mjs';
 import failedSeeds from './test/failed-seeds.json' with { type: 'json' };
+import { ALONE_TAG } from './test/support/alone.ts';
 import { brokerCommands } from './test/support/page-commands.ts';
 import { COMPILED_FILES, compiledSources } from './test/support/compiled-sources.ts';
 import { isThroughGateway } from './test/support/through-gateway.ts';
@@ -33,14 +35,17 @@ const browserTests = [
 ];
 const storages = ['opfs', 'indexeddb'] as const;
 const leftOut = [
-  // `npm test` sets TEST_PART to `all`, or to the number that `--part` gives.
+  // A suite sets TEST_PART to `all`, or to the number that `--part` gives.
   ...leftOutOfPart(process.env['TEST_PART']),
   // `npm run check` sets TEST_SKIP to the patterns of slow tests.
   ...(process.env['TEST_SKIP']?.match(/\S+/g) ?? []),
 ];
-const isNpmTest = process.env['TEST_PART'] !== undefined;
+/** Set by `npm test` and `npm run test:system`, but not by a campaign or a run by hand. */
+const suite = process.env['TEST_SUITE'];
+const isSuite = suite !== undefined;
+const tags = [{ name: ALONE_TAG }];
 const timesFile = process.env['TEST_TIMES'];
-/** `npm test` runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
+/** The suite runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
 const IN_ALL_BROWSERS = [
   'packages/storage/src/indexeddb/contract.test.ts',
   'test/browser/reopened-bus.test.ts',
@@ -58,18 +63,19 @@ const server = { deps: { external: [COMPILED_FILES, KNOWN_BUGS_LOADER] } };
 const patient = { poll: { timeout: 60_000 } };
 /**
  * System tests spend most of their time waiting for processes and timeouts. So several files run in parallel, even on a
- * machine with few cores. `npm test` runs only one other file beside them, but two campaigns may run at the same time.
+ * machine with few cores. A suite runs only one other file beside them, but two campaigns may run at the same time.
  */
-const SYSTEM_FILES_AT_ONCE = isNpmTest ? 4 : 3;
+const SYSTEM_FILES_AT_ONCE = isSuite ? 4 : 3;
 const REFUSE_LEFTOVERS = 'test/support/refuse-leftovers.ts';
 const PARSER_TESTS = 'test/fuzz/{harness,parsers}/*.test.ts';
 const TIMER_TESTS = 'test/{edge/debts,edge/hibernation,edge/streams,compatibility/edge}.test.ts';
 
 export default defineConfig({
   test: {
+    tags,
     reporters: [
       'default',
-      new FailureReport({ refusesSkipped: isNpmTest }),
+      new FailureReport({ refusesSkipped: isSuite }),
       ...(timesFile === undefined ? [] : [fileTimes(timesFile)]),
     ],
     sequence: { sequencer: FileOrder },
@@ -79,16 +85,18 @@ export default defineConfig({
         test: {
           name: 'unit',
           server,
-          include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
-          exclude: ['packages/web/**', ...browserTests, ...leftOut],
+          ...filesInSuite(suite, 'unit', {
+            include: ['packages/*/src/**/*.test.ts', 'demo/src/**/*.test.ts', 'scripts/*.test.mjs'],
+            exclude: ['packages/web/**', ...browserTests, ...leftOut],
+          }),
           setupFiles: [REFUSE_LEFTOVERS],
           environment: 'node',
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.
           isolate: false,
-          execArgv: [...OPTIMIZE_LATER],
+          execArgv: [...OPTIMIZE_LATER, ...COLLECT_LATER],
           // `npm test` runs two jobs at the same time, and the other one needs cores too.
-          maxWorkers: Math.ceil(availableParallelism() / (isNpmTest ? 2 : 1)),
+          maxWorkers: Math.ceil(availableParallelism() / (isSuite ? 2 : 1)),
           testTimeout: 120_000,
           hookTimeout: 120_000,
           expect: patient,
@@ -97,7 +105,7 @@ export default defineConfig({
       },
       system('system', 'test/**/*.test.ts', {
         exclude: [PARSER_TESTS, TIMER_TESTS],
-        execArgv: [...OPTIMIZE_LATER],
+        execArgv: [...OPTIMIZE_LATER, ...COLLECT_LATER],
       }),
       // These tests measure the allocations and the processor time of their process, so each file needs its own.
       system('parsers', PARSER_TESTS, { isolate: true }),
@@ -125,8 +133,11 @@ function system(
       name,
       server,
       provide: { storages },
-      include: [files],
-      exclude: ['test/browser/**', ...exclude, ...leftOut],
+      tags,
+      ...filesInSuite(suite, name, {
+        include: [files],
+        exclude: ['test/browser/**', ...exclude, ...leftOut],
+      }),
       setupFiles: [REFUSE_LEFTOVERS, 'test/support/explain-failures.ts'],
       environment: 'node',
       isolate,
@@ -152,7 +163,7 @@ function browser(engine: keyof typeof providers, groupOrder: number) {
     test: {
       name: engine === 'chromium' ? 'browser' : engine,
       include:
-        isNpmTest && engine !== 'chromium'
+        isSuite && engine !== 'chromium'
           ? IN_ALL_BROWSERS
           : ['packages/web/src/**/*.test.ts', 'test/browser/**/*.test.ts', ...browserTests],
       exclude: [...leftOut, ...NOT_IN[engine]],
@@ -182,9 +193,10 @@ function bundle() {
 
 function inBrowser(engine: keyof typeof providers) {
   return {
+    tags,
     provide: {
       storages: engine === 'webkit' ? (['indexeddb'] as const) : storages,
-      // `npm test` runs all tests of the client over TCP, so some of them are enough here.
+      // The suite runs all tests of the client over TCP, so some of them are enough here.
       isWholeClientSuite: process.env['TEST_CLIENTS'] === 'all',
       isThroughGateway,
     },

@@ -1,5 +1,5 @@
-// Lists the long tests: the test files that need the most processor time, in parts of about equal cost. `npm test` runs
-// all of them. `npm test -- --part N` is a shorter run for use by hand: part N, and all tests that are not on the list.
+// Lists the long tests: the test files that need the most processor time, in parts of about equal cost. The suites run
+// all of them. Their option `--part N` gives a shorter run for use by hand: part N, and all tests that are not on the list.
 // No file of the list starts last (test/support/file-order.ts).
 //
 // `npm run campaign`, which repeats tests to search for bugs, offers part N under the name `long-tests-N`.
@@ -17,6 +17,7 @@ export const LONG_TESTS = [
     'test/installations/new-app.test.ts',
     'test/page/demo.test.ts',
     'test/rooms/simulation.test.ts',
+    'test/streams/conformance.test.ts',
   ],
   [
     'test/cluster/changes.test.ts',
@@ -29,6 +30,7 @@ export const LONG_TESTS = [
     'test/offline/promise.test.ts',
     'test/outbox/outbox.test.ts',
     'test/page/demo-command.test.ts',
+    'test/postgres/kills.test.ts',
     'test/readme/snippets.test.ts',
     'test/security/pages.test.ts',
     'test/share-groups/state-leader-killed.test.ts',
@@ -47,6 +49,7 @@ export const LONG_TESTS = [
     'test/console/sign-in.test.ts',
     'test/coordination/lock.test.ts',
     'test/faults/open-files.test.ts',
+    'test/installations/templates.test.ts',
     'test/move/kills.test.ts',
     'test/move/there-and-back.test.ts',
   ],
@@ -78,6 +81,7 @@ export const LONG_TESTS = [
     'test/page/orders.test.ts',
     'test/page/shared-list.test.ts',
     'test/rooms/team-chat/team-chat.test.ts',
+    'test/rooms/unruly/unruly.test.ts',
     'test/security/member-tab.test.ts',
     'test/simulator/absence.test.ts',
     'test/simulator/same-trace.test.ts',

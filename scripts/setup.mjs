@@ -1,6 +1,7 @@
-// Prepares a fresh checkout for `npm test`. With --product, the script prepares it for `npm start` instead, and with
-// --demo for `npm run demo`. The script runs before packages are installed, so it uses only Node's built-in modules. If
-// there is nothing to do, it is fast and prints nothing. Progress of long steps is printed to stderr.
+// Prepares a fresh checkout for all tests. With --portable, the script prepares it only for `npm test`, with --product
+// for `npm start`, and with --demo for `npm run demo`. It installs Debian's packages only for all tests, and only in CI
+// or with --install. The script runs before packages are installed, so it uses only Node's built-in modules. If there is
+// nothing to do, it is fast and prints nothing. Progress of long steps is printed to stderr.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,8 +13,10 @@ import { buildIsStale, root } from './tree.mjs';
 
 const product = process.argv.includes('--product');
 const demo = process.argv.includes('--demo');
+const isForAllTests = !product && !demo && !process.argv.includes('--portable');
 
 checkNode();
+if (isForAllTests) provideTestTools();
 const needsBuild = () => (product || demo) && buildIsStale();
 if (!isInstalled() || needsBuild())
   await oneAtATime(
@@ -25,10 +28,7 @@ if (!isInstalled() || needsBuild())
     () => print('waiting for another process that sets up this checkout'),
   );
 referToSources();
-if (!product && !demo) {
-  provideTestTools();
-  await provideSiteGenerator();
-}
+if (isForAllTests) await provideSiteGenerator();
 
 function checkNode() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
@@ -64,11 +64,7 @@ function install() {
     '--loglevel=error',
     ...(product ? ['--omit=dev'] : []),
   ];
-  run(
-    process.platform === 'win32' ? 'npm.cmd' : 'npm',
-    args,
-    'npm could not install the packages; see its message above',
-  );
+  run('npm', args, 'npm could not install the packages; see its message above');
 }
 
 function build() {
@@ -79,14 +75,17 @@ function build() {
 }
 
 function provideTestTools() {
-  const missing = provideSystemTools(print);
+  const mayInstall = process.argv.includes('--install') || process.env.CI === 'true';
+  const missing = provideSystemTools(mayInstall, print);
   if (missing !== undefined) fail(missing);
 }
 
 function run(command, args, failure) {
+  // On Windows npm is a batch file, which Node starts only through a shell.
+  const shell = command === 'npm' && process.platform === 'win32';
   try {
     // stdout of `npm start` belongs to the broker. So the output of tools goes to stderr.
-    execFileSync(command, args, { cwd: root, stdio: ['ignore', 2, 2] });
+    execFileSync(command, args, { cwd: root, stdio: ['ignore', 2, 2], shell });
   } catch {
     fail(failure);
   }

@@ -40,20 +40,46 @@ describe('the search for a browser', () => {
   });
 });
 
-it('without a browser, the set-up of a user fails, names the command and does not call sudo', (context) => {
-  context.skip(process.platform !== 'linux', 'needs Linux: apt');
-  const folder = mkdtempSync(join(tmpdir(), 'odradek-setup-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const called = join(folder, 'called');
-  for (const name of ['sudo', 'env', 'apt-get'])
-    writeFileSync(join(folder, name), `#!/bin/sh\necho > ${called}\n`, { mode: 0o755 });
-  const asUser = 'data:text/javascript,process.getuid = () => 1000';
-  const { status, stderr } = spawnSync(
-    process.execPath,
-    ['--import', asUser, join(root, 'scripts/setup.mjs')],
-    { encoding: 'utf8', env: { PATH: folder, TEST_CHROMIUM: join(folder, 'absent') } },
+describe.each([
+  ['a user', 1000],
+  ['root', 0],
+])('without a browser, for %s,', (_, uid) => {
+  /** The only programs in the PATH are stand-ins, which note that they were called. */
+  function run(context, [script, ...args], variables = {}) {
+    context.skip(process.platform !== 'linux', 'needs Linux: apt');
+    const folder = mkdtempSync(join(tmpdir(), 'odradek-setup-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const called = join(folder, 'called');
+    for (const name of ['sudo', 'env', 'apt-get'])
+      writeFileSync(join(folder, name), `#!/bin/sh\necho > ${called}\n`, { mode: 0o755 });
+    const env = {
+      PATH: folder,
+      TEST_CHROMIUM: join(folder, 'absent'),
+      NODE_OPTIONS: `--import=data:text/javascript,process.getuid=()=>${uid}`,
+      ...variables,
+    };
+    const command = [join(root, 'scripts', script), ...args];
+    const { status, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8', env });
+    return { status, stderr, hasCalledApt: existsSync(called) };
+  }
+  const stderr = expect.stringMatching(
+    /^ {2}sudo apt-get install --no-install-recommends chromium /m,
   );
-  expect(stderr).toMatch(/^ {2}sudo apt-get install --no-install-recommends chromium /m);
-  expect(status).toBe(1);
-  expect(existsSync(called)).toBe(false);
+
+  it('the set-up of `npm test` succeeds and installs nothing, even in CI', (context) => {
+    expect(run(context, ['setup.mjs', '--portable'], { CI: 'true' })).toMatchObject({
+      status: 0,
+      hasCalledApt: false,
+    });
+  });
+
+  it('the system tests fail, name the command and install nothing', (context) => {
+    expect(run(context, ['test-system.mjs'])).toEqual({ status: 1, stderr, hasCalledApt: false });
+  });
+
+  it('the system tests install with --install and in CI, and fail if that has not helped', (context) => {
+    const failure = { status: 1, stderr, hasCalledApt: true };
+    expect(run(context, ['test-system.mjs', '--install'])).toEqual(failure);
+    expect(run(context, ['test-system.mjs'], { CI: 'true' })).toEqual(failure);
+  });
 });

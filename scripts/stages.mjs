@@ -1,4 +1,4 @@
-// Runs the stages of `npm test` and `npm run check`. A stage is `[name, jobs, atOnce]`, and a job has the arguments for
+// Runs the stages of the test suites and `npm run check`. A stage is `[name, jobs, atOnce]`, and a job has the arguments for
 // Node. By default, all jobs of a stage run at the same time.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,33 +1,37 @@
-/** Tests that `npm test` runs every test file of the repository. */
+/** Tests that each test file of the repository belongs to either `npm test` or `npm run test:system`. */
 import { execFileSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { PROJECTS } from './test-projects.mjs';
+import { BROWSER_JOURNEYS, JOURNEYS, PROJECTS, WITH_LONE_TESTS } from './suites.mjs';
 import { filesBelow, packageFolders, root } from './tree.mjs';
 
-function listedFiles() {
-  const projects = Object.values(PROJECTS).flatMap((names) => names.map((it) => `--project=${it}`));
+const nameOf = (path) => relative(root, path).replaceAll('\\', '/');
+
+function filesOf(suite) {
+  const projects = Object.values(PROJECTS[suite]).flatMap((names) =>
+    names.map((it) => `--project=${it}`),
+  );
   const output = execFileSync(
     process.execPath,
     [join(root, 'node_modules/vitest/vitest.mjs'), 'list', '--filesOnly', '--json', ...projects],
     {
       cwd: root,
       encoding: 'utf8',
-      env: { ...process.env, TEST_PART: 'all', TEST_SKIP: '' },
+      env: { ...process.env, TEST_SUITE: suite, TEST_PART: 'all', TEST_SKIP: '' },
     },
   );
-  return JSON.parse(output)
-    .map(({ file, projectName }) => [relative(root, file), projectName])
-    .sort();
+  return [...new Set(JSON.parse(output).map(({ file }) => nameOf(file)))];
 }
 
-it('no test file is left out', () => {
-  const listed = listedFiles();
+it('each test file is in exactly one suite', () => {
+  const [portable, system] = [filesOf('portable'), filesOf('system')];
   const folders = ['test', 'scripts', 'demo/src'].map((it) => join(root, it));
   const written = [...folders, ...packageFolders().map((it) => join(it, 'src'))]
     .flatMap((folder) => [...filesBelow(folder)])
-    .map((path) => relative(root, path))
+    .map(nameOf)
     // These programs are the input of the tests that install the package.
     .filter((path) => /\.test\.(ts|mjs)$/.test(path) && !/installations.programs/.test(path));
-  expect(new Set(listed.map(([file]) => file))).toEqual(new Set(written));
+  expect([...portable, ...system].toSorted()).toEqual(written.toSorted());
+  expect(portable).toEqual(expect.arrayContaining([...JOURNEYS, ...BROWSER_JOURNEYS]));
+  expect(system).toEqual(expect.arrayContaining(WITH_LONE_TESTS));
 });

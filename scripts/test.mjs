@@ -1,90 +1,34 @@
-// Runs `npm test` in stages: the cheap checks, the build, the tests and a short simulation. The run stops at the first
-// stage that fails. The failures (test/support/failure-report.ts) and the totals are printed last, because some tools
-// show only the end of the output.
+// `npm test` runs the checks, the unit tests, the simulations and one journey for each part of the product. It needs
+// only Node, npm and git. `npm run test:system` runs all other test files (suites.mjs).
 //
-// Every test file runs. `--part N` is for use by hand: of the most expensive tests (long-tests.mjs), it runs only part N.
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+// --part N: of the most expensive tests (long-tests.mjs), runs only part N.
 import { parseArguments } from './arguments.mjs';
 import { CHEAP_CHECKS } from './cheap-checks.mjs';
-import { FIXED_SEED } from './fixed-seed.mjs';
-import { LONG_TESTS } from './long-tests.mjs';
-import { print, runStages, script, secondsSince, tool } from './stages.mjs';
-import { PROJECTS } from './test-projects.mjs';
-import { root } from './tree.mjs';
+import { BUILDS, runSuite, vitest } from './run-suite.mjs';
+import { findWholeChromium } from './setup/programs.mjs';
+import { print, script } from './stages.mjs';
+import { BROWSER_JOURNEYS, JOURNEYS, PROJECTS } from './suites.mjs';
 
-const { part } = parseArguments({
-  options: { part: { type: 'string', default: 'all' } },
-}).values;
-if (part !== 'all' && LONG_TESTS[Number(part) - 1] === undefined) {
-  process.stderr.write(`--part ${part}: use a number from 1 to ${LONG_TESTS.length}, or "all"\n`);
-  process.exit(2);
-}
-
-const tests = (projects) =>
-  tool('vitest/vitest.mjs', 'run', ...projects.flatMap((name) => ['--project', name]));
 const UNIT_SHARDS = 3;
-const unitTests = (shard) => [...tests(PROJECTS.unit), `--shard=${shard}/${UNIT_SHARDS}`];
-const stages = [
-  ...CHEAP_CHECKS,
-  // Listing one test compiles the sources for all tests in Node (test/support/compiled-sources.ts). Without this step,
-  // two runs of Vitest would compile them at the same time.
-  [
-    'builds',
-    [
-      script('package.mjs', '--trial'),
-      script('build.mjs'),
-      script('build-web.mjs'),
-      tool('vitest/vitest.mjs', 'list', '--project', 'system', 'test/bench/frame-counter'),
-    ],
-  ],
-  // The system tests and the browsers often wait, so they share the processor. The other jobs never wait. They come
-  // last and are short, so that both cores have work until the end.
-  [
-    'tests, simulation',
-    [
-      tests(PROJECTS.system),
-      tests(PROJECTS.browsers),
-      ...Array.from({ length: UNIT_SHARDS }, (_, at) => unitTests(at + 1)),
-      script('simulate-stage.mjs', '--jobs', '1'),
-    ],
-    2,
-  ],
+
+const { part } = parseArguments({ options: { part: { type: 'string', default: 'all' } } }).values;
+const hasBrowser = findWholeChromium() !== undefined;
+const { journeys, unit } = PROJECTS.portable;
+
+// The journeys often wait, and the other jobs never do. These are short, so that both cores have work until the end.
+const jobs = [
+  vitest(journeys, ...JOURNEYS, ...(hasBrowser ? BROWSER_JOURNEYS : [])),
+  ...Array.from({ length: UNIT_SHARDS }, (_, at) =>
+    vitest(unit, `--shard=${at + 1}/${UNIT_SHARDS}`),
+  ),
+  script('simulate-stage.mjs', '--jobs', '1'),
 ];
-const TOTAL = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm;
-/** The reports about the tests that failed or did not run, up to the totals. */
-const FAILURES = /^(FAILED|NOT RUN) {2}[^]*(?=^\d+ passed, \d+ failed)/m;
-const TEST_TIMES = join(root, '.cache/test-times.jsonl');
-const FILES_SHOWN = 20;
+await runSuite('portable', part, [...CHEAP_CHECKS, BUILDS, ['tests, simulation', jobs, 2]]);
 
-// With NODE_EXTRA_CA_CERTS, Node reads all root certificates at its start, which takes longer than the rest of the
-// start. The tests start thousands of processes, and only npm needs these certificates (test/installations).
-const { NODE_EXTRA_CA_CERTS: TEST_EXTRA_CA_CERTS, ...inherited } = process.env;
-// GOGC lets esbuild collect its garbage less often.
-const env = { GOGC: '400', ...inherited, TEST_EXTRA_CA_CERTS, TEST_TIMES, TEST_PART: part };
-mkdirSync(dirname(TEST_TIMES), { recursive: true });
-rmSync(TEST_TIMES, { force: true });
-print(`seed ${env.TEST_SEED ?? FIXED_SEED}`);
-if (part !== 'all') print(`only part ${part} of ${LONG_TESTS.length} of the long tests`);
-const startedMs = performance.now();
-const results = await runStages(stages, { env });
-const { passed, outputs } = results.at(-1);
-if (existsSync(TEST_TIMES)) printLongestFiles();
-for (const output of outputs) print(FAILURES.exec(output)?.[0] ?? '');
-const notRun = stages.slice(results.length).map(([name]) => name);
-print(`\n${results.map(({ summary }) => summary).join('\n')}`);
-if (notRun.length > 0) print(`not run: ${notRun.join(', ')}`);
-if (!PROJECTS.browsers.includes('webkit')) print('not run: the tests in WebKit, which need Linux');
-print(`total time: ${secondsSince(startedMs)} s`);
-const totals = outputs.flatMap((output) => [...output.matchAll(TOTAL)]);
-const sum = (at) => totals.reduce((total, found) => total + Number(found[at] ?? 0), 0);
-if (notRun.length === 0) print(`${sum(1)} passed, ${sum(2)} failed, ${sum(3)} skipped`);
-process.exitCode = passed ? 0 : 1;
-
-function printLongestFiles() {
-  const lines = readFileSync(TEST_TIMES, 'utf8').trim().split('\n');
-  const files = lines.map((line) => JSON.parse(line)).sort((a, b) => b.seconds - a.seconds);
-  print(`\nthe ${FILES_SHOWN} longest of ${files.length} files, of which several ran at once:`);
-  for (const { seconds, file, project } of files.slice(0, FILES_SHOWN))
-    print(`${seconds.toFixed(0).padStart(5)} s  ${file} (${project})`);
-}
+if (!hasBrowser)
+  print(`
+not run: the demo and an offline page, because no Chromium, Chrome or Edge was found.
+TEST_CHROMIUM can name one in another place.`);
+print(`
+\`npm run test:system\` adds all other tests: three browsers, the console, the templates, Postgres, TLS, other
+clients, full disks, and the data of earlier versions. It names the programs that it needs.`);

@@ -1,1 +1,2 @@
 export const OPTIMIZE_LATER: readonly string[];
+export const COLLECT_LATER: readonly string[];

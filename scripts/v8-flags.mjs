@@ -8,3 +8,6 @@
 export const OPTIMIZE_LATER = process.versions.node.startsWith('20.')
   ? ['--interrupt-budget=1000000', '--max-inlined-bytecode-size-cumulative=400']
   : [];
+
+/** The other cores are busy with other tests, and a test's process soon has a large heap anyway. */
+export const COLLECT_LATER = ['--single-threaded-gc', '--initial-old-space-size=512'];

@@ -1,6 +1,6 @@
 // The campaigns of `npm run campaign`: tests and simulations that search for bugs for hours. Each campaign is divided
 // into short runs, called turns. A turn takes up to a few minutes and has its own seed. Most campaigns also run in
-// `npm test`, in a shortened form.
+// the suites, in a shortened form.
 import { LONG_TESTS } from '../long-tests.mjs';
 
 const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
@@ -13,7 +13,7 @@ const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
  * - `variables`: additional environment variables
  * - `simulate`: arguments of scripts/simulate.mjs
  * - `rounds`: the work of one turn. For a simulation, this is the number of seeds. Without it, a test does as much
- *   work as in `npm test`.
+ *   work as in the suites.
  * - `script`: a separate script. With `takesTurnNumber`, its last argument is a number that grows by one with each turn.
  * - `isAlone`: the campaign measures time, so nothing else may run at the same time.
  */

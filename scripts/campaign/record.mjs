@@ -64,7 +64,7 @@ export class CampaignRecord {
   }
 }
 
-/** Seeds with which the campaign has failed before. `npm test` always runs them. */
+/** Seeds with which the campaign has failed before. The suites always run them. */
 export const failedSeeds = (name) => readFailedSeeds()[name] ?? [];
 
 export function keepFailedSeeds(name, seeds) {

@@ -1,4 +1,4 @@
-// Lists the programs that the tests need besides npm's packages, and installs them with apt where that is allowed. Uses
+// Lists the programs that the system tests need besides npm's packages, and installs them with apt if asked to. Uses
 // only built-in modules of Node, because setup.mjs imports this file before the npm packages are installed.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -52,13 +52,14 @@ const INSTALLERS = {
   win32: 'winget install',
 };
 
-/** Installs what is missing, as root or in CI. Returns a message for the user if something is still missing. */
-export function provideSystemTools(print) {
+/** Returns a message for the user if something is still missing. */
+export function provideSystemTools(mayInstall, print) {
   const { platform } = process;
   const missing = () => TOOLS.filter((it) => platform in it.packages && !it.find());
   const packagesOf = (tools) => tools.map((it) => it.packages[platform]);
   const isRoot = process.getuid?.() === 0;
-  if ((isRoot || process.env.CI === 'true') && findProgram('apt-get') !== undefined) {
+  const hasApt = findProgram('apt-get') !== undefined;
+  if (mayInstall && hasApt) {
     aptGet(packagesOf(missing()), isRoot, print);
     // The headless shell only makes the tests faster, and some distributions do not have it. It is installed on its
     // own, because apt installs nothing if one of the packages does not exist.
@@ -67,9 +68,10 @@ export function provideSystemTools(print) {
   const left = missing();
   if (left.length === 0) return undefined;
   return [
-    `the tests cannot run without: ${left.map((it) => it.name).join('; ')}. Install them with`,
+    `the system tests cannot run without: ${left.map((it) => it.name).join('; ')}. Install them with`,
     `\n  ${INSTALLERS[platform]} ${packagesOf(left).join(' ')}\n`,
-    'TEST_CHROMIUM and TEST_FIREFOX can name a browser in another place. `npm run test:unit` needs none of these tools.',
+    ...(hasApt && !mayInstall ? ['or with `npm run test:system -- --install`.'] : []),
+    'TEST_CHROMIUM and TEST_FIREFOX can name a browser in another place. `npm test` needs none of these tools.',
   ].join('\n');
 }
 
@@ -77,7 +79,7 @@ function aptGet(packages, isRoot, print) {
   if (packages.length === 0) return;
   print(`installing ${packages.join(', ')} with apt-get`);
   const [command, ...prefix] = [
-    ...(isRoot ? [] : ['sudo', '-n']),
+    ...(isRoot ? [] : ['sudo', ...(process.stdin.isTTY ? [] : ['-n'])]),
     ...['env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', '-qq'],
   ];
   const apt = (...args) =>

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Bus, Cluster } from '@odradek/client';
 import type { ProducerOptions, RetryPolicy } from '@odradek/client';
 import { createBrowserClientHost } from '@odradek/web';
+import { ALONE } from '../support/alone.ts';
 import type { ControlledBroker } from '../support/broker-control.ts';
 import { pageEnvironment } from './page-environment.ts';
 
@@ -40,7 +41,7 @@ describe('a client in a page', () => {
     },
   );
 
-  it('reports the missing file when zstd cannot be loaded', async () => {
+  it('reports the missing file when zstd cannot be loaded', ALONE, async () => {
     const host = createBrowserClientHost({ zstdWasm: '/nowhere/zstd.wasm' });
     await using bus = connect({ compression: 'zstd' }, host, { timeoutMs: 1000 });
     await bus.admin.createTopic({ name: 'not-zstd', partitions: 1 });

@@ -1,6 +1,6 @@
 /**
  * Tests that a broker in the browser keeps its records across a restart. `openBus` starts the broker and returns a bus,
- * which is a client connected to that broker. `npm test` runs this test in every browser.
+ * which is a client connected to that broker. `npm run test:system` runs this test in every browser.
  */
 import { openBus } from '@odradek/web/bus';
 import type { TabBus } from '@odradek/web/bus';

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { run } from '../support/run.ts';
 import { until } from '../support/until.ts';
@@ -313,6 +314,7 @@ describe('a group of kcat consumers', () => {
 
   it.each(['range', 'cooperative-sticky'])(
     'shares a topic with the strategy %s, and one member takes over when the other is killed',
+    ALONE,
     async (strategy) => {
       const topic = `shared-${strategy}`;
       await createTopic(topic, 4);

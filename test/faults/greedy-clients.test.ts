@@ -16,6 +16,7 @@ import {
 } from '@odradek/protocol';
 import { createNodeCrc32c } from '@odradek/node';
 import { describe, expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { batchOfBytes } from '../support/batches.ts';
 import { BrokerProcess } from '../support/broker-process.ts';
 import { ProbeClient } from '../support/probe-client.ts';
@@ -240,7 +241,7 @@ describe('a connection', () => {
     expect(broker.stderr).not.toMatch(/"level":"error"/);
   });
 
-  it('that waits for records is not idle', async () => {
+  it('that waits for records is not idle', ALONE, async () => {
     await using folder = await temporaryFolder();
     await using broker = await BrokerProcess.start({
       dataDirectory: folder.path,

@@ -3,7 +3,7 @@
  * (test/support/java.ts), so only a campaign runs them. Run them with `npm run campaign -- --only apache-kafka`.
  *
  * The tests in test/golden also check the file formats, by comparing Odradek's files with files that Apache Kafka
- * wrote. They need no Java and are part of `npm test`.
+ * wrote. They need no Java and are part of `npm run test:system`.
  */
 import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';

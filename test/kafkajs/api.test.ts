@@ -12,6 +12,7 @@ import type {
   PartitionAssigner,
 } from 'odradek/kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessBroker } from '../support/in-process-broker.ts';
@@ -64,7 +65,7 @@ const joinsOf = (consumer: Consumer): number[] => {
 const text = (bytes: Buffer | null): string => bytes!.toString();
 
 describe('a consumer of the KafkaJS API', () => {
-  it('stays in its group while a handler takes three session timeouts', async () => {
+  it('stays in its group while a handler takes three session timeouts', ALONE, async () => {
     await createTopicWith('slow', 2);
     const consumer = consumerOf('slow', { sessionTimeout: 1000 });
     const joins = joinsOf(consumer);

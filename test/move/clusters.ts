@@ -37,7 +37,7 @@ interface Target {
 const kafka = await kafkaToCompare();
 
 /**
- * The clusters to which the tests move topics. `npm test` uses only Odradek, and
+ * The clusters to which the tests move topics. `npm run test:system` uses only Odradek, and
  * `npm run campaign -- --only apache-kafka` also uses Apache Kafka.
  */
 export const targets: readonly Target[] = [

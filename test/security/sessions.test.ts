@@ -19,6 +19,7 @@ import {
 import { SignJWT, exportJWK, generateKeyPair, type CryptoKey } from 'jose';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { logRecorder } from '../support/log-recorder.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
@@ -78,7 +79,7 @@ const kafkaJs = () =>
     logLevel: logLevel.NOTHING,
   });
 
-describe.each(['TCP', 'WebSocket'])('our client over %s', (transport) => {
+describe.concurrent.each(['TCP', 'WebSocket'])('our client over %s', (transport) => {
   const connectWith = async (sasl: SaslOptions) => {
     const isTcp = transport === 'TCP';
     const host = isTcp ? createClientHost() : await createWebSocketClientHost();
@@ -92,10 +93,10 @@ describe.each(['TCP', 'WebSocket'])('our client over %s', (transport) => {
     return { bus, dials: () => dials };
   };
 
-  it.each<SaslOptions>([
+  it.for<SaslOptions>([
     { mechanism: 'oauthbearer', token: newToken },
     { mechanism: 'plain', username: 'alice', password: 'a' },
-  ])('keeps its connections with $mechanism when sessions end', async (sasl) => {
+  ])('keeps its connections with $mechanism when sessions end', ALONE, async (sasl, { expect }) => {
     const { bus, dials } = await connectWith(sasl);
     const topic = `${transport}-${sasl.mechanism}`;
     const read: unknown[] = [];
@@ -116,13 +117,13 @@ describe.each(['TCP', 'WebSocket'])('our client over %s', (transport) => {
     await reading;
   });
 
-  it('reports a token for another audience', async () => {
+  it('reports a token for another audience', async ({ expect }) => {
     const failure = connectWith({ mechanism: 'oauthbearer', token: () => newToken('shop') });
     await expect(failure).rejects.toBeInstanceOf(AuthenticationFailed);
   });
 });
 
-it('KafkaJS and @platformatic/kafka connect with tokens', async () => {
+it('KafkaJS and @platformatic/kafka connect with tokens', ALONE, async () => {
   const admin = kafkaJs().admin();
   await admin.connect();
   expect(await admin.createTopics({ topics: [{ topic: 'known' }] })).toBe(true);
@@ -138,19 +139,23 @@ it('KafkaJS and @platformatic/kafka connect with tokens', async () => {
   await platformatic.close();
 });
 
-it('a client that does not authenticate again is disconnected at its next request', async () => {
-  const client = await WireClient.connect(broker.addresses.kafka!);
-  const handshake = { request: saslHandshakeRequest, response: saslHandshakeResponse };
-  const login = { request: saslAuthenticateRequest, response: saslAuthenticateResponse };
-  const metadata = { request: metadataRequest, response: metadataResponse };
-  await client.request(handshake, 1, { mechanism: 'PLAIN' });
-  const { sessionLifetimeMs } = await client.request(login, 2, {
-    authBytes: new TextEncoder().encode('\0alice\0a'),
-  });
-  expect(sessionLifetimeMs).toBe(SESSION_MS);
-  await client.request(metadata, 12, { topics: [] });
-  await pause(SESSION_MS + 100);
-  expect(client.isClosed).toBe(false);
-  await expect(client.request(metadata, 12, { topics: [] })).rejects.toThrow('closed');
-  expect(log.problems).toContain('session has ended');
-});
+it(
+  'a client that does not authenticate again is disconnected at its next request',
+  ALONE,
+  async () => {
+    const client = await WireClient.connect(broker.addresses.kafka!);
+    const handshake = { request: saslHandshakeRequest, response: saslHandshakeResponse };
+    const login = { request: saslAuthenticateRequest, response: saslAuthenticateResponse };
+    const metadata = { request: metadataRequest, response: metadataResponse };
+    await client.request(handshake, 1, { mechanism: 'PLAIN' });
+    const { sessionLifetimeMs } = await client.request(login, 2, {
+      authBytes: new TextEncoder().encode('\0alice\0a'),
+    });
+    expect(sessionLifetimeMs).toBe(SESSION_MS);
+    await client.request(metadata, 12, { topics: [] });
+    await pause(SESSION_MS + 100);
+    expect(client.isClosed).toBe(false);
+    await expect(client.request(metadata, 12, { topics: [] })).rejects.toThrow('closed');
+    expect(log.problems).toContain('session has ended');
+  },
+);

@@ -6,6 +6,7 @@ import { AuthenticationFailed, Cluster, connect } from '@odradek/client';
 import { listUsers, removeUser, setPassword } from '@odradek/client/users';
 import { createClientHost } from '@odradek/node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { freePort } from '../support/free-port.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { plainUsers } from '../support/plain-users.ts';
@@ -54,7 +55,7 @@ const canLogIn = async (port: number, password: string): Promise<boolean> => {
   }
 };
 
-it('every broker changes passwords, and all brokers follow', async () => {
+it('every broker changes passwords, and all brokers follow', ALONE, async () => {
   for (const port of ports) {
     const cluster = at(port);
     const password = `password-${port}`;
@@ -65,34 +66,40 @@ it('every broker changes passwords, and all brokers follow', async () => {
   }
 });
 
-it('a client whose user was removed stops with an error, and does not connect again', async () => {
-  const cluster = at(ports[0]!);
-  await setPassword(cluster, 'carol', 'first');
-  await until(() => canLogIn(ports[1]!, 'first'));
-  const host = createClientHost();
-  let dials = 0;
-  const bus = await connect({
-    host: { ...host, dial: (...args) => ((dials += 1), host.dial(...args)) },
-    brokers: `127.0.0.1:${ports[1]}`,
-    producer: { mayCreateTopics: true },
-    sasl: carol('first'),
-  });
-  await bus.send('words', { value: 1 });
-  const reading = bus.consume('words', { from: 'earliest' }).each(() => {});
-  const ended = reading.then(
-    () => undefined,
-    (error: unknown) => error,
-  );
-  await removeUser(cluster, 'carol');
-  expect(await ended).toBeInstanceOf(AuthenticationFailed);
-  // Each connection has a session of its own, so the producer may work a little longer.
-  let failure: unknown;
-  const send = () => bus.send('words', { value: 2 }).then(() => undefined);
-  await until(async () => (failure = await send().catch((error: unknown) => error)) !== undefined);
-  expect(failure).toBeInstanceOf(AuthenticationFailed);
-  const before = dials;
-  await new Promise((resolve) => setTimeout(resolve, SESSION_MS));
-  expect(dials).toBe(before);
-  await bus.close();
-  cluster.close();
-});
+it(
+  'a client whose user was removed stops with an error, and does not connect again',
+  ALONE,
+  async () => {
+    const cluster = at(ports[0]!);
+    await setPassword(cluster, 'carol', 'first');
+    await until(() => canLogIn(ports[1]!, 'first'));
+    const host = createClientHost();
+    let dials = 0;
+    const bus = await connect({
+      host: { ...host, dial: (...args) => ((dials += 1), host.dial(...args)) },
+      brokers: `127.0.0.1:${ports[1]}`,
+      producer: { mayCreateTopics: true },
+      sasl: carol('first'),
+    });
+    await bus.send('words', { value: 1 });
+    const reading = bus.consume('words', { from: 'earliest' }).each(() => {});
+    const ended = reading.then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+    await removeUser(cluster, 'carol');
+    expect(await ended).toBeInstanceOf(AuthenticationFailed);
+    // Each connection has a session of its own, so the producer may work a little longer.
+    let failure: unknown;
+    const send = () => bus.send('words', { value: 2 }).then(() => undefined);
+    await until(
+      async () => (failure = await send().catch((error: unknown) => error)) !== undefined,
+    );
+    expect(failure).toBeInstanceOf(AuthenticationFailed);
+    const before = dials;
+    await new Promise((resolve) => setTimeout(resolve, SESSION_MS));
+    expect(dials).toBe(before);
+    await bus.close();
+    cluster.close();
+  },
+);

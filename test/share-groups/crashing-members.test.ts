@@ -6,6 +6,7 @@ import { Admin, Cluster } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { seededRandom } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { campaign } from '../support/campaign.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
 import { WireClient } from '../support/wire-client.ts';
@@ -69,7 +70,7 @@ async function crash(
 }
 
 // These members never report a start: none of them crashes because of a record.
-it.each(seeds)('delivers each record until one member has accepted it, seed %i', (seed) =>
+it.each(seeds)('delivers each record until one member has accepted it, seed %i', ALONE, (seed) =>
   crash(seed, true, (summary, givenUp) =>
     expect({ ...summary, givenUp }).toMatchObject({
       missing: 0,
@@ -81,10 +82,13 @@ it.each(seeds)('delivers each record until one member has accepted it, seed %i',
 );
 
 // For Kafka's clients each delivery is an attempt, so a record can reach any limit by bad luck.
-it.each(seeds)("counts each record that crashes of Kafka's clients use up, seed %i", (seed) =>
-  crash(seed, false, ({ missing, twice, doubtful }, givenUp) => {
-    expect(twice).toBe(0);
-    expect(givenUp).toBeGreaterThanOrEqual(missing);
-    expect(givenUp).toBeLessThanOrEqual(missing + doubtful);
-  }),
+it.each(seeds)(
+  "counts each record that crashes of Kafka's clients use up, seed %i",
+  ALONE,
+  (seed) =>
+    crash(seed, false, ({ missing, twice, doubtful }, givenUp) => {
+      expect(twice).toBe(0);
+      expect(givenUp).toBeGreaterThanOrEqual(missing);
+      expect(givenUp).toBeLessThanOrEqual(missing + doubtful);
+    }),
 );

@@ -1,6 +1,6 @@
 /**
  * Measures how fast requests are handled by the group coordinator, the metadata quorum and the controller, without disk
- * and network. `npm test` only prints the times. `npm run campaign -- --only timings` compares them with limits.
+ * and network. `npm run test:system` only prints the times. `npm run campaign -- --only timings` compares them with limits.
  */
 import { ErrorCode, nodeId, utf8Encode } from '@odradek/protocol';
 import { seededRandom } from '@odradek/ports/testing';

@@ -41,7 +41,7 @@ export function describeConformance(name: string, start: () => Promise<Conforman
       return () => target[Symbol.asyncDispose]();
     });
     runConformanceTests(options);
-    // The package registers these as skipped, and `npm test` allows no skipped test.
+    // The package registers these as skipped, and `npm run test:system` allows no skipped test.
     const { tasks } = TestRunner.getCurrentSuite();
     tasks.splice(
       tasks.findIndex((suite) => suite.name === LEFT_OUT),

@@ -1,5 +1,5 @@
 /**
- * Chooses the seeds and the number of rounds for a randomized test. `npm test` uses one fixed seed, plus all
+ * Chooses the seeds and the number of rounds for a randomized test. A suite uses one fixed seed, plus all
  * seeds that have made the test fail before (test/failed-seeds.json). It runs a few rounds with
  * each seed. `npm run campaign` repeats the test with new seeds, for as long as you choose (docs/internals/testing.md).
  */
@@ -13,7 +13,7 @@ export interface Campaign {
   report(figures: Readonly<Record<string, number>>): void;
 }
 
-/** `rounds` is the number of rounds that `npm test` runs with each seed. */
+/** `rounds` is the number of rounds that a suite runs with each seed. */
 export const campaign = (name: string, rounds: number): Campaign => ({
   seeds: seedsOf(name),
   rounds: Number(process.env['TEST_ROUNDS'] ?? rounds),

@@ -3,10 +3,12 @@
  * that reruns only that test. It prints these reports at the end of the run, because often only the end of a long
  * output is kept.
  *
- * In `npm test` a skipped test is a failure, unless it has said that it needs another operating system (systems.ts).
+ * In a suite a skipped test is a failure, unless it has said that it needs another operating system (systems.ts).
  */
 import { relative } from 'node:path';
-import type { Reporter, TestCase, TestModule } from 'vitest/node';
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
+import { WITH_LONE_TESTS } from '../../scripts/suites.mjs';
+import { ALONE_TAG } from './alone.ts';
 
 /** At most this many reports are printed. Further failures are only counted. */
 const FAILURES_SHOWN_MAX = 20;
@@ -25,17 +27,24 @@ const OTHER_SYSTEM = /^needs Linux/;
 
 export class FailureReport implements Reporter {
   readonly #refusesSkipped: boolean;
+  #tagsFilter: string | undefined;
 
   /** `refusesSkipped` must be off in a run that selects tests by name, because Vitest reports the others as skipped. */
   constructor({ refusesSkipped }: { readonly refusesSkipped: boolean }) {
     this.#refusesSkipped = refusesSkipped;
   }
 
+  onInit({ config }: Vitest): void {
+    this.#tagsFilter = config.tagsFilter?.join();
+  }
+
   onTestRunEnd(
     modules: readonly TestModule[],
     unhandled: readonly { readonly message?: string }[],
   ): void {
-    const tests = modules.flatMap((module) => [...module.children.allTests()]);
+    const tests = modules
+      .flatMap((module) => [...module.children.allTests()])
+      .filter((test) => !runsInOtherStage(test, this.#tagsFilter));
     const inState = (state: string): number =>
       tests.filter((test) => test.result().state === state).length;
     const failures = modules.flatMap(failuresIn);
@@ -54,6 +63,13 @@ export class FailureReport implements Reporter {
   }
 }
 
+/** Vitest reports the tests that a filter leaves out as skipped. */
+function runsInOtherStage(test: TestCase, tagsFilter: string | undefined): boolean {
+  if (!test.tags.includes(ALONE_TAG)) return tagsFilter === ALONE_TAG;
+  const isListed = WITH_LONE_TESTS.some((file) => test.module.moduleId.endsWith(`/${file}`));
+  return tagsFilter === `!${ALONE_TAG}` && isListed;
+}
+
 /** Returns a line for a test that did not run, and makes the run fail unless the test needs another system. */
 const refuseSkipped = (test: TestCase): readonly string[] => {
   const result = test.result();
@@ -61,7 +77,8 @@ const refuseSkipped = (test: TestCase): readonly string[] => {
   const isExcused = process.platform !== 'linux' && OTHER_SYSTEM.test(result.note ?? '');
   if (!isExcused) process.exitCode = 1;
   const name = `${relative(process.cwd(), test.module.moduleId)} > ${test.fullName}`;
-  return [`NOT RUN  ${name}: ${result.note ?? 'a test may not be skipped'}`];
+  const hint = test.tags.includes(ALONE_TAG) ? '. Is its file listed in scripts/suites.mjs?' : '';
+  return [`NOT RUN  ${name}: ${result.note ?? `a test may not be skipped${hint}`}`];
 };
 
 const failuresIn = (module: TestModule): readonly Failure[] => {

@@ -4,7 +4,9 @@ import * as programs from '../../scripts/setup/programs.mjs';
 const required = (name: string, find: () => string | undefined) => (): string => {
   const path = find();
   if (path === undefined)
-    throw new Error(`${name} is not installed. "npm run setup" installs it, or prints the command`);
+    throw new Error(
+      `${name} is not installed. "npm run setup" prints the command that installs it`,
+    );
   return path;
 };
 

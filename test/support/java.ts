@@ -41,7 +41,7 @@ export const kafkaVersion = (): string =>
   /<kafka\.version>([^<]+)</.exec(readFileSync(POM, 'utf8'))![1]!;
 
 /**
- * For test files that `npm test` runs too. They register their comparison with Apache Kafka only if this function
+ * For test files that `npm run test:system` runs too. They register their comparison with Apache Kafka only if this function
  * returns one, which it does in the campaign `apache-kafka` (TEST_KAFKA=1).
  */
 export const kafkaToCompare = async (): Promise<Kafka | undefined> =>

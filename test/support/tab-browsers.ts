@@ -74,7 +74,7 @@ export const chromiumOrAll: readonly InstalledBrowser[] =
   process.env['TEST_BROWSERS'] === 'all' ? tabBrowsers : tabBrowsers.slice(0, 1);
 
 /**
- * For tests with frozen tabs. `npm test` uses Chromium, because Firefox may freeze a tab in the middle of a write, and
+ * For tests with frozen tabs. `npm run test:system` uses Chromium, because Firefox may freeze a tab in the middle of a write, and
  * then keeps the data locked (docs/reference/browser.md).
  */
 export const freezingBrowsers = chromiumOrAll;

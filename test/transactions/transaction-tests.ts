@@ -6,6 +6,7 @@ import { Bus, ProducerFenced } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';
 import { leaveGroupRequest, leaveGroupResponse } from '@odradek/protocol';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { ALONE } from '../support/alone.ts';
 import { expectNoOutput } from '../client/suite/no-output.ts';
 import { until, SuiteContext } from '../client/suite/context.ts';
 import type { TestEnvironment } from '../client/suite/index.ts';
@@ -127,7 +128,7 @@ function fencingTests(tools: Tools): void {
     expect(await valuesOf(orders)).toEqual(['of the second', 'of the second again']);
   });
 
-  it('are aborted after their timeout', async () => {
+  it('are aborted after their timeout', ALONE, async () => {
     const orders = await context.newTopic();
     const id = newId();
     const slow = new Transactions(context.cluster, { id, timeoutMs: 1_000 });
@@ -233,7 +234,7 @@ function processingTests(tools: Tools): void {
     }
   });
 
-  it('are committed before their timeout, even if the work is slow', async () => {
+  it('are committed before their timeout, even if the work is slow', ALONE, async () => {
     const { bus } = tools;
     const [input, output] = [await context.newTopic(), await context.newTopic()];
     const values = Array.from({ length: 10 }, (_, n) => n);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { Consumer } from '@odradek/client';
 import { offsetCommitRequest } from '@odradek/protocol';
+import { ALONE } from '../../support/alone.ts';
 import { recordRequests } from './record-requests.ts';
 import { Ownership } from './ownership.ts';
 import type { SuiteContext } from './context.ts';
@@ -55,27 +56,31 @@ function assignmentTests(context: SuiteContext): void {
     },
   );
 
-  it('keeps a member whose handler takes three times as long as the session timeout', async () => {
-    const topic = await context.newTopic();
-    await context.fill(topic, numbered(3));
-    const sessionTimeoutMs = 1000;
-    const owners = new Ownership();
-    await using consumer = context.member(`g-${topic}`, {
-      sessionTimeoutMs,
-      ...owners.listener(0),
-    });
-    await consumer.subscribe([topic]);
-    const batch = (await consumer.poll(timeoutSignal()))!;
-    const { memberId } = consumer;
-    await new Promise((resolve) => setTimeout(resolve, 3 * sessionTimeoutMs));
-    for (const record of batch.records) consumer.finished(record);
-    await consumer.commit();
-    expect((await consumer.committed()).get(`${topic}/0`)?.offset).toBe(3);
-    expect(consumer.memberId).toBe(memberId);
-    expect(owners.violations).toEqual([]);
-    const { members } = await context.admin.describeGroup(`g-${topic}`);
-    expect(members.map((each) => each.memberId)).toEqual([memberId]);
-  });
+  it(
+    'keeps a member whose handler takes three times as long as the session timeout',
+    ALONE,
+    async () => {
+      const topic = await context.newTopic();
+      await context.fill(topic, numbered(3));
+      const sessionTimeoutMs = 1000;
+      const owners = new Ownership();
+      await using consumer = context.member(`g-${topic}`, {
+        sessionTimeoutMs,
+        ...owners.listener(0),
+      });
+      await consumer.subscribe([topic]);
+      const batch = (await consumer.poll(timeoutSignal()))!;
+      const { memberId } = consumer;
+      await new Promise((resolve) => setTimeout(resolve, 3 * sessionTimeoutMs));
+      for (const record of batch.records) consumer.finished(record);
+      await consumer.commit();
+      expect((await consumer.committed()).get(`${topic}/0`)?.offset).toBe(3);
+      expect(consumer.memberId).toBe(memberId);
+      expect(owners.violations).toEqual([]);
+      const { members } = await context.admin.describeGroup(`g-${topic}`);
+      expect(members.map((each) => each.memberId)).toEqual([memberId]);
+    },
+  );
 
   it('moves a partition to another member only after its polled records are processed', async () => {
     const topic = await context.newTopic(2);
@@ -96,30 +101,34 @@ function assignmentTests(context: SuiteContext): void {
 }
 
 function memberFailureTests(context: SuiteContext): void {
-  it('repeats only the unprocessed records of a member that was killed in the middle of a batch', async () => {
-    const topic = await context.newTopic();
-    const group = `g-${topic}`;
-    await context.fill(topic, numbered(100));
-    const options = {
-      sessionTimeoutMs: 1500,
-      heartbeatIntervalMs: 100,
-      autoCommitIntervalMs: 50,
-    };
-    const cluster = context.open();
-    const killed = context.member(group, options, cluster);
-    await killed.subscribe([topic]);
-    const batch = (await killed.poll(timeoutSignal(), { maxRecords: 60 }))!;
-    for (const record of batch.records.slice(0, 40)) killed.finished(record);
-    await until(
-      'the processed records are committed',
-      async () => (await context.admin.listGroupOffsets(group))[0]?.offset === 40,
-    );
-    // This simulates a killed process: the member does not leave the group.
-    cluster.close();
-    await using successor = context.member(group, options);
-    await successor.subscribe([topic]);
-    expect(await read(successor, 60)).toEqual(numbered(60, 40));
-  });
+  it(
+    'repeats only the unprocessed records of a member that was killed in the middle of a batch',
+    ALONE,
+    async () => {
+      const topic = await context.newTopic();
+      const group = `g-${topic}`;
+      await context.fill(topic, numbered(100));
+      const options = {
+        sessionTimeoutMs: 1500,
+        heartbeatIntervalMs: 100,
+        autoCommitIntervalMs: 50,
+      };
+      const cluster = context.open();
+      const killed = context.member(group, options, cluster);
+      await killed.subscribe([topic]);
+      const batch = (await killed.poll(timeoutSignal(), { maxRecords: 60 }))!;
+      for (const record of batch.records.slice(0, 40)) killed.finished(record);
+      await until(
+        'the processed records are committed',
+        async () => (await context.admin.listGroupOffsets(group))[0]?.offset === 40,
+      );
+      // This simulates a killed process: the member does not leave the group.
+      cluster.close();
+      await using successor = context.member(group, options);
+      await successor.subscribe([topic]);
+      expect(await read(successor, 60)).toEqual(numbered(60, 40));
+    },
+  );
 
   it('keeps the partitions of a static member that restarts', async () => {
     const topic = await context.newTopic(4);

@@ -1,5 +1,5 @@
 /**
- * Registers the tests of one parser. To add a parser, write a file in test/fuzz/parsers that calls `fuzz`. `npm test`
+ * Registers the tests of one parser. To add a parser, write a file in test/fuzz/parsers that calls `fuzz`. `npm run test:system`
  * runs a few rounds with the seed of the commit, and the campaign `parsers` runs many rounds with new seeds.
  */
 import { seeded } from '@odradek/protocol/testing';

@@ -55,7 +55,7 @@ async function fill(ports: Ports, queue: string, count: number, text: string): P
 const handled = (stranger: Stranger): Promise<void> =>
   stranger.send(method('basic.cancel', { consumerTag: 'all handled' })).receives('all handled');
 
-/** These take little time, so `npm test` runs them. */
+/** These take little time, so `npm run test:system` runs them. */
 export const SHORT_AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'arrays of items without bytes'({ amqp }) {
     const flow = frame(described(0x13, list([raw(zeroWidthArray(249_000))])));

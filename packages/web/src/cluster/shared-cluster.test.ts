@@ -25,10 +25,13 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
 const config = { 'broker.session.timeout.ms': '1500', 'broker.heartbeat.interval.ms': '300' };
 
 /** On a busy machine three brokers may take longer to start than a page waits. Then the bus is opened again. */
-async function openTab(name: string, more: { readonly upstream?: string } = {}): Promise<TabBus> {
+async function openTab(
+  name: string,
+  more: { readonly upstream?: string; readonly config?: typeof config },
+): Promise<TabBus> {
   for (;;) {
     try {
-      const bus = await openBus({ name, worker: clusterWorker, config, ...more });
+      const bus = await openBus({ name, worker: clusterWorker, ...more });
       buses.push(bus);
       return bus;
     } catch (error) {
@@ -47,48 +50,52 @@ function listening(bus: TabBus): unknown[] {
   return received;
 }
 
-it('tabs share three brokers, continue without the leader, and start the brokers again when their tab is closed', async () => {
-  const name = crypto.randomUUID();
-  const cluster = new SharedCluster(name);
-  clusters.push(cluster);
-  const states = () => cluster.getSnapshot().map(({ state }) => state);
-  const [first, second] = [await openTab(name), await openTab(name)];
-  await until(() => states().join() === 'running,running,running');
-  await first.admin.createTopic({
-    name: 'events',
-    replicationFactor: 3,
-    configs: { 'min.insync.replicas': '2' },
-  });
-  const received = listening(second);
+it(
+  'tabs share three brokers, continue without the leader, and start the brokers again when their tab is closed',
+  { tags: ['alone'] },
+  async () => {
+    const name = crypto.randomUUID();
+    const cluster = new SharedCluster(name);
+    clusters.push(cluster);
+    const states = () => cluster.getSnapshot().map(({ state }) => state);
+    const [first, second] = [await openTab(name, { config }), await openTab(name, { config })];
+    await until(() => states().join() === 'running,running,running');
+    await first.admin.createTopic({
+      name: 'events',
+      replicationFactor: 3,
+      configs: { 'min.insync.replicas': '2' },
+    });
+    const received = listening(second);
 
-  for (const [fault, remedy, state] of [
-    ['terminate', 'start', 'down'],
-    ['leaveNetwork', 'joinNetwork', 'cutOff'],
-  ] as const) {
-    await first.send('events', { value: `before ${fault}` });
-    const { leaderId } = await partitionOf(second);
-    cluster.order(fault, leaderId);
-    await first.send('events', { value: `after ${fault}` });
-    // Tabs and brokers learn of the change at different times.
-    await until(() => states()[leaderId - 1] === state);
-    await until(async () => (await partitionOf(second)).leaderId !== leaderId);
-    cluster.order(remedy, leaderId);
-    await until(async () => (await partitionOf(second)).isrNodes.length === 3);
-  }
+    for (const [fault, remedy, state] of [
+      ['terminate', 'start', 'down'],
+      ['leaveNetwork', 'joinNetwork', 'cutOff'],
+    ] as const) {
+      await first.send('events', { value: `before ${fault}` });
+      const { leaderId } = await partitionOf(second);
+      cluster.order(fault, leaderId);
+      await first.send('events', { value: `after ${fault}` });
+      // Tabs and brokers learn of the change at different times.
+      await until(() => states()[leaderId - 1] === state);
+      await until(async () => (await partitionOf(second)).leaderId !== leaderId);
+      cluster.order(remedy, leaderId);
+      await until(async () => (await partitionOf(second)).isrNodes.length === 3);
+    }
 
-  await buses.shift()!.close();
-  await second.send('events', { value: 'from the tab that is left' });
-  const all = [
-    'before terminate',
-    'after terminate',
-    'before leaveNetwork',
-    'after leaveNetwork',
-    'from the tab that is left',
-  ];
-  await until(() => received.length === all.length);
-  expect(received).toEqual(all);
-  expect(second.getSnapshot().durability).toBe(defaultDurability);
-});
+    await buses.shift()!.close();
+    await second.send('events', { value: 'from the tab that is left' });
+    const all = [
+      'before terminate',
+      'after terminate',
+      'before leaveNetwork',
+      'after leaveNetwork',
+      'from the tab that is left',
+    ];
+    await until(() => received.length === all.length);
+    expect(received).toEqual(all);
+    expect(second.getSnapshot().durability).toBe(defaultDurability);
+  },
+);
 
 it('tabs that have seen a cluster whose storage was cleared find the new cluster', async () => {
   const name = crypto.randomUUID();
@@ -100,7 +107,7 @@ it('tabs that have seen a cluster whose storage was cleared find the new cluster
   let leave!: () => void;
   const leading = new Promise<void>((resolve) => (leave = resolve));
   void navigator.locks.request(leaderLock, () => leading);
-  const shared = shareBroker({ name, worker: clusterWorker, config });
+  const shared = shareBroker({ name, worker: clusterWorker });
   await until(async () => {
     const { pending = [] } = await navigator.locks.query();
     return pending.some((lock) => lock.name === leaderLock);
