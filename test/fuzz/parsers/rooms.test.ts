@@ -2,7 +2,7 @@
 import { MalformedFrame, utf8Encode } from '@odradek/protocol';
 import { applyPatch } from '@odradek/rooms/records';
 import { FrameReader, InvalidFrame, decodeContent } from '@odradek/rooms/wire';
-import { checkMessage } from '../../../packages/rooms/src/server/pages/check-message.ts';
+import { checkMessage } from '../../../packages/rooms/src/server/connections/check-message.ts';
 import { bodyOf, frameOf } from '../../rooms/hosting/hand-made-page.ts';
 import { fuzz } from '../harness/fuzz.ts';
 import { repeated } from '../harness/mutation.ts';

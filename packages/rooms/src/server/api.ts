@@ -5,7 +5,7 @@ import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
 import type { BridgePort } from './bridges/api.ts';
-import type { SavedPage } from './pages/saved-page.ts';
+import type { SavedPage } from './connections/saved-page.ts';
 import type { ServerRoom } from './room-api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';

@@ -7,9 +7,9 @@ import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
 import { Counters } from './monitoring/counters.ts';
 import { Refusals } from './monitoring/refusals.ts';
-import { Outputs } from './pages/output.ts';
-import { pageLimitsOf } from './pages/page-writes.ts';
-import type { Services } from './pages/page.ts';
+import { Outputs } from './connections/output.ts';
+import { pageLimitsOf } from './connections/page-writes.ts';
+import type { Services } from './services.ts';
 import { ControlChannel } from './peers/control-channel.ts';
 import { Presence } from './peers/presence.ts';
 import { LeasedRechecks, localRechecks } from './peers/rechecks.ts';
@@ -18,8 +18,8 @@ import { RareWarnings } from './rare-warnings.ts';
 import { Accounts } from './users/accounts.ts';
 import { Quotas, hasQuotas } from './users/quotas.ts';
 import { RuleCalls } from './users/rule-calls.ts';
-import { ServerWriter } from './writes/server-writer.ts';
-import type { Writer } from './writes/write.ts';
+import { ServerWriter } from './log/writes/server-writer.ts';
+import type { Writer } from './log/writes/write.ts';
 
 /** The pages and the streams, which are created afterwards. */
 export interface Entrances extends Pick<Services, 'whyClosed'> {

@@ -8,9 +8,9 @@ import { storedTopic, timeOf } from '../operator/stored-topic.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
 import { erasureMark, ownerOf } from './log/change-marks.ts';
 import { readOnward } from './log/read-onward.ts';
-import type { Services } from './pages/page.ts';
+import type { Services } from './services.ts';
 import { requestErasure, topicOf } from './server-room.ts';
-import type { RoomLog } from './writes/appender.ts';
+import type { RoomLog } from './log/writes/appender.ts';
 
 const FEATURE = 'odradek.erase.author.version';
 const WRITES_PER_STEP = 500;

@@ -2,7 +2,7 @@
 import { OutcomeUnknown } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { ACTOR_TOPICS, REMOVED_HEADER, REMOVE_ACTOR } from '../records/actors.ts';
-import type { Services } from './pages/page.ts';
+import type { Services } from './services.ts';
 
 const HOST_WAIT_MS = 10_000;
 

@@ -7,7 +7,7 @@ import { bridgePortOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { eraseAuthor } from './erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
-import { listRooms } from './list-rooms.ts';
+import { listRooms } from './readers/list-rooms.ts';
 import {
   RoomsConfigError,
   createControlTopic,
@@ -19,7 +19,7 @@ import { Readiness } from './monitoring/readiness.ts';
 import { roomMetrics } from './monitoring/room-metrics.ts';
 import { answer } from './operators/answers.ts';
 import { QuestionDesk } from './operators/question-desk.ts';
-import { Pages } from './pages/pages.ts';
+import { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './peers/control-channel.ts';
 import type { RareWarnings } from './rare-warnings.ts';
 import { TrustedRoom, topicOf } from './server-room.ts';

@@ -21,10 +21,10 @@ import type {
 } from './api.ts';
 import { changeMark } from './log/change-marks.ts';
 import { currentEvent, readAllCurrent } from './log/current-events.ts';
-import type { RoomLog } from './writes/appender.ts';
-import type { Services } from './pages/page.ts';
-import { problemOfContent } from './pages/write-form.ts';
-import { preload } from './preload.ts';
+import type { RoomLog } from './log/writes/appender.ts';
+import type { Services } from './services.ts';
+import { problemOfContent } from './admission/write-form.ts';
+import { preload } from './readers/preload.ts';
 import { removeActor } from './remove-actor.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 

@@ -11,11 +11,11 @@ import { updatedRow, type Update } from '../records/updates.ts';
 import { decodeRecords } from '../wire/records.ts';
 import type { MutateOptions, ServerRecord, ServerWriteOptions } from './api.ts';
 import type { LogRecord } from './log/log-record.ts';
-import { CallRunner } from './mutations/call-runner.ts';
-import type { Services } from './pages/page.ts';
-import { problemOfValue, refused } from './pages/write-form.ts';
-import type { Written } from './writes/server-writer.ts';
-import { ServerOutdated, type Accepted, type Refused } from './writes/write.ts';
+import { CallRunner } from './admission/mutations/call-runner.ts';
+import type { Services } from './services.ts';
+import { problemOfValue, refused } from './admission/write-form.ts';
+import type { Written } from './log/writes/server-writer.ts';
+import { ServerOutdated, type Accepted, type Refused } from './log/writes/write.ts';
 
 /** Whom a mutation sees if the server names no user. No user's id is empty. */
 const NOBODY = { id: '' };

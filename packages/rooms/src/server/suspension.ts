@@ -1,7 +1,7 @@
 /** Hands the pages of a server that stops to the next one. */
 import type { Suspension } from './api.ts';
 import type { Handlers } from './handlers/handlers.ts';
-import type { Pages } from './pages/pages.ts';
+import type { Pages } from './connections/pages.ts';
 import type { Changes } from './waiting.ts';
 
 const ATTEMPTS_MAX = 40;

@@ -76,14 +76,14 @@ export const inTime = <T>(clock: Clock, timeoutMs: number, answer: PromiseLike<T
   });
 
 /** A value that needs a promise only if it is not known at once. A function that returns one may also throw at once. */
-export type Soon<T> = T | Promise<T>;
+export type MaybePromise<T> = T | Promise<T>;
 
 /** `state` spares the caller a closure. */
 export const andThen = <T, State, Next>(
-  value: Soon<T>,
+  value: MaybePromise<T>,
   state: State,
-  next: (state: State, value: T) => Soon<Next>,
-): Soon<Next> =>
+  next: (state: State, value: T) => MaybePromise<Next>,
+): MaybePromise<Next> =>
   value instanceof Promise ? value.then(next.bind(null, state)) : next(state, value);
 
 const SETTLED = /* @__PURE__ */ Promise.resolve();

@@ -5,10 +5,10 @@ import { messageOf } from '@odradek/ports/errors';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, problemOfRoom } from '../../records/keys.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
-import type { Services } from '../pages/page.ts';
-import { problemOfContent } from '../pages/write-form.ts';
-import { recordsOfGroup } from '../writes/record-group.ts';
-import type { NewRecord } from '../writes/write.ts';
+import type { Services } from '../services.ts';
+import { problemOfContent } from '../admission/write-form.ts';
+import { recordsOfGroup } from '../log/writes/record-group.ts';
+import type { NewRecord } from '../log/writes/write.ts';
 import type { BridgePort, OutsideChange } from './api.ts';
 
 /** Well below the largest batch that a topic of the app takes. */

@@ -1,5 +1,5 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
-export { storedResult } from '../mutations/result.ts';
+export { storedResult } from '../admission/mutations/result.ts';
 export { Changes, retryPauseMs } from '../waiting.ts';
 export type * from './api.ts';

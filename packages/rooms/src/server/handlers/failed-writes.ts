@@ -3,9 +3,10 @@ import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { FailedWrite, HandlerFailures } from '../api.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import type { Services } from '../pages/page.ts';
-import { idOf, isWithdrawn, type HandlerCalls } from './handler-calls.ts';
+import type { Services } from '../services.ts';
+import { isWithdrawn, type HandlerCalls } from './handler-calls.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;

@@ -4,6 +4,7 @@ import type { CheckedHandler, HandledWrite, HandlerContext } from '../../app/rul
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { changeIn, ownerOf } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Changes } from '../waiting.ts';
 
@@ -13,10 +14,6 @@ export interface Failure {
   /** Whether another attempt is in vain. */
   readonly isFinal: boolean;
 }
-
-/** Offsets repeat after a restore, so the time belongs to it. */
-export const idOf = ({ client }: FollowedPartition, { offset, timestampMs }: LogRecord): string =>
-  `${client.topic}/${client.partition}/${offset}@${Math.floor(timestampMs)}`;
 
 /** False for the servers' notes, and for a record without a room. */
 export const isWrite = (record: LogRecord): boolean =>

@@ -1,7 +1,7 @@
 /** Starts and stops the handlers of an app. */
 import type { HandlerContext } from '../../app/rules.ts';
 import type { HandlerFailures, RoomServerOptions } from '../api.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
 import { FailedWrites } from './failed-writes.ts';

@@ -1,12 +1,13 @@
 /** The writes of a partition that a handler has not finished. Each room's are handled in order, and rooms side by side. */
 import { backoffMs, type Logger } from '@odradek/ports';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import type { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
 import type { FailedWrites } from './failed-writes.ts';
-import { idOf, isWithdrawn, type Failure, type HandlerCalls } from './handler-calls.ts';
+import { isWithdrawn, type Failure, type HandlerCalls } from './handler-calls.ts';
 
 /** Their offsets are stored with the progress. */
 const WRITES_MAX = 1000;

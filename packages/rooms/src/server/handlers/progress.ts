@@ -1,6 +1,6 @@
 /** How far a handler has come in one partition, and who works on it. It is a row of the state topic. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 
 /** A room of the state topic that no page can name. */
 const ROOM = '\u0000handlers';

@@ -1,6 +1,6 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
-import type { Refused } from '../writes/write.ts';
+import type { Refused } from './writes/write.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';

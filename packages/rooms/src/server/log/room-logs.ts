@@ -2,8 +2,8 @@
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { IndexStore } from '../../index-store/partition-index.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
-import { Appender, type AppenderOptions, type RoomLog } from '../writes/appender.ts';
-import type { ServerWriter } from '../writes/server-writer.ts';
+import { Appender, type AppenderOptions, type RoomLog } from './writes/appender.ts';
+import type { ServerWriter } from './writes/server-writer.ts';
 import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';

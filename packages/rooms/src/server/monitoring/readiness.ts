@@ -7,7 +7,7 @@ import type { DescribedTopic } from '../log/leader-watch.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { ControlChannel } from '../peers/control-channel.ts';
 import { inTime } from '../waiting.ts';
-import type { RoomLog } from '../writes/appender.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
 
 /** Anybody can ask, so a result serves all who come within this time. */
 const FRESH_MS = 1000;

@@ -1,7 +1,7 @@
 /** Names the counters of a room server, and looks at its pages, each time the metrics are requested. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { counter, gauge, histogram } from '@odradek/ports/metrics';
-import type { Pages } from '../pages/pages.ts';
+import type { Pages } from '../connections/pages.ts';
 
 export function roomMetrics(pages: Pages): readonly MetricFamily[] {
   const { counters } = pages.services;

@@ -7,8 +7,8 @@ import {
   type RoomMember,
 } from '../../operator/questions.ts';
 import type { RoomServer } from '../api.ts';
-import type { Services } from '../pages/page.ts';
-import type { Pages } from '../pages/pages.ts';
+import type { Services } from '../services.ts';
+import type { Pages } from '../connections/pages.ts';
 import { topicOf } from '../server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';

@@ -10,7 +10,7 @@ import {
   type Present,
 } from '../../operator/questions.ts';
 import { isTooLarge } from '../log/log-port.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import type { ControlChannel } from '../peers/control-channel.ts';
 import { retryPauseMs } from '../waiting.ts';
 

@@ -1,9 +1,9 @@
 /** Lists rooms for an operator, with what each has in the app's topics. */
 import type { Exchanges, RoomSummary, TopicUse } from '../../operator/questions.ts';
 import { problemOfRoom } from '../../records/keys.ts';
-import { listRooms } from '../list-rooms.ts';
+import { listRooms } from '../readers/list-rooms.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 
 /** Of rooms times topics in one answer, which limits its size and its work. */
 const USES_MAX = 2000;

@@ -1,6 +1,6 @@
 /** What this server knows about one user. */
 import type { UserConnection, UserOnServer } from '../../operator/user-report.ts';
-import type { Pages } from '../pages/pages.ts';
+import type { Pages } from '../connections/pages.ts';
 
 /** Of JSON. A character can take three bytes. */
 const CHARACTERS_MAX = 128 * 1024;

@@ -6,7 +6,7 @@
 import type { TimerHandle } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { LogRecord } from '../log/log-record.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import { fraction } from '../waiting.ts';
 
 /** Longer than a write may take, so a stream is not looked at before it is created. */

@@ -1,6 +1,6 @@
 /** The streams whose state a server has in memory: those in use, and some that were used last. */
 import type { RoomLogs } from '../log/room-logs.ts';
-import type { Writer } from '../writes/write.ts';
+import type { Writer } from '../log/writes/write.ts';
 import { FollowedStream } from './followed-stream.ts';
 import { streamWriterOf } from './stream-state.ts';
 

@@ -6,7 +6,7 @@
  * deletes the source sees the references of all forks that can ever exist.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import { requestErasure } from '../server-room.ts';
 import { NOTHING, noted, type Step } from './changes.ts';
 import { ExpiryQueues } from './expiry-queues.ts';

@@ -1,5 +1,5 @@
 import type { RecheckOptions } from '../api.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import type { FollowedStreams } from './followed-streams.ts';
 import type { Lifetimes } from './lifetimes.ts';
 import type { StreamReader } from './stream-reader.ts';

@@ -1,9 +1,9 @@
 /** Who has sent a request, and what the app's rules let that user do. */
 import type { MatchedRules, NewStream, StreamRules, User } from '../../app/rules.ts';
 import type { RecheckOptions } from '../api.ts';
-import { judgeWrite, type Judge } from '../pages/judge-write.ts';
-import type { Services } from '../pages/page.ts';
-import { problemOfValue } from '../pages/write-form.ts';
+import { judgeWrite, type Judge } from '../admission/judge-write.ts';
+import type { Services } from '../services.ts';
+import { problemOfValue } from '../admission/write-form.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { Late } from '../waiting.ts';

@@ -3,7 +3,7 @@ import { utf8Decode } from '@odradek/protocol/core';
 import { problemOfJson } from '../../records/json.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { StreamError } from './api.ts';
 import { ChunkCache, type Chunk } from './chunk-cache.ts';

@@ -11,9 +11,9 @@ import {
   recordKeyOf,
 } from '../../records/keys.ts';
 import { markHeader, textHeader, type LogRecord, type StreamProducer } from '../log/log-record.ts';
-import type { RoomLog } from '../writes/appender.ts';
-import type { Submitted } from '../writes/pending.ts';
-import type { NewRecord, Outcome, Prepared, Writer } from '../writes/write.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
+import type { Submitted } from '../log/writes/pending.ts';
+import type { NewRecord, Outcome, Prepared, Writer } from '../log/writes/write.ts';
 import { StreamError } from './api.ts';
 import { writes, type Change, type Step } from './changes.ts';
 import { positionOf, type StreamPosition } from './position.ts';

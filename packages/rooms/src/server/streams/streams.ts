@@ -1,9 +1,9 @@
 /** Assembles what a server needs for streams. */
 import { problemOfRoom } from '../../records/keys.ts';
 import type { RecheckOptions, RoomBudgets } from '../api.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import { inTime } from '../waiting.ts';
-import type { Refused } from '../writes/write.ts';
+import type { Refused } from '../log/writes/write.ts';
 import { StreamError, type RoomStreams, type StreamVisit, type VisitOptions } from './api.ts';
 import type { FollowedStream } from './followed-stream.ts';
 import { FollowedStreams } from './followed-streams.ts';

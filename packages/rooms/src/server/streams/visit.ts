@@ -4,11 +4,11 @@ import type { MatchedRules } from '../../app/rules.ts';
 import { ACTOR_TOPICS } from '../../records/actors.ts';
 import { problemOfJson } from '../../records/json.ts';
 import type { RecheckOptions } from '../api.ts';
-import type { Services } from '../pages/page.ts';
+import type { Services } from '../services.ts';
 import type { Account } from '../users/accounts.ts';
 import { BYTES_PER_RECORD, type RateName } from '../users/allowance.ts';
 import { Changes } from '../waiting.ts';
-import { RuleFailed } from '../writes/write.ts';
+import { RuleFailed } from '../log/writes/write.ts';
 import {
   StreamError,
   isJsonType,

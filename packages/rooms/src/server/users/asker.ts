@@ -3,8 +3,8 @@ import type { Clock } from '@odradek/ports';
 import type { App, User, Verdict } from '../../app/rules.ts';
 import type { Counters, RuleKind } from '../monitoring/counters.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
-import { Late, andThen, inTime, type Soon } from '../waiting.ts';
-import { RuleFailed } from '../writes/write.ts';
+import { Late, andThen, inTime, type MaybePromise } from '../waiting.ts';
+import { RuleFailed } from '../log/writes/write.ts';
 import { Call, Withdrawn, type RuleCalls } from './rule-calls.ts';
 
 const REASON_LENGTH_MAX = 1000;
@@ -31,7 +31,7 @@ export interface Question {
 
 /** Whose rights are in question. */
 export interface Asking {
-  user(): Soon<User>;
+  user(): MaybePromise<User>;
 }
 
 /** The call is still open. Whoever asks again waits for the same one. */
@@ -56,7 +56,7 @@ export class Asker {
   }
 
   /** Returns the reason of a refusal, or undefined if the rule allows. Fails with `RuleFailed`. */
-  whyRefused(kind: RuleKind, question: Question): Soon<string | undefined> {
+  whyRefused(kind: RuleKind, question: Question): MaybePromise<string | undefined> {
     try {
       const answer = this.call(kind, question.rule, question.invoke, question.about);
       return answer instanceof Promise
@@ -68,7 +68,7 @@ export class Asker {
   }
 
   /** As `whyRefused`, for the right to read a room. */
-  whyUnreadable(asking: Asking, room: string): Soon<string | undefined> {
+  whyUnreadable(asking: Asking, room: string): MaybePromise<string | undefined> {
     const rules = this.#services.app.rulesOf(room);
     if (rules === undefined) return MAY_NOT_READ;
     const { read, params } = rules;

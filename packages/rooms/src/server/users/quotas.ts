@@ -8,7 +8,7 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import { ownerOfRoom, ownerOfUser, storedBytesOf } from '../log/sizes.ts';
-import type { Refused } from '../writes/write.ts';
+import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
 
 const TALLIES_MAX = 10_000;

@@ -1,0 +1,121 @@
+/** What is wrong with a write whoever sends it and whatever the room contains. */
+import { VERSION_HEADER } from '@odradek/client/versions';
+import { isUtf8, utf8Decode } from '@odradek/protocol/core';
+import type { AnyTopic, App } from '../../app/rules.ts';
+import type { Call } from '../../mutations/call.ts';
+import { EDITED_HEADER, REPLACES_HEADER, targetOf } from '../../records/changes.ts';
+import { problemOfJson } from '../../records/json.ts';
+import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
+import type { Content, Position } from '../../records/room-record.ts';
+import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
+import type { Refused } from '../log/writes/write.ts';
+
+/** These names wait in memory with the write, but do not count among the unanswered bytes. */
+const REMOVED_CHARACTERS_MAX = 8 * 1024;
+
+/** The event that a page edits or removes. The page names `own` if it has written the event itself. */
+export interface Target {
+  readonly position: Position;
+  readonly own: { readonly writer: string; readonly sequence: number } | undefined;
+}
+
+export type PageWrite = MessageOf<FromPage, 'write'> &
+  Content & { readonly call?: Call | undefined; readonly target?: Target };
+
+const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
+
+/** Takes the headers of a change out of a write. Malformed ones stay, and the write is refused for them. */
+export function withTarget(write: PageWrite): PageWrite {
+  if (write.headers[0]?.key !== REPLACES_HEADER) return write;
+  const [, offset, timestampMs, writer, sequence] = TARGET.exec(targetOf(write) ?? '') ?? [];
+  if (offset === undefined) return write;
+  return {
+    ...write,
+    headers: write.headers.slice(1).filter(({ key }) => key !== EDITED_HEADER),
+    target: {
+      position: { offset: Number(offset), timestampMs: Number(timestampMs) },
+      own: writer === undefined ? undefined : { writer, sequence: Number(sequence) },
+    },
+  };
+}
+
+export const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
+
+export const isJson = (topic: AnyTopic): boolean => topic.value.format?.serde === 'json';
+
+export const noSuchTopic = (name: string): string => `the app has no topic ${JSON.stringify(name)}`;
+
+/** For a topic of the app. */
+export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
+  const topic = app.topics.get(write.topic)!;
+  if (write.call !== undefined) return problemOfCall(app, topic, write);
+  if (write.target !== undefined && topic.keep === 'latest')
+    return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);
+  const isRemoval = write.target !== undefined && write.value === null;
+  const problem =
+    problemOfRoom(write.room) ?? (isRemoval ? undefined : problemOfContent(app, topic, write));
+  if (problem !== undefined) return refused('InvalidRecord', problem);
+  if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
+    return refused(
+      'InvalidRecord',
+      "only the fields of a row can be updated, in a topic with keep: 'latest'",
+    );
+  if ((write.removed?.join('').length ?? 0) > REMOVED_CHARACTERS_MAX)
+    return refused(
+      'RecordTooLarge',
+      `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
+    );
+  return undefined;
+}
+
+function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | undefined {
+  const { room, key, value, headers, removed } = write;
+  const { recordBytes, jsonDepth } = app.limits;
+  if ((value?.length ?? 0) > recordBytes)
+    return refused('RecordTooLarge', `the arguments may have ${recordBytes} bytes`);
+  const problem =
+    topic.keep !== 'latest' || key !== null || removed !== undefined
+      ? 'a call of a mutation needs a topic of rows, and has no key'
+      : (problemOfRoom(room) ??
+        problemOfHeaders(headers.slice(1)) ??
+        (value === null ? undefined : problemOfJson(value, jsonDepth)));
+  return problem === undefined ? undefined : refused('InvalidRecord', problem);
+}
+
+export function problemOfContent(
+  app: App,
+  topic: AnyTopic,
+  { key, value, headers }: Content,
+): string | undefined {
+  if (key === null && topic.keep === 'latest')
+    return `${topic.name} has rows, so a record needs a key`;
+  if (value === null && !topic.tombstones) return `a record of ${topic.name} needs a value`;
+  return (
+    problemOfHeaders(headers) ??
+    (key === null ? undefined : problemOfKey(key)) ??
+    problemOfValue(app, topic, value)
+  );
+}
+
+function problemOfHeaders(headers: Content['headers']): string | undefined {
+  let hasVersion = false;
+  for (const { key, value } of headers) {
+    if (!key.toLowerCase().startsWith(RESERVED_HEADERS)) continue;
+    if (key !== VERSION_HEADER) return `headers that begin with "${RESERVED_HEADERS}" are reserved`;
+    if (hasVersion || value === null || !/^[1-9]\d{0,15}$/.test(utf8Decode(value)))
+      return `a record may have one header ${VERSION_HEADER}, with a number from 1 on`;
+    hasVersion = true;
+  }
+  return undefined;
+}
+
+export function problemOfValue(
+  app: App,
+  topic: AnyTopic,
+  value: Uint8Array | null,
+): string | undefined {
+  if (value === null) return undefined;
+  if (isJson(topic)) return problemOfJson(value, app.limits.jsonDepth);
+  const isText = topic.value.format?.serde === 'string';
+  return isText && !isUtf8(value) ? 'the value is not UTF-8' : undefined;
+}

@@ -1,0 +1,177 @@
+/**
+ * A room that a page has joined, and whether the page may read it. Nothing of the room is sent unless the state is
+ * 'granted'. While the rule is asked again, the room's subscriptions fall behind, and catch up afterwards. A page that is
+ * resumed with an old decision is 'dormant' in the room: the rule is asked only when something is to be sent.
+ */
+import type { JoinedRoom } from '../../operator/user-report.ts';
+import { SmallMap } from '../small-map.ts';
+import { COSTS } from '../users/accounts.ts';
+import { Asker, RuleLate } from '../users/asker.ts';
+import { retryPauseMs, type MaybePromise } from '../waiting.ts';
+import { RuleFailed } from '../log/writes/write.ts';
+import type { Page } from './page.ts';
+import { deny } from './refusing.ts';
+import type { SavedRequest, SavedRight } from './saved-page.ts';
+
+const RETRY_MS_MAX = 10_000;
+const DESCRIBED_SUBSCRIPTIONS_MAX = 20;
+
+/** Something that a page has asked for in a room. */
+export interface Request {
+  end(): void;
+  /** Undefined while it has work to do. */
+  save(): SavedRequest | undefined;
+  /** Only a subscription has it. */
+  describe?(): JoinedRoom['subscriptions'][number];
+}
+
+export interface MembershipOwner {
+  onDecided(membership: Membership): void;
+}
+
+export class Membership {
+  readonly page: Page;
+  readonly room: string;
+  state: 'checking' | 'granted' | 'denied' | 'dormant' | 'left' = 'checking';
+  /** By the id that the page has given them. */
+  readonly requests = new SmallMap<number, Request>();
+  /** Why the state is 'denied'. */
+  #reason: string | undefined;
+  #told: 'granted' | 'denied' | undefined;
+  #version = 0;
+  /** Set while the rule is asked. */
+  #asker: Asker | undefined;
+  readonly #owner: MembershipOwner;
+
+  constructor(page: Page, room: string, owner: MembershipOwner) {
+    this.page = page;
+    this.room = room;
+    this.#owner = owner;
+  }
+
+  get maySend(): boolean {
+    return this.state === 'granted' && !this.page.output.isBlocked;
+  }
+
+  /** False from a denial until the page is told that it has joined again. */
+  get acceptsRequests(): boolean {
+    return this.#told !== 'denied';
+  }
+
+  /** Asks the read rule. An answer to an earlier call does not count any more. */
+  check(): void {
+    const isAsking = this.state === 'checking' && this.#version > 0;
+    this.state = 'checking';
+    this.#version++;
+    this.#asker?.forget();
+    const { account, changes } = this.page;
+    if (isAsking) return changes.notify();
+    account.heldBytes += COSTS.question;
+    const release = (): void => void (account.heldBytes -= COSTS.question);
+    // It rejects only when the connection closes.
+    this.#ask().then(release, release);
+  }
+
+  /** To be called before the room is used. */
+  rouse(): void {
+    if (this.state === 'dormant') this.check();
+  }
+
+  /** Undefined while the rule is asked. */
+  save(): SavedRight | undefined {
+    if (this.state === 'checking') return undefined;
+    if (this.state === 'denied') return { denial: this.#reason };
+    return this.state === 'dormant' ? { isDormant: true } : {};
+  }
+
+  resume({ denial, isDormant }: SavedRight, isOld: boolean): void {
+    this.#reason = denial;
+    this.state = this.#told = denial === undefined ? 'granted' : 'denied';
+    if (!isOld && isDormant !== true) return;
+    // Nothing would ever rouse a room that is denied.
+    if (denial === undefined) this.state = 'dormant';
+    else this.check();
+  }
+
+  describe(): JoinedRoom {
+    const { room, state } = this;
+    const subscriptions = this.requests.values().flatMap((request) => request.describe?.() ?? []);
+    return {
+      room,
+      access: state === 'denied' || state === 'checking' ? state : 'granted',
+      subscriptions: subscriptions.slice(0, DESCRIBED_SUBSCRIPTIONS_MAX),
+    };
+  }
+
+  /** For a page that joins a room a second time. */
+  tellAgain(): void {
+    this.#told = undefined;
+    this.check();
+  }
+
+  /** Whether the last decision has granted the right. It stays true after `leave`. */
+  get wasGranted(): boolean {
+    return this.#told === 'granted';
+  }
+
+  /** Does not ask if the answer is known. */
+  whyUnreadable(asker: Asker): MaybePromise<string | undefined> {
+    if (this.state === 'granted') return undefined;
+    return this.state === 'denied' ? this.#reason : asker.whyUnreadable(this.page, this.room);
+  }
+
+  leave(): void {
+    this.state = 'left';
+    this.#version++;
+    this.#asker?.forget();
+    this.#endRequests();
+  }
+
+  async #ask(): Promise<void> {
+    const { page, room } = this;
+    const asker = (this.#asker = new Asker(page.services, page.account.id, () => {}));
+    for (let failures = 0; this.state === 'checking';) {
+      const version = this.#version;
+      try {
+        const reason = await asker.whyUnreadable(page, room);
+        if (version === this.#version) return this.#decide(reason);
+      } catch (error) {
+        if (!(error instanceof RuleFailed)) throw error;
+        if (version !== this.#version) continue;
+        if (failures++ === 0)
+          page.output.send({
+            type: 'delayed',
+            room,
+            errorName: 'RuleFailed',
+            reason: error.message,
+          });
+        // The page must hear that the waiting is over.
+        if (this.#told === 'granted') this.#told = undefined;
+        if (error instanceof RuleLate) continue;
+        await page.changes.until(
+          () => version !== this.#version,
+          retryPauseMs(page.services.random, failures, RETRY_MS_MAX),
+        );
+      }
+    }
+  }
+
+  #decide(reason: string | undefined): void {
+    const { page, room } = this;
+    const state = reason === undefined ? 'granted' : 'denied';
+    [this.state, this.#reason, this.#asker] = [state, reason, undefined];
+    if (this.#told === undefined) page.output.expectMore();
+    if (this.#told !== state) {
+      if (reason === undefined) page.output.send({ type: 'joined', room });
+      else deny(page, { room, errorName: 'NotAllowed', reason });
+    }
+    this.#told = state;
+    if (state === 'denied') this.#endRequests();
+    this.#owner.onDecided(this);
+    page.changes.notify();
+  }
+
+  #endRequests(): void {
+    for (const request of this.requests.values()) request.end();
+  }
+}

@@ -1,0 +1,373 @@
+/** One page's connection, from its first byte to its end: frames, the greeting, backpressure and the heartbeat. */
+import type { Connection, ConnectionHandler } from '@odradek/ports';
+import { MalformedFrame } from '@odradek/protocol/core';
+import type { User } from '../../app/rules.ts';
+import type { UserConnection } from '../../operator/user-report.ts';
+import { FrameReader, InvalidFrame, type Frame } from '../../wire/frames.ts';
+import {
+  PROTOCOL_VERSION,
+  type FromPage,
+  type MessageOf,
+  type PublicUser,
+} from '../../wire/messages.ts';
+import type { Identify } from '../api.ts';
+import { writerKeyOf } from '../log/log-record.ts';
+import type { Account } from '../users/accounts.ts';
+import { Allowance } from '../users/allowance.ts';
+import { Changes, fraction, type MaybePromise } from '../waiting.ts';
+import type { Writer } from '../log/writes/write.ts';
+import { ALARM_STEP_MS, type Alarms, type Sleeper } from './alarms.ts';
+import { checkMessage } from './check-message.ts';
+import { Output } from './output.ts';
+import { PageLogin, type Bye, type LoginHost } from './page-login.ts';
+import { PageRooms } from './page-rooms.ts';
+import type { PageWrites } from './page-writes.ts';
+import type { Page } from './page.ts';
+import type { Services } from '../services.ts';
+import type { SavedPage } from './saved-page.ts';
+
+const HELLO_LIMITS = { messageBytes: 16 * 1024, bodyBytes: 0 };
+const MESSAGE_BYTES_MAX = 128 * 1024;
+/** A record that is somewhat too large gets a refusal, and does not end the connection. */
+const BODY_TOLERANCE_BYTES = 64 * 1024;
+/** A longer message counts as several requests, so that their rate also limits what is parsed. */
+const BYTES_PER_REQUEST = 4096;
+const NAME_LENGTH_MAX = 255;
+const HELLO_TIMEOUT_MS = 10_000;
+const HEARTBEAT_MS = 25_000;
+/** While the page shows its presence somewhere. It is hidden after two heartbeats without an answer. */
+const PRESENCE_HEARTBEAT_MS = 3000;
+const SILENCE_MS_MAX = 60_000;
+
+/** For the frames of a page that has been welcomed. */
+export const frameLimitsOf = (recordBytes: number): FrameReader['limits'] => ({
+  messageBytes: MESSAGE_BYTES_MAX,
+  bodyBytes: recordBytes + BODY_TOLERANCE_BYTES,
+});
+
+/** The server's list of its pages. */
+export interface PageList {
+  readonly services: Services;
+  readonly ready: Promise<void>;
+  readonly alarms: Alarms;
+  readonly frameLimits: FrameReader['limits'];
+  /** The names of the topics with rows. */
+  readonly rowTopics: readonly string[];
+  /** When a page has last sent anything but a heartbeat. */
+  usedMs: number;
+  /** Undefined if the user has too many connections. */
+  admit(
+    page: PageConnection,
+    userId: string,
+    writer: Writer,
+  ): { memberId: string; account: Account } | undefined;
+  remove(page: PageConnection): void;
+}
+
+/** A server has many thousands of these, mostly idle. So the parts call its methods, and get no closures. */
+export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleeper {
+  readonly services: Services;
+  readonly connection: Connection;
+  readonly identify: Identify;
+  readonly output: Output;
+  readonly changes: Changes;
+  /** Undefined until the page is admitted. So are the next four, which only its rooms use. */
+  writer: Writer | undefined;
+  account!: Account;
+  allowance!: Allowance;
+  memberId!: string;
+  publicUser!: PublicUser;
+  readonly #pages: PageList;
+  readonly #frames = new FrameReader(HELLO_LIMITS);
+  #login: PageLogin | undefined;
+  #rooms: PageRooms | undefined;
+  readonly #connectedMs: number;
+  #isPaused = false;
+  #heardMs: number;
+  #recheckAtMs = Infinity;
+
+  constructor(pages: PageList, connection: Connection, identify: Identify) {
+    const { clock, outputs } = (this.services = pages.services);
+    this.#pages = pages;
+    this.connection = connection;
+    this.identify = identify;
+    this.output = new Output(connection, outputs);
+    this.changes = new Changes(clock);
+    this.#heardMs = clock.monotonicMs();
+    this.#connectedMs = clock.wallTimeMs();
+    pages.alarms.set(this, HELLO_TIMEOUT_MS);
+  }
+
+  /** Undefined until the page has written. */
+  get writes(): PageWrites | undefined {
+    return this.#rooms?.writes;
+  }
+
+  /** Only for a page that has been welcomed. */
+  describe(): UserConnection {
+    const { writes } = this;
+    return {
+      id: this.memberId,
+      remoteAddress: this.connection.remoteAddress,
+      connectedMs: this.#connectedMs,
+      silentMs: Math.round(this.services.clock.monotonicMs() - this.#heardMs),
+      isSlow: this.output.isBlocked,
+      writtenCount: writes?.writtenCount ?? 0,
+      waitingCount: writes?.waitingCount ?? 0,
+      waitingWrites: writes?.describe() ?? [],
+      ...this.#rooms!.describe(),
+    };
+  }
+
+  onBytes(chunk: Uint8Array, isOwned: boolean): void {
+    this.#heard();
+    this.#frames.add(chunk, isOwned);
+    if (!this.#isPaused) this.#readFrames();
+  }
+
+  onDrain(): void {
+    this.#heard();
+    this.output.isBlocked = false;
+    this.changes.notify();
+  }
+
+  onClose(): void {
+    if (!this.changes.isClosed) this.services.counters.endings.add('Closed');
+    this.release();
+  }
+
+  user(): MaybePromise<User> {
+    return this.#login!.user();
+  }
+
+  askForToken(): void {
+    this.output.send({ type: 'renew' });
+  }
+
+  /** Asks the rules again for one room. Without a room, it asks `authenticate` and the rules of all rooms. */
+  recheck(room: string | undefined): void {
+    if (room === undefined) this.#login?.check();
+    this.#rooms?.recheck(room);
+  }
+
+  /** Undefined unless the page is welcome and idle, and has been sent everything. */
+  save(): SavedPage | undefined {
+    this.output.flush();
+    if (this.#isPaused || this.output.isBlocked || !this.#frames.isEmpty) return undefined;
+    const [login, rooms] = [this.#login?.save(), this.#rooms?.save()];
+    if (login === undefined || rooms === undefined) return undefined;
+    const { publicUser: user, memberId: member, services } = this;
+    const recheckAtMs =
+      this.#recheckAtMs - services.clock.monotonicMs() + services.clock.wallTimeMs();
+    const isHidden = this.#rooms!.presence?.isHidden ?? false;
+    return { user, member, writer: this.writer!.id, login, recheckAtMs, isHidden, rooms };
+  }
+
+  /** Takes the place of `hello`. Throws if the logs have changed. `resumeWatches` must follow. */
+  resume(saved: SavedPage): void {
+    const { app, clock } = this.services;
+    const login = (this.#login = new PageLogin(this, saved.login.token, saved.user.id));
+    const leftMs = saved.recheckAtMs - clock.wallTimeMs();
+    const isOld = !login.resume(saved.login) || leftMs <= 0;
+    this.#admit(saved.writer, saved.user, saved.member)?.resume(saved, isOld);
+    this.#recheckAtMs = clock.monotonicMs() + (isOld ? app.limits.recheckIntervalMs : leftMs);
+    this.#beatLater();
+  }
+
+  resumeWatches(saved: SavedPage): void {
+    if (!this.changes.isClosed) this.#rooms!.resumeWatches(saved.rooms);
+  }
+
+  onAlarm(): void {
+    if (this.#login !== undefined) this.#beat();
+    else this.end({ errorName: 'Unavailable', reason: 'the page has not said hello' });
+  }
+
+  end(bye: Bye): void {
+    if (this.changes.isClosed) return;
+    this.#noteEnd(bye);
+    this.release();
+    this.output.send({ type: 'bye', ...bye });
+    this.output.flush();
+    // A page that does not read would keep the connection and its buffers for ever.
+    if (this.output.isBlocked) this.connection.destroy();
+    else this.connection.close();
+  }
+
+  /** Stops serving the page, and leaves its connection as it is. */
+  release(): void {
+    if (this.changes.isClosed) return;
+    this.changes.close();
+    this.#pages.alarms.clear(this);
+    this.#login?.close();
+    this.#rooms?.close();
+    this.#pages.remove(this);
+  }
+
+  #noteEnd(bye: Bye): void {
+    const { counters, refusals } = this.services;
+    counters.endings.add(bye.errorName);
+    const isKnown = this.writer !== undefined || bye.errorName === 'TooManyConnections';
+    const isRoutine = bye.errorName === 'Replaced' || (isKnown && bye.errorName === 'Unavailable');
+    if (this.#login === undefined || isRoutine) return;
+    refusals.note(this.#login.expectedId, { action: isKnown ? 'connect' : 'sign-in', ...bye });
+  }
+
+  #heard(): void {
+    const nowMs = (this.#heardMs = this.services.clock.monotonicMs());
+    this.services.counters.noteTime(nowMs);
+    if (!this.changes.isClosed) this.#rooms?.presence?.setHidden(false);
+  }
+
+  #readFrames(): void {
+    try {
+      while (!this.changes.isClosed) {
+        const waitMs = this.#rooms === undefined ? 0 : this.allowance.waitMs('requestsPerSecond');
+        if (waitMs > 0 || this.#isBehind) return this.#pause(waitMs);
+        const frame = this.#frames.next();
+        if (frame === undefined) return;
+        this.#handle(frame);
+      }
+    } catch (error) {
+      const isOfPage = error instanceof InvalidFrame || error instanceof MalformedFrame;
+      const { remoteAddress } = this.connection;
+      this.services.warnings.warn('a message of a page cannot be served', {
+        remoteAddress,
+        error,
+      });
+      this.end(
+        isOfPage
+          ? { errorName: 'InvalidMessage', reason: error.message }
+          : { errorName: 'Unavailable', reason: 'the server has failed' },
+      );
+    }
+  }
+
+  /** Whether the page does not read the answers, or too many writes of its user wait. */
+  get #isBehind(): boolean {
+    return this.output.isBlocked || this.#rooms?.hasTooManyWrites === true;
+  }
+
+  /** Stops reading while the page is above its rate, or behind. */
+  #pause(waitMs: number): void {
+    this.#isPaused = true;
+    this.connection.pause();
+    const changes = this.changes;
+    (waitMs > 0 ? changes.pause(waitMs) : changes.until(() => !this.#isBehind)).then(
+      () => {
+        this.#isPaused = false;
+        this.#heard();
+        this.#readFrames();
+        if (!this.#isPaused) this.connection.resume();
+      },
+      () => {},
+    );
+  }
+
+  #handle({ message: unchecked, messageBytes, body }: Frame): void {
+    const message = checkMessage(unchecked);
+    if (message.type !== 'ping' && message.type !== 'pong') this.#pages.usedMs = this.#heardMs;
+    if (message.type === 'hello' && this.#login === undefined) return this.#hello(message);
+    if (message.type === 'hello' || this.#rooms === undefined)
+      throw new InvalidFrame('a page says hello once, and then waits for the welcome');
+    // Writes and signals have rates of their own.
+    const isRequest = message.type !== 'write' && message.type !== 'signal';
+    const bytes = messageBytes + (message.type === 'write' ? 0 : body.length);
+    const count = Number(isRequest) + Math.floor(bytes / BYTES_PER_REQUEST);
+    if (count > 0) this.allowance.take('requestsPerSecond', count);
+    if (message.type === 'token') return this.#login!.check(message.token);
+    if (message.type === 'ping') return this.output.send({ type: 'pong' });
+    if (message.type === 'pong') return;
+    const wasShown = this.#rooms.presence?.isShown;
+    this.#rooms.handle(message, body);
+    if (!wasShown && this.#rooms.presence?.isShown) this.#beatLater();
+  }
+
+  #hello({ version, writer, user, token }: MessageOf<FromPage, 'hello'>): void {
+    if (version !== PROTOCOL_VERSION)
+      throw new InvalidFrame(
+        `the page speaks version ${version}, and the server ${PROTOCOL_VERSION}`,
+      );
+    const login = (this.#login = new PageLogin(this, token, user));
+    this.#beatLater();
+    this.#pages.ready
+      .then(() => {
+        login.check();
+        return login.user();
+      })
+      .then(({ id, name }) => {
+        if (this.changes.isClosed) return;
+        this.#welcome(writer, name == null ? { id } : { id, name: name.slice(0, NAME_LENGTH_MAX) });
+      })
+      .catch(() => this.end({ errorName: 'Unavailable', reason: 'the server is not ready' }));
+  }
+
+  /** Ends the connection if its user has too many. */
+  #admit(writerId: string, publicUser: PublicUser, member?: string): PageRooms | undefined {
+    const { app, clock } = this.services;
+    const key = writerKeyOf(publicUser.id, writerId);
+    const writer = { id: writerId, key, mayBeRepeated: member !== undefined };
+    const admission = this.#pages.admit(this, publicUser.id, writer);
+    if (admission === undefined) {
+      const reason = `a user may have ${app.limits.user.connections} connections`;
+      return void this.end({ errorName: 'TooManyConnections', reason });
+    }
+    this.writer = writer;
+    this.account = admission.account;
+    this.allowance = new Allowance(app.limits.connection, clock, admission.account.allowance);
+    this.memberId = member ?? admission.memberId;
+    this.publicUser = publicUser;
+    this.output.writer = key;
+    this.#frames.limits = this.#pages.frameLimits;
+    return (this.#rooms = new PageRooms(this, writer));
+  }
+
+  #welcome(writerId: string, user: PublicUser): void {
+    const { app, clock, random, pageLimits } = this.services;
+    if (this.#admit(writerId, user) === undefined) return;
+    // Pages that have connected together are not checked or pinged together.
+    const share = 1 - fraction(random) / 2;
+    this.#recheckAtMs = clock.monotonicMs() + app.limits.recheckIntervalMs * share;
+    this.#beatLater(HEARTBEAT_MS * share);
+    this.output.send({
+      type: 'welcome',
+      user,
+      member: this.memberId,
+      rows: this.#pages.rowTopics,
+      heartbeatMs: HEARTBEAT_MS,
+      limits: pageLimits,
+      verifies: true,
+      topics: [...app.topics.keys()],
+    });
+  }
+
+  #beatLater(usualMs = HEARTBEAT_MS): void {
+    const { clock } = this.services;
+    const intervalMs = this.#rooms?.presence?.isShown ? PRESENCE_HEARTBEAT_MS : usualMs;
+    const delayMs = Math.max(0, Math.min(intervalMs, this.#recheckAtMs - clock.monotonicMs()));
+    if (!this.changes.isClosed) this.#pages.alarms.set(this, delayMs);
+  }
+
+  #beat(): void {
+    const { app, clock } = this.services;
+    const nowMs = clock.monotonicMs();
+    const silentMs = nowMs - this.#heardMs;
+    if (silentMs > SILENCE_MS_MAX) {
+      this.services.counters.endings.add('Silent');
+      this.release();
+      return this.connection.destroy();
+    }
+    const presence = this.#rooms?.presence;
+    if (presence?.isShown && silentMs > 2 * PRESENCE_HEARTBEAT_MS) presence.setHidden(true);
+    // Messages in both directions have the effect of a ping and its answer.
+    const quietMs = Math.max(silentMs, nowMs - this.output.sentMs);
+    const isBusy = quietMs < HEARTBEAT_MS / 2 && !presence?.isShown;
+    if (!isBusy && this.#rooms !== undefined && !this.output.isBlocked)
+      this.output.send({ type: 'ping' });
+    if (nowMs + ALARM_STEP_MS + 1 >= this.#recheckAtMs) {
+      this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
+      this.recheck(undefined);
+    }
+    this.#beatLater(isBusy ? HEARTBEAT_MS - quietMs : HEARTBEAT_MS);
+  }
+}

@@ -1,0 +1,178 @@
+/** Who is at the other end of a connection, and for how long that holds. */
+import type { TimerHandle } from '@odradek/ports';
+import { utf8Length } from '@odradek/protocol/core';
+import type { User } from '../../app/rules.ts';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import type { Identify, Identity } from '../api.ts';
+import { Asker } from '../users/asker.ts';
+import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
+import type { Services } from '../services.ts';
+import type { SavedLogin } from './saved-page.ts';
+
+const ID_BYTES_MAX = 255;
+const RENEW_AHEAD_MS_MAX = 60_000;
+/** The time that a resumed page has for a new token. */
+const LATE_RENEWAL_MS = 10_000;
+/** Then the page has to connect again. */
+const ATTEMPTS_MAX = 4;
+
+export type Bye = Omit<MessageOf<FromServer, 'bye'>, 'type'>;
+
+/** The connection that a login belongs to. */
+export interface LoginHost {
+  readonly services: Services;
+  readonly identify: Identify;
+  readonly changes: Changes;
+  askForToken(): void;
+  end(bye: Bye): void;
+}
+
+export class PageLogin {
+  readonly #host: LoginHost;
+  #token: string | undefined;
+  #expectedId: string | undefined;
+  #user: User | undefined;
+  #expiresAtMs: number | undefined;
+  /** Set if the token has run out while the page was suspended. */
+  #renewal: 'due' | 'requested' | undefined;
+  /** Set while `authenticate` is asked. */
+  #asker: Asker | undefined;
+  #version = 0;
+  #timer: TimerHandle | undefined;
+
+  constructor(host: LoginHost, token: string | undefined, expectedId: string | undefined) {
+    this.#host = host;
+    this.#token = token;
+    this.#expectedId = expectedId;
+  }
+
+  /** Until `authenticate` has answered, this is only what the page claims. */
+  get expectedId(): string | undefined {
+    return this.#expectedId;
+  }
+
+  /** Undefined while `authenticate` is asked. */
+  save(): SavedLogin | undefined {
+    return this.#isBusy ? undefined : { token: this.#token, expiresAtMs: this.#expiresAtMs };
+  }
+
+  /**
+   * Returns whether the token still holds. Neither `authenticate` nor the page is asked until a rule needs the user,
+   * which may be any object and so is not saved.
+   */
+  resume({ expiresAtMs }: SavedLogin): boolean {
+    const leftMs = (expiresAtMs ?? Infinity) - this.#host.services.clock.wallTimeMs();
+    this.#expiresAtMs = expiresAtMs;
+    if (leftMs > 2 * LATE_RENEWAL_MS) this.#renewBefore(leftMs);
+    else this.#renewal = 'due';
+    return this.#renewal === undefined;
+  }
+
+  /** Waits while `authenticate` is asked. Rejects if the connection ends, as it does when that refuses. */
+  user(): MaybePromise<User> {
+    if (this.#user === undefined && !this.#isBusy) this.check();
+    return this.#isBusy || this.#host.changes.isClosed ? this.#userLater() : this.#user!;
+  }
+
+  /** Asks `authenticate`, with a new token or the last one. */
+  check(token?: string): void {
+    if (token === undefined && this.#renewal === 'due') {
+      this.#renewal = 'requested';
+      this.#renewWithin(LATE_RENEWAL_MS);
+    }
+    if (token === undefined && this.#renewal !== undefined) return;
+    [this.#token, this.#renewal] = [token ?? this.#token, undefined];
+    this.#version++;
+    if (this.#asker !== undefined) return;
+    // Until a page's user is known, it has turns of its own.
+    this.#asker = new Asker(this.#host.services, this.#user?.id ?? this, () => {});
+    // It rejects only when the connection closes.
+    this.#ask(this.#asker).catch(() => {});
+  }
+
+  close(): void {
+    this.#asker?.forget();
+    if (this.#timer !== undefined) this.#host.services.clock.clearTimeout(this.#timer);
+  }
+
+  get #isBusy(): boolean {
+    return this.#asker !== undefined || this.#renewal === 'requested';
+  }
+
+  async #userLater(): Promise<User> {
+    await this.#host.changes.until(() => !this.#isBusy);
+    return this.#user!;
+  }
+
+  async #ask(asker: Asker): Promise<void> {
+    const { services, identify, changes } = this.#host;
+    const { app, random, warnings } = services;
+    for (let failures = 0; !changes.isClosed;) {
+      const version = this.#version;
+      try {
+        const identity = await asker.call(
+          'authenticate',
+          app.authenticate,
+          () => identify(this.#token),
+          version,
+        );
+        if (version === this.#version && !changes.isClosed) return this.#accept(identity);
+      } catch (error) {
+        if (changes.isClosed) return;
+        warnings.warn('authenticate has failed', { error });
+        if (++failures === ATTEMPTS_MAX)
+          return this.#host.end({
+            errorName: 'Unavailable',
+            reason: 'the server cannot check who you are now',
+          });
+        if (!(error instanceof Late)) await changes.pause(retryPauseMs(random, failures, Infinity));
+      }
+    }
+  }
+
+  #accept(identity: Identity | undefined): void {
+    const { services, changes } = this.#host;
+    const { clock } = services;
+    const leftMs = (identity?.expiresAtMs ?? Infinity) - clock.wallTimeMs();
+    if (!identity?.user || leftMs <= 0)
+      return this.#host.end({ errorName: 'Unauthenticated', reason: 'you are not signed in' });
+    checkUser(identity.user);
+    const { id } = identity.user;
+    if (id !== (this.#expectedId ??= id))
+      return this.#host.end({
+        errorName: 'OtherUser',
+        reason: 'another user is signed in than the page expects',
+      });
+    this.close();
+    this.#renewBefore(leftMs);
+    [this.#user, this.#expiresAtMs, this.#asker] = [identity.user, identity.expiresAtMs, undefined];
+    changes.notify();
+  }
+
+  #renewBefore(leftMs: number): void {
+    if (leftMs === Infinity) return;
+    const aheadMs = Math.min(leftMs / 2, RENEW_AHEAD_MS_MAX);
+    this.#timer = this.#host.services.clock.setTimeout(
+      () => this.#renewWithin(aheadMs),
+      leftMs - aheadMs,
+    );
+  }
+
+  #renewWithin(timeoutMs: number): void {
+    const host = this.#host;
+    const expire = (): void =>
+      host.end({ errorName: 'Unauthenticated', reason: 'the token has expired' });
+    this.#timer = host.services.clock.setTimeout(expire, timeoutMs);
+    host.askForToken();
+  }
+}
+
+/** Throws TypeError unless `authenticate` may return this user. */
+export function checkUser({ id, name }: User): void {
+  if (typeof id !== 'string' || id === '' || utf8Length(id) > ID_BYTES_MAX || /\p{Cs}/u.test(id))
+    throw new TypeError(
+      `authenticate must return a user whose \`id\` is a string of 1 to ${ID_BYTES_MAX} bytes`,
+    );
+  if (typeof (name ?? '') !== 'string')
+    throw new TypeError('the `name` of a user must be a string');
+}

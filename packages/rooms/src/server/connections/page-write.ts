@@ -1,0 +1,188 @@
+/** One write of a page on its way into the log. The lane may ask for its judgement several times before it ends. */
+import type { User } from '../../app/rules.ts';
+import { RESTORED_HEADER } from '../../records/keys.ts';
+import type { DelayName } from '../../wire/messages.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { whySuperseded } from '../log/history.ts';
+import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
+import type { Allowance } from '../users/allowance.ts';
+import { Asker } from '../users/asker.ts';
+import { andThen, type MaybePromise } from '../waiting.ts';
+import type { Submitted } from '../log/writes/pending.ts';
+import {
+  OverRate,
+  type Accepted,
+  type Outcome,
+  type Refused,
+  type Write,
+  type Writer,
+} from '../log/writes/write.ts';
+import { judgeCall } from '../admission/judge-call.ts';
+import { judgeChange, type ChangeJudge } from '../admission/judge-change.ts';
+import { judgeWrite } from '../admission/judge-write.ts';
+import type { Page } from './page.ts';
+import type { Services } from '../services.ts';
+import type { PageWrite } from '../admission/write-form.ts';
+
+/** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
+const MARK_COST = 10;
+
+/** Those who have the writes of a page. */
+export interface WriteOwner {
+  readonly page: Page;
+  readonly writer: Writer;
+  whyUnreadable(room: string, asker: Asker): MaybePromise<string | undefined>;
+  isUnanswered(sequence: number): boolean;
+  delayed(sequence: number, errorName: DelayName): void;
+  answer(sequence: number, outcome: Outcome): void;
+}
+
+export class Judgement implements ChangeJudge, Write {
+  readonly services: Services;
+  readonly allowance: Allowance;
+  readonly asker: Asker;
+  readonly writer: Writer;
+  readonly sequence: number;
+  readonly room: string;
+  readonly key: string | null;
+  readonly author: string;
+  readonly isRepeated: boolean;
+  readonly needsPrevious: boolean;
+  readonly scope: Write['scope'];
+  readonly submitted: Submitted;
+  /** Set for the call of a mutation that the app has. */
+  readonly #runner: CallRunner | undefined;
+  readonly #owner: WriteOwner;
+  readonly #write: PageWrite;
+  readonly #partition: FollowedPartition;
+  #release: (() => void) | undefined;
+  #isEnded = false;
+
+  /** Hands the write to the appender of its room. */
+  constructor(owner: WriteOwner, write: PageWrite) {
+    const { services, allowance, account } = owner.page;
+    const { partition, appender } = services.logs.of(write.topic, write.room);
+    this.services = services;
+    this.allowance = allowance;
+    this.asker = new Asker(services, account.id, () => {
+      this.submitted.decideAgain();
+      // The lane is in the pause after its failure.
+      partition.changes.notify();
+    });
+    this.writer = owner.writer;
+    this.sequence = write.sequence;
+    this.room = write.room;
+    this.key = write.key;
+    this.author = account.id;
+    this.isRepeated = write.isRepeated === true;
+    this.needsPrevious = partition.hasRows;
+    this.#owner = owner;
+    this.#write = write;
+    this.#partition = partition;
+    const { call } = write;
+    const mutation = call && services.app.mutations?.get(call.name);
+    this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
+    this.scope = call && (this.#runner?.scope ?? 'room');
+    this.submitted = appender.submit(this);
+  }
+
+  dependsOn(key: string): boolean {
+    return this.scope === undefined || (this.#runner?.read?.includes(key) ?? false);
+  }
+
+  hasEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  user(): MaybePromise<User> {
+    return this.#owner.page.user();
+  }
+
+  whyForbidden(): MaybePromise<Refused | undefined> {
+    const reason = this.#owner.whyUnreadable(this.room, this.asker);
+    return andThen(reason, this, Judgement.#forbidden);
+  }
+
+  static #forbidden(it: Judgement, reason: string | undefined): MaybePromise<Refused | undefined> {
+    if (reason !== undefined) return { errorName: 'NotAllowed', reason };
+    return it.services.whyClosed(it.#write.topic, it.room);
+  }
+
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const { page } = this.#owner;
+    return page.account.judgedRows.run(page, () => (this.#checkRate(), work()));
+  }
+
+  /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
+  decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
+    const { acceptedMs, call } = this.#write;
+    this.#checkRate();
+    this.#release?.();
+    if (call !== undefined) return this.#decideCall(acceptedMs);
+    return acceptedMs === undefined
+      ? this.#judge(row)
+      : this.#decideLost(row, Math.min(acceptedMs, Math.ceil(this.services.clock.wallTimeMs())));
+  }
+
+  isUnanswered(writer: string, sequence: number): boolean {
+    const isEarlier = writer === this.writer.id && sequence < this.sequence;
+    return isEarlier && this.#owner.isUnanswered(sequence);
+  }
+
+  onMark(): void {
+    this.allowance.take('recordsPerSecond', MARK_COST);
+  }
+
+  onDelay(errorName: DelayName): void {
+    this.#owner.delayed(this.sequence, errorName);
+  }
+
+  onOutcome(outcome: Outcome): void {
+    this.#owner.answer(this.sequence, outcome);
+  }
+
+  onReserved(release: () => void): void {
+    this.#release = release;
+    if (this.#isEnded) release();
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#release?.();
+    this.asker.forget();
+  }
+
+  #judge(row: LogRecord | undefined): MaybePromise<Accepted | Refused> {
+    const write = this.#write;
+    return write.target ? judgeChange(this, write, write.target) : judgeWrite(this, write, row);
+  }
+
+  #checkRate(): void {
+    const waitMs = this.allowance.waitMs('work');
+    if (waitMs > 0) throw new OverRate(waitMs);
+  }
+
+  /** A call that the log has lost runs again, on the rows as they are now. */
+  async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
+    const lost = acceptedMs && { room: this.room, key: undefined, author: this.author, acceptedMs };
+    const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
+    return refusal || judgeCall(this, this.#write, this.#runner);
+  }
+
+  async #decideLost(row: LogRecord | undefined, acceptedMs: number): Promise<Accepted | Outcome> {
+    const { room, topic, key, removed = [] } = this.#write;
+    const { hasSets } = this.services.app.topics.get(topic)!;
+    // What has replaced these fields of a set may be lost for good, and they do no harm.
+    if (hasSets && removed.length > 0) return { offset: -1 };
+    const mayUndo = this.#partition.hasRows && !hasSets;
+    const lost = { room, key: mayUndo ? key! : undefined, author: this.author, acceptedMs };
+    const refusal = await whySuperseded(this.#partition, lost, row);
+    if (refusal !== undefined) return refusal;
+    this.#checkRate();
+    const decision = await this.#judge(row);
+    if ('reason' in decision) return decision;
+    const headers = [...decision.headers, textHeader(RESTORED_HEADER, String(acceptedMs))];
+    return { ...decision, headers };
+  }
+}

@@ -1,0 +1,162 @@
+/** All pages that are connected to a server, by user and by writer. */
+import type { Connection } from '@odradek/ports';
+import type { Identify, RecheckOptions, SuspendedPage } from '../api.ts';
+import type { Account } from '../users/accounts.ts';
+import type { Writer } from '../log/writes/write.ts';
+import { Alarms } from './alarms.ts';
+import { PageConnection, frameLimitsOf, type PageList } from './page-connection.ts';
+import type { Services } from '../services.ts';
+import type { SavedPage } from './saved-page.ts';
+
+/** Lets the pages return about as fast as the next server can admit them. */
+const RETURN_MS_PER_PAGE = 1;
+const RETURN_MS_MIN = 1_000;
+
+export class Pages implements PageList {
+  readonly services: Services;
+  readonly ready: Promise<void>;
+  readonly alarms: Alarms;
+  readonly frameLimits: PageList['frameLimits'];
+  readonly rowTopics: readonly string[];
+  usedMs = -Infinity;
+  readonly #serverId: string;
+  /** Those whose user is not known yet. All others are in both maps. */
+  readonly #strangers = new Set<PageConnection>();
+  readonly #byUser = new Map<string, readonly PageConnection[]>();
+  readonly #byWriter = new Map<string, PageConnection>();
+  #admitted = 0;
+  #isClosed = false;
+
+  constructor(services: Services, serverId: string, ready: Promise<void>) {
+    this.services = services;
+    this.#serverId = serverId;
+    this.ready = ready;
+    this.alarms = new Alarms(services.clock);
+    this.frameLimits = frameLimitsOf(services.app.limits.recordBytes);
+    this.rowTopics = [...services.app.topics.values()].flatMap(({ name, keep }) =>
+      keep === 'latest' ? name : [],
+    );
+  }
+
+  /** Whether any page has been welcomed. */
+  get hasReaders(): boolean {
+    return this.#byWriter.size > 0;
+  }
+
+  get userCount(): number {
+    return this.#byUser.size;
+  }
+
+  get strangerCount(): number {
+    return this.#strangers.size;
+  }
+
+  welcomed(): Iterable<PageConnection> {
+    return this.#byWriter.values();
+  }
+
+  ofUser(userId: string): readonly PageConnection[] {
+    return this.#byUser.get(userId) ?? [];
+  }
+
+  accept(connection: Connection, identify: Identify): PageConnection {
+    const page = new PageConnection(this, connection, identify);
+    this.#strangers.add(page);
+    connection.start(page);
+    if (this.#isClosed) page.end({ errorName: 'Unavailable', reason: 'the server is stopping' });
+    return page;
+  }
+
+  get areIdle(): boolean {
+    return this.#all().every((page) => page.save() !== undefined);
+  }
+
+  /** Lets go of the idle pages without telling them. The others stay. */
+  suspend(): Map<Connection, SavedPage> {
+    const saved = this.#all()
+      .map((page) => ({ page, state: page.save() }))
+      .filter(({ state }) => state !== undefined);
+    for (const { page } of saved) page.release();
+    return new Map(saved.map(({ page, state }) => [page.connection, state!]));
+  }
+
+  resume(suspended: readonly SuspendedPage[]): void {
+    const pages = suspended.map(({ connection, identify, saved }) => {
+      const page = this.accept(connection, identify);
+      try {
+        page.resume(saved);
+      } catch (error) {
+        this.services.warnings.warn('a page cannot be resumed, and has to connect again', {
+          error,
+        });
+        page.end({ errorName: 'Unavailable', reason: 'the server has started again' });
+      }
+      return { page, saved };
+    });
+    for (const { page, saved } of pages) page.resumeWatches(saved);
+  }
+
+  admit(
+    page: PageConnection,
+    userId: string,
+    writer: Writer,
+  ): { memberId: string; account: Account } | undefined {
+    const { app, accounts } = this.services;
+    this.#byWriter
+      .get(writer.key)
+      ?.end({ errorName: 'Replaced', reason: 'the same outbox has connected again' });
+    const ofUser = this.#byUser.get(userId) ?? [];
+    if (ofUser.length >= app.limits.user.connections) return undefined;
+    const account = accounts.enter(userId);
+    this.#byUser.set(userId, ofUser.concat(page));
+    this.#strangers.delete(page);
+    this.#byWriter.set(writer.key, page);
+    return {
+      memberId: `${this.#serverId}.${(this.#admitted++).toString(36)}`,
+      account,
+    };
+  }
+
+  remove(page: PageConnection): void {
+    this.#strangers.delete(page);
+    const { account, writer } = page;
+    if (writer === undefined) return;
+    this.#byWriter.delete(writer.key);
+    const others = this.#byUser.get(account.id)!.filter((other) => other !== page);
+    if (others.length === 0) this.#byUser.delete(account.id);
+    else this.#byUser.set(account.id, others);
+    this.services.accounts.leave(account);
+  }
+
+  writerOf(key: string): Writer | undefined {
+    return this.#byWriter.get(key)?.writer;
+  }
+
+  recheck({ user, room }: RecheckOptions): void {
+    const pages =
+      user === undefined ? this.#all() : [...(this.#byUser.get(user) ?? []), ...this.#strangers];
+    for (const page of pages) page.recheck(room);
+  }
+
+  /** The pages connect again, and name their positions. */
+  disconnectAll(reason: string): void {
+    for (const page of this.#all())
+      if (!this.#strangers.has(page)) page.end({ errorName: 'Unavailable', reason });
+  }
+
+  sendAway(isLeaving: (connection: Connection) => boolean): void {
+    const pages = this.#all().filter(({ connection }) => isLeaving(connection));
+    const returnMs = Math.max(RETURN_MS_MIN, pages.length * RETURN_MS_PER_PAGE);
+    for (const page of pages)
+      page.end({ errorName: 'Unavailable', reason: 'the server is stopping', returnMs });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.sendAway(() => true);
+  }
+
+  #all(): PageConnection[] {
+    return [...this.#byWriter.values(), ...this.#strangers];
+  }
+}

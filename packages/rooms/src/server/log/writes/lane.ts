@@ -1,0 +1,271 @@
+/**
+ * The writes of one writer to one room and topic. They are decided and appended in order. A write that has to wait holds
+ * up only its lane.
+ */
+import type { DelayName } from '../../../wire/messages.ts';
+import { assert } from '../../invariants.ts';
+import type { FollowedPartition } from '../followed-partition.ts';
+import type { LogRecord } from '../log-record.ts';
+import { andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
+import { Pending } from './pending.ts';
+import type { Claim, RowQueues } from './row-queues.ts';
+import {
+  OverRate,
+  RuleFailed,
+  ServerOutdated,
+  type Accepted,
+  type Outcome,
+  type Prepared,
+  type Refused,
+  type Write,
+} from './write.ts';
+
+const RETRY_MS_MAX = 10_000;
+const NOTICE_AFTER_MS = 3000;
+const REFUSED_EARLIER: Refused = {
+  errorName: 'NotAllowed',
+  reason: 'a server has refused this write before',
+};
+
+const REFUSAL_MARK: Accepted = { value: null, headers: [], mark: 'refused' };
+
+export interface LaneOptions {
+  readonly partition: FollowedPartition;
+  readonly rows: RowQueues<Pending>;
+  /** Asks for a call of `decideAll`, but not at once: the follower may be in the middle of a batch. */
+  readonly onUndecided: (lane: Lane) => void;
+  readonly onDecided: (lane: Lane) => void;
+  readonly onEmpty: (lane: Lane) => void;
+}
+
+/** Undefined if an earlier write to the same row has to end first. */
+type Verdict = Accepted | Prepared | Outcome | undefined;
+type Decision = Verdict | { readonly marks: Refused };
+
+export const claimOf = ({ scope, key }: Write): Claim => (scope === undefined ? key : undefined);
+
+export class Lane {
+  readonly name: string;
+  readonly writes: Pending[];
+  /** Whether the appender has it among the lanes with decided writes. */
+  isListed = false;
+  readonly #options: LaneOptions;
+  /** How many of the writes have content. */
+  #decidedCount = 0;
+  #state: 'idle' | 'due' | 'waiting' = 'idle';
+
+  constructor(name: string, first: Write, options: LaneOptions) {
+    this.name = name;
+    this.#options = options;
+    this.writes = [new Pending(first, this)];
+    this.wake();
+  }
+
+  add(write: Write): void {
+    this.writes.push(new Pending(write, this));
+    this.wake();
+  }
+
+  /** Without an outcome the write is cancelled. A batch that is on its way may still contain it. */
+  end(pending: Pending, outcome?: Outcome): void {
+    const at = this.writes.indexOf(pending);
+    if (at < 0) return;
+    if (at === 0) this.writes.shift();
+    else this.writes.splice(at, 1);
+    if (at < this.#decidedCount) this.#decidedCount--;
+    pending.undecide();
+    this.#leaveRow(pending);
+    if (this.writes.length === 0) this.#options.onEmpty(this);
+    else this.wake();
+    if (outcome !== undefined) pending.write.onOutcome(outcome);
+  }
+
+  /** Voids the decision of a write, by default the first, and those of all later ones. The write keeps its turn. */
+  decideAgain(from = this.writes[0]): void {
+    const at = this.writes.indexOf(from!);
+    if (at < 0) return;
+    this.#decidedCount = Math.min(this.#decidedCount, at);
+    for (const pending of this.writes.slice(at)) {
+      pending.undecide();
+      if (pending !== from) this.#leaveRow(pending);
+    }
+    this.wake();
+  }
+
+  /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
+  landed(sequence: number, record: LogRecord): boolean {
+    const { offset, acceptedMs, mark, result: value } = record;
+    let at = 0;
+    while (at < this.writes.length && this.writes[at]!.write.sequence !== sequence) at++;
+    const pending = this.writes[at];
+    if (pending === undefined) return false;
+    pending.pipeline = undefined;
+    const refusal = mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : undefined;
+    this.end(pending, refusal ?? { offset, acceptedMs, value });
+    return at === 0;
+  }
+
+  /** Decides the writes in their order, without a promise as long as the rules answer at once. */
+  decideAll(): void {
+    const { partition } = this.#options;
+    this.#state = 'waiting';
+    while (this.#decidedCount < this.writes.length && !partition.changes.isClosed) {
+      if (!partition.isCurrent) return this.#goOnAfter(this.#whenCurrent());
+      const pending = this.writes[this.#decidedCount]!;
+      const { version } = pending;
+      let decision: MaybePromise<Decision>;
+      try {
+        decision = this.#decide(pending, version);
+      } catch (error) {
+        return this.#failed(pending, version, error);
+      }
+      if (decision instanceof Promise) return this.#await(pending, version, decision);
+      if (!this.#take(pending, version, decision)) break;
+    }
+    this.#state = 'idle';
+  }
+
+  #leaveRow(pending: Pending): void {
+    if (!this.#options.partition.hasRows) return;
+    this.#options.rows.leave(pending.write.room, claimOf(pending.write), pending);
+  }
+
+  /** There may be something to decide. */
+  wake(): void {
+    if (this.#state !== 'idle') return;
+    this.#state = 'due';
+    this.#options.onUndecided(this);
+  }
+
+  #await(pending: Pending, version: number, decided: Promise<Decision>): void {
+    const take = (decision: Decision): void => {
+      if (this.#take(pending, version, decision)) this.decideAll();
+      else this.#state = 'idle';
+    };
+    this.#guard(decided.then(take, (error: unknown) => this.#failed(pending, version, error)));
+  }
+
+  #goOnAfter(waiting: Promise<unknown>): void {
+    this.#guard(waiting.then(() => this.decideAll()));
+  }
+
+  /** Waiting rejects when the server closes. Anything else is a fault of the server. */
+  #guard(work: Promise<void>): void {
+    const { partition } = this.#options;
+    work.catch((error: unknown) =>
+      partition.changes.isClosed ? undefined : partition.doubt(error),
+    );
+  }
+
+  async #whenCurrent(): Promise<void> {
+    if (!(await this.#options.partition.whenCurrent(NOTICE_AFTER_MS)))
+      this.writes[0]?.write.onDelay('ClusterUnavailable', undefined);
+  }
+
+  #failed(pending: Pending, version: number, error: unknown): void {
+    const { changes, client } = this.#options.partition;
+    const isVoid = (): boolean => version !== pending.version;
+    if (isVoid()) return this.#goOnAfter(Promise.resolve());
+    this.#leaveRow(pending);
+    pending.write.onDelay(delayOf(error), error);
+    const pauseMs = retryPauseMs(client.cluster.host.random, ++pending.failures, RETRY_MS_MAX);
+    this.#goOnAfter(
+      changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),
+    );
+  }
+
+  /** Returns false if the write has to wait for its row. */
+  #take(pending: Pending, version: number, decision: Decision): boolean {
+    if (version !== pending.version) return true;
+    if (decision === undefined) return this.#hasTurn(pending, version);
+    pending.failures = 0;
+    if ('offset' in decision || 'reason' in decision) {
+      this.end(pending, decision);
+      return true;
+    }
+    assert(this.writes[this.#decidedCount] === pending, 'writes are decided in their order');
+    this.#decidedCount++;
+    if ('marks' in decision) {
+      [pending.content, pending.refusal] = [REFUSAL_MARK, decision.marks];
+      pending.write.onMark?.();
+    } else pending.content = decision;
+    this.#options.onDecided(this);
+    return true;
+  }
+
+  #hasTurn(pending: Pending, version: number): boolean {
+    const { write } = pending;
+    return (
+      version === pending.version && this.#options.rows.enter(write.room, claimOf(write), pending)
+    );
+  }
+
+  #decide(pending: Pending, version: number): MaybePromise<Decision> {
+    const { write, wasSent } = pending;
+    if (write.isRepeated || write.writer.mayBeRepeated)
+      return this.#decideRepeated(pending, version);
+    return andThen(this.#judge(pending, version), wasSent, concluded);
+  }
+
+  async #decideRepeated(pending: Pending, version: number): Promise<Decision> {
+    const { partition } = this.#options;
+    const { room, writer, sequence } = pending.write;
+    const earlier = await partition.ask((index) => index.write(room, writer.key, sequence));
+    if (typeof earlier === 'object') {
+      const [record] = (await partition.read(room, [earlier.offset])).records;
+      return { offset: earlier.offset, acceptedMs: record?.acceptedMs, value: record?.result };
+    }
+    if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
+    const verdict = await this.#judge(pending, version);
+    if (earlier === undefined || verdict === undefined) return concluded(true, verdict);
+    // The rules were asked only for the reason. To accept the write now would put it behind later ones.
+    return 'reason' in verdict ? verdict : REFUSED_EARLIER;
+  }
+
+  #judge(pending: Pending, version: number): MaybePromise<Verdict> {
+    const forbidden = pending.write.whyForbidden?.();
+    return forbidden instanceof Promise
+      ? forbidden.then(this.#judgeUnless.bind(this, pending, version))
+      : this.#judgeUnless(pending, version, forbidden);
+  }
+
+  #judgeUnless(
+    pending: Pending,
+    version: number,
+    forbidden: Refused | undefined,
+  ): MaybePromise<Verdict> {
+    if (forbidden !== undefined) return forbidden;
+    const { hasRows } = this.#options.partition;
+    return hasRows && pending.write.scope !== 'outside'
+      ? this.#judgeRow(pending, version)
+      : pending.write.decide(undefined);
+  }
+
+  async #judgeRow(pending: Pending, version: number): Promise<Verdict> {
+    const { partition } = this.#options;
+    const { write, wasSent } = pending;
+    const decide = async (): Promise<Verdict> => {
+      if (!this.#hasTurn(pending, version)) return undefined;
+      const { room, key, needsPrevious, scope } = write;
+      return write.decide(
+        needsPrevious && scope === undefined ? await partition.row(room, key!) : undefined,
+      );
+    };
+    const verdict = await (write.inTurn === undefined ? decide() : write.inTurn(decide));
+    if (verdict === undefined || !write.needsPrevious) return verdict;
+    const isFinal = 'offset' in verdict || ('reason' in verdict && !wasSent && !write.isRepeated);
+    // No append proves that this was the latest row. A newer one voids the decision.
+    if (isFinal) await partition.sync();
+    return verdict;
+  }
+}
+
+/** If an earlier attempt may be on its way to the log, a refusal needs a mark: it takes that one's place, or comes too late. */
+const concluded = (mayBeOnItsWay: boolean, verdict: Verdict): Decision =>
+  mayBeOnItsWay && verdict !== undefined && 'reason' in verdict ? { marks: verdict } : verdict;
+
+function delayOf(error: unknown): DelayName {
+  if (error instanceof OverRate) return 'RateLimited';
+  if (error instanceof ServerOutdated) return 'ServerOutdated';
+  return error instanceof RuleFailed ? 'RuleFailed' : 'ClusterUnavailable';
+}

@@ -1,0 +1,76 @@
+import { SmallMap } from '../../small-map.ts';
+
+/** A row's key, or undefined for all rows of the room. */
+export type Claim = string | null | undefined;
+
+interface RoomQueues<Waiter> {
+  readonly rows: SmallMap<string | null, Set<Waiter>>;
+  /** Begins with a waiter for the whole room. Whoever comes later stands behind it. */
+  line: Map<Waiter, Claim> | undefined;
+}
+
+/**
+ * Lets the writes to one row decide in turn, so that none is outdated again and again by faster ones. A mutation does not
+ * know its rows beforehand, so it waits for the turn of the whole room.
+ */
+export class RowQueues<Waiter> {
+  readonly #rooms = new SmallMap<string, RoomQueues<Waiter>>();
+  readonly #onTurn: (waiter: Waiter) => void;
+
+  /** `onTurn` gets those who have had to wait. */
+  constructor(onTurn: (waiter: Waiter) => void) {
+    this.#onTurn = onTurn;
+  }
+
+  /** Joins the queue if the waiter is not in it. Returns whether it is its turn. */
+  enter(room: string, claim: Claim, waiter: Waiter): boolean {
+    let queues = this.#rooms.get(room);
+    if (queues === undefined)
+      this.#rooms.set(room, (queues = { rows: new SmallMap(), line: undefined }));
+    if (claim !== undefined && (queues.line === undefined || queues.rows.get(claim)?.has(waiter)))
+      return joinRow(queues, claim, waiter);
+    (queues.line ??= new Map()).set(waiter, claim);
+    return this.holder(room, undefined) === waiter;
+  }
+
+  /** Who has the turn for a row, or for its whole room. */
+  holder(room: string, claim: Claim): Waiter | undefined {
+    const queues = this.#rooms.get(room);
+    if (queues === undefined) return undefined;
+    if (queues.rows.size === 0) return queues.line?.keys().next().value;
+    return claim === undefined ? undefined : queues.rows.get(claim)?.values().next().value;
+  }
+
+  leave(room: string, claim: Claim, waiter: Waiter): void {
+    const queues = this.#rooms.get(room);
+    if (queues === undefined) return;
+    const hadTurn = this.holder(room, claim) === waiter;
+    const row = claim === undefined ? undefined : queues.rows.get(claim);
+    if (row?.delete(waiter)) {
+      if (row.size === 0) queues.rows.delete(claim!);
+    } else if (queues.line?.delete(waiter)) this.#advanceLine(queues);
+    if (queues.rows.size === 0 && queues.line === undefined) this.#rooms.delete(room);
+    const next = hadTurn ? this.holder(room, claim) : undefined;
+    if (next !== undefined) this.#onTurn(next);
+  }
+
+  #advanceLine(queues: RoomQueues<Waiter>): void {
+    const line = queues.line!;
+    for (const [waiter, claim] of line) {
+      if (claim === undefined) return;
+      line.delete(waiter);
+      if (joinRow(queues, claim, waiter)) this.#onTurn(waiter);
+    }
+    queues.line = undefined;
+  }
+}
+
+function joinRow<Waiter>(
+  { rows }: RoomQueues<Waiter>,
+  key: string | null,
+  waiter: Waiter,
+): boolean {
+  const queue = rows.get(key) ?? new Set();
+  rows.set(key, queue.add(waiter));
+  return queue.values().next().value === waiter;
+}

@@ -1,0 +1,180 @@
+/** The writes of the server itself and of the app's server code. No rule applies to them. */
+import { BufferFull, ClientClosed, OutcomeUnknown, RecordTooLarge } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { RoomError } from '../../../client/errors.ts';
+import { problemOfKey } from '../../../records/keys.ts';
+import { SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log-record.ts';
+import type { RoomLog } from './appender.ts';
+import type { Accepted, Write, Writer } from './write.ts';
+
+const WAITING_MAX = 100_000;
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+const TIMEOUT_MS = 120_000;
+
+export interface ServerWrite extends Pick<Write, 'room' | 'key' | 'author'> {
+  /** Of all writes with this key to the room and topic, on any server, only the first takes effect. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+type Identity = Pick<Write, 'writer' | 'sequence'>;
+
+export interface DecidedWrite
+  extends ServerWrite, Pick<Write, 'needsPrevious' | 'scope' | 'dependsOn'> {
+  /** For a bridge, which numbers its writes itself. */
+  readonly as?: Identity;
+  decide(
+    previous: LogRecord | undefined,
+    own: Identity & { hasEnded(): boolean },
+  ): ReturnType<Write['decide']>;
+}
+
+export interface Written {
+  readonly offset: number;
+  /** What a mutation has returned. */
+  readonly value?: unknown;
+}
+
+export class ServerWriter {
+  readonly #clock: Clock;
+  readonly #writer: Writer;
+  /** Each function gives a write up. */
+  readonly #waiting = new Set<(error: Error) => void>();
+  /** The last call of `inOrder` for each name. */
+  readonly #preparing = new Map<string, Promise<unknown>>();
+  /** The unanswered writes with an idempotency key. */
+  readonly #keyed = new Map<string, Promise<Written>>();
+  readonly #waitingBytesMax: number;
+  #waitingBytes = 0;
+  #sequence = 0;
+  #isClosed = false;
+
+  constructor(serverId: string, clock: Clock, waitingBytesMax: number = WAITING_BYTES_MAX) {
+    const id = SERVER_WRITER + serverId;
+    this.#writer = { id, key: id, mayBeRepeated: false };
+    this.#clock = clock;
+    this.#waitingBytesMax = waitingBytesMax;
+  }
+
+  /** Settles as `prepared` does, but after the earlier calls with the same name. */
+  inOrder<T>(name: string, prepared: T | Promise<T>): Promise<T> {
+    const turn = Promise.allSettled([this.#preparing.get(name), prepared]).then(() => prepared);
+    const forget = (): boolean =>
+      this.#preparing.get(name) === turn && this.#preparing.delete(name);
+    this.#preparing.set(name, turn);
+    turn.then(forget, forget);
+    return turn;
+  }
+
+  /** Resolves with the offset. */
+  async append(log: RoomLog, write: ServerWrite, content: Accepted): Promise<number> {
+    // Listeners may get and keep this very value, and the app may reuse its own.
+    const copy = { ...content, value: content.value && new Uint8Array(content.value) };
+    const decided = { ...write, needsPrevious: false, decide: () => copy };
+    return (await this.submit(log, content.value?.length ?? 0, decided)).offset;
+  }
+
+  /** Replaces a row by what `next` makes of its latest value. Null deletes the row, and undefined leaves it. */
+  async change(
+    log: RoomLog,
+    room: string,
+    key: string,
+    next: (
+      value: Uint8Array | undefined,
+      row: LogRecord | undefined,
+    ) => Uint8Array | null | undefined,
+  ): Promise<void> {
+    const decide: Write['decide'] = (previous) => {
+      const value = next(previous?.value ?? undefined, previous);
+      return value === undefined ? { offset: -1 } : { value, headers: [] };
+    };
+    await this.submit(log, 0, { room, key, author: null, needsPrevious: true, decide });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const giveUp of this.#waiting)
+      giveUp(new ClientClosed('the room server has closed: the record may be written or not'));
+  }
+
+  /** Rejects with a `RoomError` if `decide` refuses. With an idempotency key, the first outcome stays. */
+  submit(log: RoomLog, bytes: number, write: DecidedWrite): Promise<Written> {
+    const { idempotencyKey: key, room } = write;
+    if (key === undefined) return this.#submit(log, bytes, write, write.as ?? this.#next(), false);
+    const problem = problemOfKey(typeof key === 'string' ? key : '');
+    if (problem !== undefined)
+      return Promise.reject(new RangeError(`\`idempotencyKey\`: ${problem}`));
+    const id = keyedWriterOf(key);
+    const name = `${log.partition.client.topic}|${room}|${id}`;
+    // Both would be decided before either is in the log.
+    const running = this.#keyed.get(name);
+    if (running !== undefined) return running;
+    const as = { writer: { id, key: id, mayBeRepeated: false }, sequence: 0 };
+    const written = this.#submit(log, bytes, write, as, true).finally(() =>
+      this.#keyed.delete(name),
+    );
+    this.#keyed.set(name, written);
+    return written;
+  }
+
+  #next(): Identity {
+    return { writer: this.#writer, sequence: this.#sequence++ };
+  }
+
+  #submit(
+    log: RoomLog,
+    bytes: number,
+    write: DecidedWrite,
+    { writer, sequence }: Identity,
+    isRepeated: boolean,
+  ): Promise<Written> {
+    if (this.#isClosed) return Promise.reject(new ClientClosed('the room server is closed'));
+    if (this.#waiting.size >= WAITING_MAX || this.#waitingBytes > this.#waitingBytesMax)
+      return Promise.reject(new BufferFull('too many records wait for the cluster: await publish'));
+    return new Promise((resolve, reject) => {
+      let cause: unknown;
+      const end = (): void => {
+        this.#clock.clearTimeout(timer);
+        this.#waiting.delete(giveUp);
+        this.#waitingBytes -= bytes;
+      };
+      const giveUp = (error: Error): void => {
+        end();
+        submitted.cancel();
+        reject(error);
+      };
+      const timer = this.#clock.setTimeout(
+        () =>
+          giveUp(
+            new OutcomeUnknown(`the cluster has not confirmed the record within ${TIMEOUT_MS} ms`, {
+              cause,
+            }),
+          ),
+        TIMEOUT_MS,
+      );
+      this.#waiting.add(giveUp);
+      this.#waitingBytes += bytes;
+      const own = { writer, sequence, hasEnded: () => !this.#waiting.has(giveUp) };
+      const submitted = log.appender.submit({
+        ...write,
+        writer,
+        sequence,
+        isRepeated,
+        decide: (previous) => write.decide(previous, own),
+        onDelay(errorName, error) {
+          cause = error;
+          // This server will not become newer, and its later writes would wait behind this one.
+          if (errorName === 'ServerOutdated')
+            giveUp(new RoomError({ errorName, reason: messageOf(error) }, write.room));
+        },
+        onOutcome(outcome) {
+          end();
+          if ('offset' in outcome) resolve(outcome);
+          else if (outcome.errorName === 'RecordTooLarge')
+            reject(new RecordTooLarge(outcome.reason));
+          else reject(new RoomError(outcome, write.room));
+        },
+      });
+    });
+  }
+}

@@ -1,0 +1,94 @@
+/** A write on its way into the log. */
+import type { RecordInput } from '@odradek/protocol';
+import type { Content } from '../../../records/room-record.ts';
+import type { Mark } from '../../../records/keys.ts';
+import type { DelayName, RefusalName } from '../../../wire/messages.ts';
+import type { LogRecord } from '../log-record.ts';
+import type { MaybePromise } from '../../waiting.ts';
+
+/** The source of writes: a page's outbox on one connection, or the server's own code. */
+export interface Writer {
+  /** In the header of its records. */
+  readonly id: string;
+  /** A result of `writerKeyOf`. */
+  readonly key: string;
+  /**
+   * Set when a record of this writer has reached the log on another way. The page may then have repeated any write that
+   * arrives here as new.
+   */
+  mayBeRepeated: boolean;
+}
+
+export interface Refused {
+  readonly errorName: RefusalName;
+  readonly reason: string;
+}
+
+export type Outcome =
+  | { readonly offset: number; readonly acceptedMs?: number | undefined; readonly value?: unknown }
+  | Refused;
+
+export interface Accepted extends Omit<Content, 'key'> {
+  readonly mark?: Mark;
+}
+
+export type NewRecord = Omit<RecordInput, 'timestampMs'>;
+
+/** Records that are appended in one batch. The outcome is the offset of the first that names the write and lacks `MORE_HEADER`. */
+export interface Prepared {
+  readonly records: readonly NewRecord[];
+}
+
+export interface Write {
+  readonly writer: Writer;
+  readonly sequence: number;
+  readonly room: string;
+  /** A write with the key '' ends its batch, so that later writes are decided by what it leaves. */
+  readonly key: string | null;
+  readonly author: string | null;
+  readonly isRepeated: boolean;
+  /** Whether `decide` needs the row that the write replaces. */
+  readonly needsPrevious: boolean;
+  /**
+   * For a write without a row of its own. 'room': it is decided and appended while no other write of the room is.
+   * 'outside': `decide` has effects in a database, and the write's rows come through a bridge.
+   */
+  readonly scope?: 'room' | 'outside' | undefined;
+  /** With the scope 'room': whether a change of this row voids the decision. */
+  dependsOn?(key: string): boolean;
+  /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
+  whyForbidden?(): MaybePromise<Refused | undefined>;
+  /** Runs the reading of the row and `decide`, when the writer may have that much memory. */
+  inTurn?<T>(work: () => Promise<T>): Promise<T>;
+  /**
+   * Called again whenever what it has seen may be outdated. An outcome ends the write without a record. If it fails,
+   * the write waits.
+   */
+  decide(previous: LogRecord | undefined): MaybePromise<Accepted | Prepared | Outcome>;
+  /** Its refusal is going to be appended as a mark, perhaps even if the write is cancelled. */
+  onMark?(): void;
+  onDelay(errorName: DelayName, error: unknown): void;
+  /** Called once, unless the write is cancelled. */
+  onOutcome(outcome: Outcome): void;
+}
+
+/** A rule of the app has thrown or has not answered. `cause` says more, and stays on the server. */
+export class RuleFailed extends Error {
+  override readonly name = 'RuleFailed';
+}
+
+/** The writer has used up its rate, so the write cannot be decided now. */
+export class OverRate extends Error {
+  override readonly name = 'OverRate';
+  readonly waitMs: number;
+
+  constructor(waitMs: number) {
+    super('the writer is above its rate');
+    this.waitMs = waitMs;
+  }
+}
+
+/** The write, or its row, has a newer version than this server. It waits until the page reaches a newer one. */
+export class ServerOutdated extends Error {
+  override readonly name = 'ServerOutdated';
+}

@@ -1,0 +1,160 @@
+/** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
+import { readCurrent } from '../log/current-events.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import { retryPauseMs, type MaybePromise } from '../waiting.ts';
+import { kindOfTopic, shownTo } from '../connections/actor-records.ts';
+import type { Membership, Request } from '../connections/membership.ts';
+import { failRequest } from '../connections/refusing.ts';
+import type { SavedRequest } from '../connections/saved-page.ts';
+
+const RETRY_MS_MAX = 2000;
+const OFFSETS_PER_READ = 500;
+const FAILURES_BEFORE_WARNING = 5;
+
+export interface ReadParts {
+  readonly id: number;
+  readonly membership: Membership;
+  readonly partition: FollowedPartition;
+  readonly owner: ReadOwner;
+}
+
+export interface ReadOwner {
+  onEnd(request: Request, parts: ReadParts): void;
+}
+
+/** Thrown into work that has ended or has begun anew. */
+class Outdated extends Error {}
+
+/** One attempt at a request's work. Each function rejects if the request has ended or begun anew meanwhile. */
+export interface Attempt {
+  /** Runs `work` when the page may get its result, and again after each failure. */
+  step<T>(work: () => Promise<T>): Promise<T>;
+  /** As `step`, for work that finds offsets to send. It waits while the user's slow pages hold too many. */
+  lookUp<T>(work: () => Promise<T>): Promise<T>;
+  /** Calls `send` at a moment at which the page may read the room. */
+  whenAllowed(send: () => void): Promise<void>;
+  /** Sends the records at these offsets, as fast as the page reads them. */
+  sendAll(offsets: ArrayLike<number>, isPartial?: true): Promise<void>;
+}
+
+export abstract class RoomRead implements Request {
+  protected readonly parts: ReadParts;
+  #attempt = 0;
+  /** Set while a step waits for its turn. */
+  #leaveLine: ((error: Error) => void) | undefined;
+
+  constructor(parts: ReadParts) {
+    this.parts = parts;
+  }
+
+  end(): void {
+    this.#outdate();
+    this.parts.owner.onEnd(this, this.parts);
+    this.parts.membership.page.changes.notify();
+  }
+
+  save(): SavedRequest | undefined {
+    return undefined;
+  }
+
+  protected get place(): Pick<SavedRequest, 'id' | 'topic' | 'nextOffset'> {
+    const { id, partition } = this.parts;
+    return { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
+  }
+
+  /** Undefined if the page gets the records as they are. */
+  protected get showing(): MaybePromise<(record: LogRecord) => LogRecord> | undefined {
+    const { page } = this.parts.membership;
+    const { topic } = this.parts.partition.client;
+    const kind = kindOfTopic(page.services.app, topic);
+    if (kind === undefined) return undefined;
+    const user = kind.options.view === undefined ? undefined : page.user();
+    return user instanceof Promise
+      ? user.then((it) => shownTo(page.services, kind, topic, it))
+      : shownTo(page.services, kind, topic, user);
+  }
+
+  /** Begins the work anew. An earlier attempt sends nothing more. */
+  protected begin(work: (attempt: Attempt) => Promise<void>): void {
+    const { id, membership, partition } = this.parts;
+    const { page } = membership;
+    const { changes, output, services, account } = page;
+    this.#outdate();
+    const number = this.#attempt;
+    membership.rouse();
+    const isOutdated = (): boolean => number !== this.#attempt || changes.isClosed;
+    const check = (): void => {
+      if (isOutdated()) throw new Outdated();
+    };
+    const step = async <T>(run: () => Promise<T>, isLookUp = false): Promise<T> => {
+      const mayRun = (): boolean => membership.maySend && (!isLookUp || account.mayLookUp);
+      for (let failures = 0; ;) {
+        if (isLookUp && !account.mayLookUp) await account.whenMayLookUp(isOutdated);
+        await changes.until(() => isOutdated() || membership.maySend);
+        check();
+        try {
+          const result = await account.reads.run(
+            page,
+            async () => {
+              check();
+              this.#leaveLine = undefined;
+              // Without this the turn would be used for a result that has to wait in memory.
+              return mayRun() ? { value: await run() } : undefined;
+            },
+            (leave) => (this.#leaveLine = leave),
+          );
+          check();
+          if (result !== undefined) return result.value;
+        } catch (error) {
+          check();
+          if (++failures >= FAILURES_BEFORE_WARNING)
+            services.warnings.warn('pages wait for records that cannot be read', {
+              topic: partition.client.topic,
+              error,
+            });
+          await changes.until(isOutdated, retryPauseMs(services.random, failures, RETRY_MS_MAX));
+        }
+      }
+    };
+    const whenAllowed = async (send: () => void): Promise<void> => {
+      const isAllowed = (): boolean => isOutdated() || membership.state === 'granted';
+      while (!isAllowed()) await changes.until(isAllowed);
+      check();
+      send();
+    };
+    const sendAll = async (offsets: ArrayLike<number>, isPartial?: true): Promise<void> => {
+      account.addOffsets(offsets.length);
+      try {
+        for (let at = 0; at < offsets.length;)
+          at += await step(async () => {
+            const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
+            const { records, count } = await readCurrent(partition, membership.room, some);
+            const { showing } = this;
+            const show = showing && (await showing);
+            if (isOutdated() || membership.state !== 'granted') return 0;
+            output.sendRecords(id, show ? records.map(show) : records, isPartial);
+            return count;
+          });
+      } finally {
+        account.addOffsets(-offsets.length);
+      }
+    };
+    work({ step, lookUp: (run) => step(run, true), whenAllowed, sendAll }).catch(
+      (error: unknown) => {
+        if (isOutdated()) return;
+        services.warnings.warn('a request of a page has failed', { error });
+        const request = { id, room: membership.room, topic: partition.client.topic };
+        failRequest(page, request, 'Unavailable', 'the server cannot read the room now');
+        this.end();
+      },
+    );
+  }
+
+  #outdate(): void {
+    this.#attempt++;
+    this.#leaveLine?.(new Outdated());
+    this.#leaveLine = undefined;
+    this.parts.membership.page.account.notify();
+  }
+}

@@ -1,0 +1,252 @@
+/**
+ * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
+ * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
+ */
+import type { PartitionIndex } from '../../index-store/partition-index.ts';
+import type { JoinedRoom } from '../../operator/user-report.ts';
+import type { Position } from '../../records/room-record.ts';
+import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
+import { assert } from '../invariants.ts';
+import { asSent, changeIn } from '../log/change-marks.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { RoomListener } from '../log/record-router.ts';
+import type { MaybePromise } from '../waiting.ts';
+import { failRequest } from '../connections/refusing.ts';
+import type { SavedRequest } from '../connections/saved-page.ts';
+import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
+
+/** What may arrive during the last step of catching up. With more there is another step. */
+const HELD_MAX = 256;
+const HELD_BYTES_MAX = 256 * 1024;
+
+const merged = (some: ArrayLike<number>, others: readonly number[]): ArrayLike<number> =>
+  others.length === 0 ? some : Float64Array.from([...Array.from(some), ...others]).sort();
+
+type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
+
+/** As in the page's `follow`. */
+interface Wishes {
+  readonly last?: number | undefined;
+  readonly changes?: boolean | undefined;
+}
+
+export class Subscription extends RoomRead implements RoomListener {
+  readonly #last: number | undefined;
+  /** Undefined for a page that was built before events could change. */
+  readonly #wantsChanges: boolean | undefined;
+  /** Only a timeline names both a position and `last`. */
+  readonly #isTimeline: boolean;
+  #isLive = false;
+  /** The page has all records of the room up to this offset. */
+  #after = -1;
+  #held: { readonly records: LogRecord[]; bytes: number } | undefined;
+
+  /** With 'live', the page has everything so far. */
+  constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
+    super(parts);
+    this.#last = last;
+    this.#wantsChanges = changes;
+    this.#isTimeline = typeof after === 'object' && last !== undefined;
+    parts.partition.router.add(parts.membership.room, this);
+    if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
+    else this.begin((attempt) => this.#start(attempt, after, undefined));
+  }
+
+  override save(): SavedRequest | undefined {
+    return this.#isLive
+      ? { ...this.place, type: 'follow', last: this.#last, changes: this.#wantsChanges }
+      : undefined;
+  }
+
+  describe(): JoinedRoom['subscriptions'][number] {
+    return { topic: this.parts.partition.client.topic, isLive: this.#isLive };
+  }
+
+  override end(): void {
+    this.parts.partition.router.remove(this.parts.membership.room, this);
+    super.end();
+  }
+
+  onRecord(record: LogRecord): void {
+    const { id, membership } = this.parts;
+    const show = this.#isLive && membership.maySend ? this.showing : undefined;
+    if (show instanceof Promise) {
+      // Catching up waits for the user again.
+      show.catch(() => {});
+      this.#fallBehind();
+    } else if (this.#isLive && membership.maySend) {
+      assert(record.offset > this.#after, 'a page gets each record once, and in order');
+      membership.page.output.sendRecord(id, show ? show(record) : record);
+      this.#after = record.offset;
+    } else if (this.#isLive) this.#fallBehind();
+    else if (this.#held !== undefined) {
+      this.#held.bytes += record.encoded.length;
+      const isTooMuch =
+        this.#held.records.push(record) > HELD_MAX || this.#held.bytes > HELD_BYTES_MAX;
+      if (isTooMuch || !membership.maySend) this.#held = undefined;
+    }
+  }
+
+  onMark(mark: LogRecord): void {
+    if (mark.mark === 'called') return this.#onCall(mark);
+    if (changeIn(mark) === undefined) return;
+    if (this.#wantsChanges) return this.onRecord(asSent(mark));
+    if (!this.#mustReload(mark.mark === 'erased')) return;
+    if (this.#isTimeline || mark.mark === 'erased') return this.#reset('behind');
+    // This may be a loop, which a reset would make repeat its events. A page that asks again shows what it is.
+    const { id, membership, partition } = this.parts;
+    const request = { id, room: membership.room, topic: partition.client.topic };
+    failRequest(membership.page, request, 'Unavailable', 'an event has changed: ask again');
+    this.end();
+  }
+
+  /** A call that has changed nothing has no record that would end its prediction. */
+  #onCall({ writer, sequence }: LogRecord): void {
+    const { id, membership } = this.parts;
+    const { output } = membership.page;
+    if (writer !== output.writer) return;
+    if (!this.#isLive) this.#held = undefined;
+    else if (membership.maySend) output.send({ type: 'records', id, ownSequence: sequence });
+    else this.#fallBehind();
+  }
+
+  onDeleted(): void {
+    this.#reset('deleted');
+  }
+
+  /** Whether a change reaches this page only if it loads the events again. */
+  #mustReload(isErasure: boolean): boolean {
+    if (this.#wantsChanges !== undefined || this.parts.partition.hasRows) return false;
+    return isErasure || this.#last !== undefined;
+  }
+
+  #reset(cause: ResetCause): void {
+    [this.#isLive, this.#held] = [false, undefined];
+    this.begin((attempt) => this.#start(attempt, undefined, cause));
+  }
+
+  #fallBehind(): void {
+    const { output, services } = this.parts.membership.page;
+    if (output.isBlocked) services.counters.subscriptionsFallenBehind++;
+    this.#isLive = false;
+    this.begin((attempt) => this.#catchUp(attempt, undefined));
+  }
+
+  async #start(
+    attempt: Attempt,
+    after: Position | undefined,
+    known: ResetCause | undefined,
+  ): Promise<void> {
+    const { id, membership, partition } = this.parts;
+    const { room, page } = membership;
+    const cause = known ?? (after && (await attempt.step(() => this.#whyUnusable(after))));
+    if (cause !== undefined)
+      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause }));
+    const isResumed = after !== undefined && cause === undefined;
+    const last = this.#last;
+    this.#after = isResumed ? after.offset : -1;
+    if (partition.hasRows || last === undefined || (isResumed && last === 0))
+      return this.#catchUp(attempt, {});
+    const [end, offsets] = await attempt.lookUp(() => {
+      const range = { after: this.#after, before: partition.nextOffset };
+      return Promise.all([
+        range.before,
+        partition.ask((index) => index.events(room, range, last + 1, 'newest')),
+      ]);
+    });
+    const hasOlder = offsets.length > last;
+    if (isResumed && hasOlder)
+      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause: 'behind' }));
+    // The changes that the page has missed lie between these events.
+    if (this.#wantsChanges && isResumed && !hasOlder) return this.#catchUp(attempt, {});
+    await attempt.sendAll(hasOlder ? offsets.slice(1) : offsets);
+    // Later changes are in the events already, but only a position behind them tells that to the next `check`.
+    this.#after = (this.#wantsChanges ? offsets.at(-1) : undefined) ?? end - 1;
+    await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
+  }
+
+  async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
+    const { membership, partition } = this.parts;
+    if (!(await partition.reach(offset))) return 'changed';
+    const [deletedAt, { changedAt, erasedAt }, isThere] = await partition.ask((index) =>
+      Promise.all([
+        index.deletedAt(membership.room),
+        index.lastChanges(membership.room),
+        partition.hasRows || index.hasEvent(membership.room, offset, timestampMs),
+      ]),
+    );
+    if (deletedAt > offset) return 'deleted';
+    if (!isThere) return erasedAt > offset ? 'behind' : 'changed';
+    return changedAt > offset && this.#mustReload(erasedAt > offset) ? 'behind' : undefined;
+  }
+
+  /** With `live`, the page is told when it has caught up. */
+  async #catchUp(
+    attempt: Attempt,
+    live: { readonly hasOlder?: boolean } | undefined,
+  ): Promise<void> {
+    const { id, membership } = this.parts;
+    const { output } = membership.page;
+    for (let isDone = false; !isDone;) {
+      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() =>
+        this.#missed(),
+      );
+      // Only the latest record of each row is sent, so any part of them may have half a mutation.
+      await attempt.sendAll(offsets, ownSequence === undefined ? undefined : true);
+      this.#after = reached;
+      if (!isAll) continue;
+      const { showing } = this;
+      const show = showing && (await showing);
+      await attempt.whenAllowed(() => {
+        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
+        else if (ownSequence !== undefined) output.send({ type: 'records', id, ownSequence });
+        live = undefined;
+        if (this.#held === undefined) return;
+        output.sendRecords(id, show ? this.#held.records.map(show) : this.#held.records);
+        this.#after = this.#held.records.at(-1)?.offset ?? reached;
+        [isDone, this.#isLive, this.#held] = [true, true, undefined];
+      });
+    }
+  }
+
+  /** Looks up what the page lacks at this moment. What arrives from now on is held. */
+  async #missed(): Promise<{
+    offsets: ArrayLike<number>;
+    reached: number;
+    isAll: boolean;
+    ofRows?: { digest: number; deletedAt?: number };
+    /** Set if the topic has mutations. */
+    ownSequence?: number | undefined;
+  }> {
+    const { membership, partition } = this.parts;
+    const range = { after: this.#after, before: partition.nextOffset };
+    this.#held = { records: [], bytes: 0 };
+    const changesIn = (index: PartitionIndex): MaybePromise<number[]> =>
+      this.#wantsChanges ? index.changes(membership.room, range, PAGE_RECORDS_MAX) : [];
+    if (partition.hasRows) {
+      const { room, page } = membership;
+      const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
+      const [{ offsets: rows, digest }, deletedAt, ownSequence, erasures] = await partition.ask(
+        (index) =>
+          Promise.all([
+            index.rows(room, range.after),
+            index.deletedAt(room),
+            isMutated ? index.lastWrite(room, page.output.writer!) : undefined,
+            changesIn(index),
+          ]),
+      );
+      const offsets = merged(rows, erasures);
+      const ofRows = deletedAt < 0 ? { digest } : { digest, deletedAt };
+      return { offsets, ofRows, ownSequence, reached: range.before - 1, isAll: true };
+    }
+    const [events, changes] = await partition.ask((index) =>
+      Promise.all([
+        index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),
+        changesIn(index),
+      ]),
+    );
+    const offsets = Array.from(merged(events, changes)).slice(0, PAGE_RECORDS_MAX);
+    const isAll = offsets.length < PAGE_RECORDS_MAX;
+    return { offsets, reached: isAll ? range.before - 1 : offsets.at(-1)!, isAll };
+  }
+}

@@ -1,0 +1,167 @@
+/** Tells a page how many events of a room its user has not read. The user's read marker is a row of the state topic. */
+import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { UNREAD_MAX } from '../../wire/messages.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import { COSTS } from '../users/accounts.ts';
+import type { SavedRequest, Unread } from '../connections/saved-page.ts';
+import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
+
+/** A count is sent, and a marker is stored, at most this often. */
+const COUNT_INTERVAL_MS = 100;
+const MARKER_INTERVAL_MS = 500;
+
+const offsetIn = (value: Uint8Array | null | undefined): number =>
+  value == null ? -1 : Number(utf8Decode(value));
+
+export class UnreadCount extends RoomRead {
+  readonly #markerKey: string;
+  readonly #unlisten: readonly (() => void)[];
+  #state: Unread = { count: 0, readOffset: -1, lastOffset: -1 };
+  /** Whether `#state` has to be computed from the index. */
+  #isUnknown = true;
+  #isSending = false;
+  #hasChanged = true;
+  #wantedMarker = -1;
+  #isStoring = false;
+
+  /** `known` is what the page was last told, if nothing has been written since. */
+  constructor(parts: ReadParts, known?: Unread) {
+    super(parts);
+    const { room, page } = parts.membership;
+    this.#markerKey = `${parts.partition.client.topic}|${page.publicUser.id}`;
+    const onDeleted = (): void => this.#changed(true);
+    this.#unlisten = [
+      parts.partition.listen(room, {
+        onRecord: (record) => this.#onEvent(record),
+        onMark: ({ mark }) => (mark === 'removed' || mark === 'erased') && this.#changed(true),
+        onDeleted,
+      }),
+      page.services.logs.state.partition.listen(room, {
+        onRecord: ({ key }) => key === this.#markerKey && this.#changed(true),
+        onDeleted,
+      }),
+    ];
+    if (known === undefined) this.#changed(true);
+    else [this.#state, this.#isUnknown] = [known, false];
+  }
+
+  override save(): SavedRequest | undefined {
+    if (this.#isSending || this.#isStoring) return undefined;
+    return { ...this.place, type: 'count', unread: this.#state };
+  }
+
+  override end(): void {
+    for (const unlisten of this.#unlisten) unlisten();
+    super.end();
+  }
+
+  markRead(offset: number): void {
+    this.parts.membership.rouse();
+    this.#wantedMarker = Math.max(this.#wantedMarker, offset);
+    if (this.#isStoring) return;
+    this.#isStoring = true;
+    const { changes, services, account } = this.parts.membership.page;
+    // This goes on after the request has ended.
+    account.heldBytes += COSTS.write;
+    this.#storeMarker()
+      .catch(
+        (error: unknown) =>
+          changes.isClosed || services.warnings.warn('a read marker was not stored', { error }),
+      )
+      .finally(() => {
+        this.#isStoring = false;
+        account.heldBytes -= COSTS.write;
+      });
+  }
+
+  async #storeMarker(): Promise<void> {
+    const { membership, partition } = this.parts;
+    const { changes, services, allowance } = membership.page;
+    for (let stored = -1; stored < this.#wantedMarker; await changes.pause(MARKER_INTERVAL_MS)) {
+      await changes.until(() => membership.state !== 'checking');
+      // The page may have left just after it has marked the room, but not without ever having had the right.
+      if (!membership.wasGranted) return;
+      stored = this.#wantedMarker;
+      await partition.reach(stored);
+      // A marker beyond the log would hide future events for ever.
+      const offset = Math.min(stored, partition.nextOffset - 1);
+      const all = { after: -1, before: partition.nextOffset };
+      const events = await partition.ask((index) =>
+        index.events(membership.room, all, 1, 'newest'),
+      );
+      // A reader could leave a row for each name of a room.
+      if (events.length === 0) return;
+      const waitMs = allowance.waitMs('recordsPerSecond');
+      allowance.take('recordsPerSecond');
+      if (waitMs > 0) await changes.pause(waitMs);
+      await services.serverWriter.change(
+        services.logs.state,
+        membership.room,
+        this.#markerKey,
+        (value) => (offsetIn(value) >= offset ? undefined : utf8Encode(String(offset))),
+      );
+    }
+  }
+
+  #onEvent({ author, offset }: LogRecord): void {
+    const { count, readOffset } = this.#state;
+    const isUnread = author !== this.parts.membership.page.publicUser.id && offset > readOffset;
+    this.#state = {
+      count: Math.min(UNREAD_MAX, count + Number(isUnread)),
+      readOffset,
+      lastOffset: offset,
+    };
+    this.#changed(false);
+  }
+
+  #changed(isUnknown: boolean): void {
+    this.#isUnknown ||= isUnknown;
+    this.#hasChanged = true;
+    if (this.#isSending) return;
+    this.#isSending = true;
+    this.begin((attempt) => this.#sendChanges(attempt));
+  }
+
+  async #sendChanges(attempt: Attempt): Promise<void> {
+    const { id, membership } = this.parts;
+    const { changes, output } = membership.page;
+    while (this.#hasChanged) {
+      await attempt.step(() => (this.#isUnknown ? this.#compute() : Promise.resolve()));
+      await attempt.whenAllowed(() => {
+        this.#hasChanged = this.#isUnknown;
+        output.send({ type: 'unread', id, ...this.#state });
+      });
+      await changes.pause(COUNT_INTERVAL_MS);
+    }
+    this.#isSending = false;
+  }
+
+  async #compute(): Promise<void> {
+    const { membership, partition } = this.parts;
+    const { room, page } = membership;
+    this.#isUnknown = false;
+    try {
+      const readOffset = offsetIn(
+        (await page.services.logs.state.partition.row(room, this.#markerKey))?.value,
+      );
+      // Events that arrive during the queries are counted from here on, and added.
+      this.#state = { count: 0, readOffset, lastOffset: -1 };
+      const all = { after: -1, before: partition.nextOffset };
+      const [count, [last = -1]] = await partition.ask((index) =>
+        Promise.all([
+          index.countEvents(room, readOffset, page.publicUser.id, UNREAD_MAX),
+          index.events(room, all, 1, 'newest'),
+        ]),
+      );
+      const since = this.#state;
+      this.#state = {
+        count: Math.min(UNREAD_MAX, count + since.count),
+        readOffset,
+        lastOffset: Math.max(last, since.lastOffset),
+      };
+    } catch (error) {
+      this.#isUnknown = true;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/** What all parts of a room server share. */
+import type { Clock, Random } from '@odradek/ports';
+import type { App } from '../app/rules.ts';
+import type { PageLimits } from '../wire/messages.ts';
+import type { OtherTopics } from './log/other-topics.ts';
+import type { RoomLogs } from './log/room-logs.ts';
+import type { Counters } from './monitoring/counters.ts';
+import type { Refusals } from './monitoring/refusals.ts';
+import type { Presence } from './peers/presence.ts';
+import type { Rechecks } from './peers/rechecks.ts';
+import type { RareWarnings } from './rare-warnings.ts';
+import type { Accounts } from './users/accounts.ts';
+import type { Quotas } from './users/quotas.ts';
+import type { RuleCalls } from './users/rule-calls.ts';
+import type { ServerWriter } from './log/writes/server-writer.ts';
+import type { Refused } from './log/writes/write.ts';
+import type { Outputs } from './connections/output.ts';
+
+export interface Services {
+  readonly app: App;
+  readonly pageLimits: PageLimits;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly warnings: RareWarnings;
+  readonly counters: Counters;
+  readonly refusals: Refusals;
+  readonly logs: RoomLogs;
+  readonly otherTopics: OtherTopics;
+  readonly presence: Presence;
+  readonly rechecks: Rechecks;
+  readonly serverWriter: ServerWriter;
+  readonly outputs: Outputs;
+  readonly accounts: Accounts;
+  readonly ruleCalls: RuleCalls;
+  /** Undefined if the app has none. */
+  readonly quotas: Quotas | undefined;
+  /** Refuses a user's write if the room's stream is closed. Undefined at once if the room is no stream. */
+  readonly whyClosed: (topic: string, room: string) => Promise<Refused | undefined> | undefined;
+}
