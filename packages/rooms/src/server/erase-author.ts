@@ -9,7 +9,8 @@ import type { AuthorErasure, EraseOptions } from './api.ts';
 import { erasureMark, ownerOf } from './log/change-marks.ts';
 import { readOnward } from './log/read-onward.ts';
 import type { Services } from './services.ts';
-import { requestErasure, topicOf } from './server-room.ts';
+import { requestErasure } from './erasure/delete-room.ts';
+import { topicOf } from './server-room.ts';
 import type { RoomLog } from './log/writes/appender.ts';
 
 const FEATURE = 'odradek.erase.author.version';

@@ -1,6 +1,5 @@
 /** A room as the app's own server code uses it. */
-import { Admin, SchemaMismatch, toRecord, type Cluster, type Topic } from '@odradek/client';
-import { isForbiddenSetting } from '@odradek/client/internals';
+import { SchemaMismatch, toRecord, type Cluster, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
@@ -21,17 +20,13 @@ import type {
 } from './api.ts';
 import { changeMark } from './log/change-marks.ts';
 import { currentEvent, readAllCurrent } from './log/current-events.ts';
-import type { RoomLog } from './log/writes/appender.ts';
 import type { Services } from './services.ts';
-import { problemOfContent } from './admission/write-form.ts';
+import { problemOfContent } from './admission/validate-form.ts';
 import { preload } from './readers/preload.ts';
-import { removeActor } from './remove-actor.ts';
+import { deleteRoom } from './erasure/delete-room.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 
 const LAST_DEFAULT = 50;
-const ROWS_PER_STEP = 500;
-/** Asks an Odradek broker to remove the records in front of deletion marks from its files. */
-const ERASE_KEY = 'odradek.erase.request';
 
 export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
   const name = typeof topic === 'string' ? topic : topic.name;
@@ -212,83 +207,12 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async delete(): Promise<{ readonly isErased: boolean }> {
-    const { logs, otherTopics } = this.#services;
     await this.#ready;
-    const topics = await otherTopics.followAll();
-    await removeActor(this.#services, topics, this.name);
-    const all = [...topics.map((topic) => logs.of(topic, this.name)), logs.state];
-    const erased = await Promise.all(all.map((log) => this.#deleteIn(log)));
-    return { isErased: erased.every(Boolean) };
+    return deleteRoom(this.#services, this.#cluster, this.name);
   }
 
   #placeOf(topic: { readonly name: string } | string): Place {
     const services = this.#services;
     return { services, room: this.name, topic: topicOf(services, topic), ready: this.#ready };
-  }
-
-  async #deleteIn(log: RoomLog): Promise<boolean> {
-    const { serverWriter } = this.#services;
-    const { partition } = log;
-    const room = this.name;
-    // The mark hides the rows that are written meanwhile, too, so they also need tombstones.
-    const written = new Set<string>();
-    const unlisten = partition.listen(room, {
-      onRecord({ key, value }) {
-        if (partition.hasRows && key && value !== null) written.add(key);
-      },
-      onDeleted() {},
-    });
-    await this.#markDeleted(log).finally(unlisten);
-    const keys = [...written];
-    while (keys.length > 0)
-      await Promise.all(
-        keys
-          .splice(0, ROWS_PER_STEP)
-          .map((key) =>
-            serverWriter.change(log, room, key, (value) =>
-              value === undefined ? null : undefined,
-            ),
-          ),
-      );
-    return requestErasure(this.#cluster, partition.client.topic);
-  }
-
-  async #markDeleted(log: RoomLog): Promise<void> {
-    const { serverWriter } = this.#services;
-    const { partition } = log;
-    const room = this.name;
-    await partition.sync();
-    // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
-    const rows = partition.hasRows
-      ? Array.from((await partition.ask((index) => index.rows(room, -1))).offsets)
-      : [];
-    for (let at = 0; at < rows.length;) {
-      const { records, count } = await partition.read(room, rows.slice(at, at + ROWS_PER_STEP));
-      const tombstone = { value: null, headers: [] };
-      // A Kafka program's row whose key is only the room has the key '' here.
-      await Promise.all(
-        records.map(({ key }) =>
-          serverWriter.append(log, { room, key: key || null, author: null }, tombstone),
-        ),
-      );
-      at += count;
-    }
-    await serverWriter.append(
-      log,
-      { room, key: '', author: null },
-      { value: null, headers: [], mark: 'deleted' },
-    );
-  }
-}
-
-/** Resolves with false if the cluster cannot erase records. */
-export async function requestErasure(cluster: Cluster, topic: string): Promise<boolean> {
-  try {
-    const request = String(Math.round(cluster.host.clock.wallTimeMs()));
-    await new Admin(cluster).alterConfig({ topic }, { [ERASE_KEY]: request });
-    return true;
-  } catch (error) {
-    if (isForbiddenSetting(error)) return false;
-    throw error;
   }
 }

@@ -13,7 +13,7 @@ import type { MutateOptions, ServerRecord, ServerWriteOptions } from './api.ts';
 import type { LogRecord } from './log/log-record.ts';
 import { CallRunner } from './admission/mutations/call-runner.ts';
 import type { Services } from './services.ts';
-import { problemOfValue, refused } from './admission/write-form.ts';
+import { problemOfValue, refused } from './admission/validate-form.ts';
 import type { Written } from './log/writes/server-writer.ts';
 import { ServerOutdated, type Accepted, type Refused } from './log/writes/write.ts';
 

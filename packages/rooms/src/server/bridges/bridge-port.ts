@@ -6,7 +6,7 @@ import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, problemOfRoom } from '../../records/keys.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { problemOfContent } from '../admission/write-form.ts';
+import { problemOfContent } from '../admission/validate-form.ts';
 import { recordsOfGroup } from '../log/writes/record-group.ts';
 import type { NewRecord } from '../log/writes/write.ts';
 import type { BridgePort, OutsideChange } from './api.ts';

@@ -7,7 +7,7 @@ import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import { failRequest } from './refusing.ts';
-import { noSuchTopic } from '../admission/write-form.ts';
+import { noSuchTopic } from '../admission/validate-form.ts';
 
 const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */

@@ -18,12 +18,12 @@ import {
   type Write,
   type Writer,
 } from '../log/writes/write.ts';
-import { judgeCall } from '../admission/judge-call.ts';
-import { judgeChange, type ChangeJudge } from '../admission/judge-change.ts';
-import { judgeWrite } from '../admission/judge-write.ts';
+import { authorizeCall } from '../admission/authorize-call.ts';
+import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
+import { authorizeWrite } from '../admission/authorize-write.ts';
 import type { Page } from './page.ts';
 import type { Services } from '../services.ts';
-import type { PageWrite } from '../admission/write-form.ts';
+import type { PageWrite } from '../admission/validate-form.ts';
 
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
@@ -38,7 +38,7 @@ export interface WriteOwner {
   answer(sequence: number, outcome: Outcome): void;
 }
 
-export class Judgement implements ChangeJudge, Write {
+export class PageAdmission implements ChangeSender, Write {
   readonly services: Services;
   readonly allowance: Allowance;
   readonly asker: Asker;
@@ -101,10 +101,13 @@ export class Judgement implements ChangeJudge, Write {
 
   whyForbidden(): MaybePromise<Refused | undefined> {
     const reason = this.#owner.whyUnreadable(this.room, this.asker);
-    return andThen(reason, this, Judgement.#forbidden);
+    return andThen(reason, this, PageAdmission.#forbidden);
   }
 
-  static #forbidden(it: Judgement, reason: string | undefined): MaybePromise<Refused | undefined> {
+  static #forbidden(
+    it: PageAdmission,
+    reason: string | undefined,
+  ): MaybePromise<Refused | undefined> {
     if (reason !== undefined) return { errorName: 'NotAllowed', reason };
     return it.services.whyClosed(it.#write.topic, it.room);
   }
@@ -155,7 +158,9 @@ export class Judgement implements ChangeJudge, Write {
 
   #judge(row: LogRecord | undefined): MaybePromise<Accepted | Refused> {
     const write = this.#write;
-    return write.target ? judgeChange(this, write, write.target) : judgeWrite(this, write, row);
+    return write.target
+      ? authorizeChange(this, write, write.target)
+      : authorizeWrite(this, write, row);
   }
 
   #checkRate(): void {
@@ -167,7 +172,7 @@ export class Judgement implements ChangeJudge, Write {
   async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
     const lost = acceptedMs && { room: this.room, key: undefined, author: this.author, acceptedMs };
     const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
-    return refusal || judgeCall(this, this.#write, this.#runner);
+    return refusal || authorizeCall(this, this.#write, this.#runner);
   }
 
   async #decideLost(row: LogRecord | undefined, acceptedMs: number): Promise<Accepted | Outcome> {

@@ -13,7 +13,7 @@ import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Asker } from '../users/asker.ts';
 import type { MaybePromise } from '../waiting.ts';
 import type { Outcome, Writer } from '../log/writes/write.ts';
-import { Judgement, type WriteOwner } from './page-write.ts';
+import { PageAdmission, type WriteOwner } from './page-write.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import { RoomOrder } from './room-order.ts';
@@ -23,7 +23,7 @@ import {
   refused,
   withTarget,
   type PageWrite,
-} from '../admission/write-form.ts';
+} from '../admission/validate-form.ts';
 
 const HEADERS_MAX = 64;
 /** What a header, or the name of a removed field, needs in memory besides its text. */
@@ -57,7 +57,7 @@ interface Unanswered {
   /** False while it waits for the rate, or for a server that has its topic. */
   isAdmitted: boolean;
   /** Undefined until it is admitted and has its turn in its room. */
-  judgement: Judgement | undefined;
+  admission: PageAdmission | undefined;
   toldDelay: DelayName | undefined;
 }
 
@@ -150,7 +150,7 @@ export class PageWrites implements WriteOwner {
       heldBytes,
       arrival: this.page.services.counters.stamp,
       isAdmitted: false,
-      judgement: undefined,
+      admission: undefined,
       toldDelay: undefined,
     };
     this.page.account.writeBytes += heldBytes;
@@ -181,11 +181,11 @@ export class PageWrites implements WriteOwner {
   /** The rules are asked again for the writes that are not appended yet. */
   decideAgain(room: string | undefined): void {
     const lanes = new Set<string>();
-    for (const { write, judgement } of this.#unanswered.values()) {
+    for (const { write, admission } of this.#unanswered.values()) {
       if (room !== undefined && room !== write.room) continue;
       const lane = `${write.topic}|${write.room}`;
-      judgement?.asker.forget();
-      if (!lanes.has(lane)) judgement?.submitted.decideAgain();
+      admission?.asker.forget();
+      if (!lanes.has(lane)) admission?.submitted.decideAgain();
       lanes.add(lane);
     }
   }
@@ -193,7 +193,7 @@ export class PageWrites implements WriteOwner {
   close(): void {
     if (this.#timer !== undefined) this.page.services.clock.clearTimeout(this.#timer);
     for (const entry of this.#unanswered.values()) {
-      entry.judgement?.submitted.cancel();
+      entry.admission?.submitted.cancel();
       this.page.services.counters.countWrite(entry.write.topic, 'Abandoned');
       this.#release(entry);
     }
@@ -276,7 +276,7 @@ export class PageWrites implements WriteOwner {
 
   #judge(entry: Unanswered): void {
     if (entry.isAdmitted && !this.#order?.isWaiting(entry))
-      entry.judgement = new Judgement(this, entry.write);
+      entry.admission = new PageAdmission(this, entry.write);
   }
 
   #admitAfter(waitMs: number, waiting: Unanswered[]): void {
@@ -285,9 +285,9 @@ export class PageWrites implements WriteOwner {
     this.#timer = this.page.services.clock.setTimeout(() => this.#admit(waiting), waitMs);
   }
 
-  #release({ write, judgement, bytes, heldBytes }: Unanswered): void {
+  #release({ write, admission, bytes, heldBytes }: Unanswered): void {
     const { account } = this.page;
-    judgement?.end();
+    admission?.end();
     this.#unanswered.delete(write.sequence);
     this.#bytes -= bytes;
     account.writeBytes -= heldBytes;

@@ -1,7 +1,7 @@
 /** Tells a page of a refusal, and keeps it for operators. */
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Page } from './page.ts';
-import { noSuchTopic } from '../admission/write-form.ts';
+import { noSuchTopic } from '../admission/validate-form.ts';
 
 type Fields<Type extends FromServer['type']> = Omit<MessageOf<FromServer, Type>, 'type'>;
 

@@ -1,9 +1,9 @@
 /** Who has sent a request, and what the app's rules let that user do. */
 import type { MatchedRules, NewStream, StreamRules, User } from '../../app/rules.ts';
 import type { RecheckOptions } from '../api.ts';
-import { judgeWrite, type Judge } from '../admission/judge-write.ts';
+import { authorizeWrite, type Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';
-import { problemOfValue } from '../admission/write-form.ts';
+import { problemOfValue } from '../admission/validate-form.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { Late } from '../waiting.ts';
@@ -115,7 +115,7 @@ export class Rights {
 
   async toWrite(messages: readonly Uint8Array[], allowance: Allowance): Promise<void> {
     const { services } = this;
-    const judge: Judge = {
+    const judge: Sender = {
       ...{ services, allowance, asker: new Asker(services, this.userId), user: () => this.user() },
       onReserved: (release) => this.#releases.push(release),
     };
@@ -123,7 +123,7 @@ export class Rights {
       const problem = problemOfValue(services.app, services.app.topics.get(this.#topic)!, value);
       if (problem !== undefined) throw new StreamError('Invalid', problem);
       const write = { topic: this.#topic, room: this.#room, key: null, value, headers: [] };
-      const decision = await judgeWrite(judge, write, undefined);
+      const decision = await authorizeWrite(judge, write, undefined);
       if ('reason' in decision)
         throw new StreamError(PROBLEMS[decision.errorName] ?? 'Invalid', decision.reason);
     }

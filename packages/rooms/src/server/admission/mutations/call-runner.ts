@@ -7,7 +7,7 @@ import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { runDraft, type DraftRefused, type Drafted } from '../../../mutations/draft.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
-import { problemOfValue, refused } from '../write-form.ts';
+import { problemOfValue, refused } from '../validate-form.ts';
 import { Asker } from '../../users/asker.ts';
 import { Late } from '../../waiting.ts';
 import { recordsOfGroup } from '../../log/writes/record-group.ts';

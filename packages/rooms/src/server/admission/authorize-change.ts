@@ -6,25 +6,25 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { ServerOutdated, type Accepted, type Refused } from '../log/writes/write.ts';
-import { judgeWrite, shownToRule, type Judge } from './judge-write.ts';
-import { refused, type PageWrite, type Target } from './write-form.ts';
+import { authorizeWrite, shownToRule, type Sender } from './authorize-write.ts';
+import { refused, type PageWrite, type Target } from './validate-form.ts';
 
 /** The lane cannot judge an earlier write again while this one waits, so the wait has to end. */
 const EARLIER_WRITE_MS = 1000;
 
-export interface ChangeJudge extends Judge {
+export interface ChangeSender extends Sender {
   readonly author: string;
   /** Whether an earlier write of this page still waits here. */
   isUnanswered(writer: string, sequence: number): boolean;
 }
 
-/** Fails as `judgeWrite` does. */
-export async function judgeChange(
-  judge: ChangeJudge,
+/** Fails as `authorizeWrite` does. */
+export async function authorizeChange(
+  sender: ChangeSender,
   write: PageWrite,
   target: Target,
 ): Promise<Accepted | Refused> {
-  const { services, asker, allowance } = judge;
+  const { services, asker, allowance } = sender;
   const { room, value, headers } = write;
   const topic = services.app.topics.get(write.topic)!;
   const rules = services.app.rulesOf(room)!;
@@ -37,13 +37,13 @@ export async function judgeChange(
   checkVersion(write);
   const rule = rules[verb]?.get(topic.name);
   if (rule === undefined) return refused('NotAllowed', usualReason);
-  const event = await find(judge, services.logs.of(topic.name, room).partition, room, target);
+  const event = await find(sender, services.logs.of(topic.name, room).partition, room, target);
   if (event === undefined) return refused('EventMissing', 'the event does not exist any more');
   checkVersion(event);
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
   const { key } = event;
   if (value !== null) {
-    const asNew = await judgeWrite(judge, { ...write, key }, undefined);
+    const asNew = await authorizeWrite(sender, { ...write, key }, undefined);
     if ('reason' in asNew) return asNew;
   }
   const subject = {
@@ -51,7 +51,7 @@ export async function judgeChange(
     previous: { ...(await shownToRule(services, topic, event)), key },
     value: value && (await shownToRule(services, topic, event.with({ value, headers }))).value,
   };
-  const user = await judge.user();
+  const user = await sender.user();
   const invoke = (): ReturnType<typeof rule> => rule(user, subject);
   const question = { rule, room, usualReason, about: event.offset, invoke };
   const reason = await asker.whyRefused('write', question);
@@ -59,12 +59,12 @@ export async function judgeChange(
 }
 
 async function find(
-  judge: ChangeJudge,
+  sender: ChangeSender,
   partition: FollowedPartition,
   room: string,
   { position, own }: Target,
 ): Promise<LogRecord | undefined> {
-  const isAnswered = (): boolean => !own || !judge.isUnanswered(own.writer, own.sequence);
+  const isAnswered = (): boolean => !own || !sender.isUnanswered(own.writer, own.sequence);
   if (!(await partition.changes.until(isAnswered, EARLIER_WRITE_MS)))
     throw new Error('the event is not stored yet');
   // The page may know the event, or its removal, from a server that is ahead of this one.
@@ -73,7 +73,7 @@ async function find(
   const written =
     own &&
     (await partition.ask((index) =>
-      index.write(room, writerKeyOf(judge.author, own.writer), own.sequence),
+      index.write(room, writerKeyOf(sender.author, own.writer), own.sequence),
     ));
   if (typeof written === 'object') return currentEvent(partition, room, written.offset);
   const event = await currentEvent(partition, room, position.offset);

@@ -16,7 +16,7 @@ import { RuleFailed, ServerOutdated, type Accepted, type Refused } from '../log/
 import { checkActorVersion } from '../connections/actor-records.ts';
 import { showsAll, whyHidden } from './hidden-fields.ts';
 import type { Services } from '../services.ts';
-import { isJson, refused, type PageWrite } from './write-form.ts';
+import { isJson, refused, type PageWrite } from './validate-form.ts';
 
 /** So many values of JSON take about as long to parse, check and merge as a small write takes altogether. */
 const VALUES_PER_RECORD = 128;
@@ -25,7 +25,7 @@ const MAY_NOT_WRITE = 'you may not write this record';
 type UserWrite = Content & Pick<PageWrite, 'topic' | 'room' | 'removed'>;
 
 /** For whom a write is judged. */
-export interface Judge extends Asking {
+export interface Sender extends Asking {
   readonly services: Services;
   readonly asker: Asker;
   /** Is charged with the work. */
@@ -39,7 +39,7 @@ const parse = (bytes: Uint8Array | null | undefined): unknown =>
 
 /** A write while it is judged. Each step calls the next, at once if it has all that it needs. */
 interface Case {
-  readonly judge: Judge;
+  readonly sender: Sender;
   readonly write: UserWrite;
   readonly topic: AnyTopic;
   readonly rules: MatchedRules;
@@ -58,8 +58,12 @@ interface Case {
 type Judged = MaybePromise<Accepted | Refused>;
 
 /** For a user who may read the room, and a value without a `problemOfValue`. Fails with `RuleFailed` or `ServerOutdated`. */
-export function judgeWrite(judge: Judge, write: UserWrite, row: LogRecord | undefined): Judged {
-  const { services, allowance } = judge;
+export function authorizeWrite(
+  sender: Sender,
+  write: UserWrite,
+  row: LogRecord | undefined,
+): Judged {
+  const { services, allowance } = sender;
   const { app } = services;
   const topic = app.topics.get(write.topic)!;
   const rules = app.rulesOf(write.room)!;
@@ -79,7 +83,7 @@ export function judgeWrite(judge: Judge, write: UserWrite, row: LogRecord | unde
   const value = presentValue(topic, content);
   if (value !== null && 'reason' in value) return value;
   const it: Case = {
-    judge,
+    sender,
     write,
     topic,
     rules,
@@ -121,7 +125,7 @@ function liftedPart({ topic, write, value }: Case): unknown {
 }
 
 const whyHiddenIn = (
-  { judge, topic, row, value, seen }: Case,
+  { sender, topic, row, value, seen }: Case,
   written: unknown,
 ): Promise<string | undefined> =>
   whyHidden({
@@ -129,14 +133,14 @@ const whyHiddenIn = (
     seen,
     whole: () => parse(value),
     stored: () => row && uncheckedValue(topic, row),
-    convert: (probed) => converted(judge, topic, probed),
+    convert: (probed) => converted(sender, topic, probed),
   });
 
 function withFields(it: Case, whyNotShown: string | undefined): Judged {
   if (whyNotShown !== undefined) return refused('SchemaMismatch', whyNotShown);
   const stored = it.row === undefined ? null : presentValue(it.topic, it.row);
   if (stored !== null && 'reason' in stored) return withRow(it, stored);
-  return andThen(decoded(it.judge.services, it.topic, stored), it, withRow);
+  return andThen(decoded(it.sender.services, it.topic, stored), it, withRow);
 }
 
 function withRow(it: Case, stored: Decoded): Judged {
@@ -145,7 +149,7 @@ function withRow(it: Case, stored: Decoded): Judged {
   const problem =
     write.key === null ? undefined : topic.problemOfRow?.(write.key, it.seen, it.previous?.value);
   if (problem !== undefined) return refused('InvalidRecord', problem);
-  return andThen(it.judge.user(), it, withUser);
+  return andThen(it.sender.user(), it, withUser);
 }
 
 /** A stored record as a rule gets it. */
@@ -172,7 +176,7 @@ function previousOf(
 }
 
 function withUser(it: Case, user: User): Judged {
-  const { judge, topic, rules, row, seen, previous } = it;
+  const { sender, topic, rules, row, seen, previous } = it;
   const { room, key } = it.write;
   const headers = topic.version ? withVersion(it.write.headers, 1) : it.write.headers;
   const rule = rules.write.get(topic.name)!;
@@ -180,29 +184,29 @@ function withUser(it: Case, user: User): Judged {
   const invoke = (): ReturnType<typeof rule> => rule(user, subject);
   const question = { rule, room, usualReason: MAY_NOT_WRITE, about: row?.offset, invoke };
   it.userId = user.id;
-  return andThen(judge.asker.whyRefused('write', question), it, withVerdict);
+  return andThen(sender.asker.whyRefused('write', question), it, withVerdict);
 }
 
 function withVerdict(it: Case, reason: string | undefined): Judged {
   if (reason !== undefined) return refused('NotAllowed', reason);
-  const { judge, topic } = it;
+  const { sender, topic } = it;
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
-  const { quotas } = judge.services;
+  const { quotas } = sender.services;
   return quotas === undefined || isDeletion ? { value, headers } : reserve(it, quotas);
 }
 
 async function reserve(it: Case, quotas: Quotas): Promise<Accepted | Refused> {
-  const { judge, row, userId } = it;
+  const { sender, row, userId } = it;
   const { room, key } = it.write;
   const { value, headers } = it.content;
   const bytes = storedBytesOf({ key, value, headers });
   const roomBytes = bytes - (row ? storedBytesOf(row) : 0);
   const userBytes = row?.author === userId ? roomBytes : bytes;
-  const growth = { room, userId, roomBytes, userBytes, allowance: judge.allowance };
+  const growth = { room, userId, roomBytes, userBytes, allowance: sender.allowance };
   const reservation = await quotas.reserve(growth);
   if ('reason' in reservation) return reservation;
-  judge.onReserved(reservation);
+  sender.onReserved(reservation);
   return { value, headers };
 }
 
@@ -254,7 +258,7 @@ function uncheckedValue(topic: AnyTopic, row: LogRecord): object {
 }
 
 async function converted(
-  { services, allowance }: Judge,
+  { services, allowance }: Sender,
   topic: AnyTopic,
   value: unknown,
 ): Promise<{ readonly value: unknown } | undefined> {

@@ -7,21 +7,21 @@ import type { ReadRows } from './mutations/read-rows.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Quotas } from '../users/quotas.ts';
 import { ServerOutdated, type Refused } from '../log/writes/write.ts';
-import type { Judge } from './judge-write.ts';
-import { refused, type PageWrite } from './write-form.ts';
+import type { Sender } from './authorize-write.ts';
+import { refused, type PageWrite } from './validate-form.ts';
 
 /** To read so many small rows takes about as long as a small write. */
 const READS_PER_RECORD = 16;
 
-export type CallJudge = Judge & Omit<Calling, 'user' | 'admit'>;
+export type CallSender = Sender & Omit<Calling, 'user' | 'admit'>;
 
 /** For a user who may read the room. `runner` is undefined if the app lacks the mutation. Rejects if the call has to wait. */
-export async function judgeCall(
-  judge: CallJudge,
+export async function authorizeCall(
+  sender: CallSender,
   write: PageWrite,
   runner: CallRunner | undefined,
 ): Promise<CallVerdict> {
-  const { services, allowance, writer, sequence, room, author } = judge;
+  const { services, allowance, writer, sequence, room, author } = sender;
   const { app, warnings, quotas } = services;
   const { name, version } = write.call!;
   if (runner === undefined) {
@@ -40,13 +40,13 @@ export async function judgeCall(
     return refused('NotAllowed', 'you may not call this mutation here');
   try {
     return await runner.decide({
-      ...{ writer, sequence, room, author, user: await judge.user() },
-      hasEnded: () => judge.hasEnded(),
+      ...{ writer, sequence, room, author, user: await sender.user() },
+      hasEnded: () => sender.hasEnded(),
       admit(changes, read) {
         let bytes = 0;
         for (const value of changes.values()) bytes += value?.length ?? 0;
         allowance.take('work', Math.max(0, changes.size - 1) + bytes / BYTES_PER_RECORD);
-        return quotas && reserve(judge, quotas, changes, read);
+        return quotas && reserve(sender, quotas, changes, read);
       },
     });
   } finally {
@@ -56,13 +56,13 @@ export async function judgeCall(
 }
 
 async function reserve(
-  judge: CallJudge,
+  sender: CallSender,
   quotas: Quotas,
   changes: Drafted['changes'],
   read: ReadRows,
 ): Promise<Refused | undefined> {
-  const { room, allowance } = judge;
-  const userId = judge.author!;
+  const { room, allowance } = sender;
+  const userId = sender.author!;
   let [roomBytes, userBytes] = [0, 0];
   for (const [key, value] of changes) {
     // A row that cannot be read is not credited.
@@ -75,6 +75,6 @@ async function reserve(
   if (Math.max(roomBytes, userBytes) <= 0) return undefined;
   const reservation = await quotas.reserve({ room, userId, roomBytes, userBytes, allowance });
   if ('reason' in reservation) return reservation;
-  judge.onReserved(reservation);
+  sender.onReserved(reservation);
   return undefined;
 }

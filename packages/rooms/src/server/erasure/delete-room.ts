@@ -1,0 +1,90 @@
+/** Deletes a room in every topic, and asks the cluster to erase its records. */
+import { Admin, type Cluster } from '@odradek/client';
+import { isForbiddenSetting } from '@odradek/client/internals';
+import type { RoomLog } from '../log/writes/appender.ts';
+import { removeActor } from '../remove-actor.ts';
+import type { Services } from '../services.ts';
+
+const ROWS_PER_STEP = 500;
+/** Asks an Odradek broker to remove the records in front of deletion marks from its files. */
+const ERASE_KEY = 'odradek.erase.request';
+
+export async function deleteRoom(
+  services: Services,
+  cluster: Cluster,
+  room: string,
+): Promise<{ readonly isErased: boolean }> {
+  const { logs, otherTopics } = services;
+  const topics = await otherTopics.followAll();
+  await removeActor(services, topics, room);
+  const all = [...topics.map((topic) => logs.of(topic, room)), logs.state];
+  const erased = await Promise.all(all.map((log) => deleteIn(services, cluster, log, room)));
+  return { isErased: erased.every(Boolean) };
+}
+
+async function deleteIn(
+  services: Services,
+  cluster: Cluster,
+  log: RoomLog,
+  room: string,
+): Promise<boolean> {
+  const { serverWriter } = services;
+  const { partition } = log;
+  // The mark hides the rows that are written meanwhile, too, so they also need tombstones.
+  const written = new Set<string>();
+  const unlisten = partition.listen(room, {
+    onRecord({ key, value }) {
+      if (partition.hasRows && key && value !== null) written.add(key);
+    },
+    onDeleted() {},
+  });
+  await markDeleted(services, log, room).finally(unlisten);
+  const keys = [...written];
+  while (keys.length > 0)
+    await Promise.all(
+      keys
+        .splice(0, ROWS_PER_STEP)
+        .map((key) =>
+          serverWriter.change(log, room, key, (value) => (value === undefined ? null : undefined)),
+        ),
+    );
+  return requestErasure(cluster, partition.client.topic);
+}
+
+async function markDeleted(services: Services, log: RoomLog, room: string): Promise<void> {
+  const { serverWriter } = services;
+  const { partition } = log;
+  await partition.sync();
+  // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
+  const rows = partition.hasRows
+    ? Array.from((await partition.ask((index) => index.rows(room, -1))).offsets)
+    : [];
+  for (let at = 0; at < rows.length;) {
+    const { records, count } = await partition.read(room, rows.slice(at, at + ROWS_PER_STEP));
+    const tombstone = { value: null, headers: [] };
+    // A Kafka program's row whose key is only the room has the key '' here.
+    await Promise.all(
+      records.map(({ key }) =>
+        serverWriter.append(log, { room, key: key || null, author: null }, tombstone),
+      ),
+    );
+    at += count;
+  }
+  await serverWriter.append(
+    log,
+    { room, key: '', author: null },
+    { value: null, headers: [], mark: 'deleted' },
+  );
+}
+
+/** Resolves with false if the cluster cannot erase records. */
+export async function requestErasure(cluster: Cluster, topic: string): Promise<boolean> {
+  try {
+    const request = String(Math.round(cluster.host.clock.wallTimeMs()));
+    await new Admin(cluster).alterConfig({ topic }, { [ERASE_KEY]: request });
+    return true;
+  } catch (error) {
+    if (isForbiddenSetting(error)) return false;
+    throw error;
+  }
+}
