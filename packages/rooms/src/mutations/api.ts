@@ -21,7 +21,7 @@ export interface MutationContext<U = Caller> {
 
 /**
  * The rows of one topic in one room, with the mutation's own changes. Calls take effect in their order. If one fails,
- * the mutation fails.
+ * the mutation fails. So it does if it returns while a read is under way, or while its code waits for a write.
  */
 export interface RowTransaction<In, Out = In, U = Caller> extends MutationContext<U> {
   /** False in a prediction. */

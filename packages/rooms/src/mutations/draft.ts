@@ -2,14 +2,17 @@
 import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { serdes } from '@odradek/client/serdes';
 import { lifted, type Valued } from '@odradek/client/versions';
+import type { Clock } from '@odradek/ports';
 import { RoomError } from '../client/errors.ts';
 import { problemOfKey } from '../records/keys.ts';
 import { applyPatch } from '../records/patch.ts';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Mutation, MutationContext, RowTransaction } from './api.ts';
+import { Steps } from './steps.ts';
 
 export const CHANGED_ROWS_MAX = 1000;
 export const LISTED_ROWS_MAX = 10_000;
+const BYTES_PER_STEP = 512;
 const REASON_LENGTH_MAX = 1000;
 
 /** A `RoomError` refuses the call. After any other failure it has no verdict. */
@@ -27,7 +30,7 @@ export interface Drafted {
 export interface DraftRefused {
   readonly errorName: RefusalName;
   readonly reason: string;
-  /** What the function has thrown. It is not for the user. */
+  /** What the app's code has thrown, or has done wrong. It is not for the user. */
   readonly cause?: unknown;
 }
 
@@ -51,29 +54,58 @@ export const failureOf = (name: string, cause: unknown): DraftRefused => ({
   cause,
 });
 
+export interface DraftHost {
+  readonly clock: Clock;
+  /** Then the run fails with a cause that is `retriable`. */
+  readonly timeoutMs: number;
+  /** The function has used `tx` after its verdict, without effect. */
+  onLateUse(error: Error): void;
+}
+
+/** `cause` is what `StoredRows` has thrown. */
+class ReadFailed extends Error {}
+
 /** Rejects only if `stored` does. */
 export async function runDraft(
   { name, topic, run }: Mutation,
   args: unknown,
   context: DraftContext,
   stored: StoredRows,
+  host?: DraftHost,
 ): Promise<Drafted | DraftRefused> {
-  const draft = new Draft(topic, stored);
-  let verdict: Drafted | DraftRefused;
+  const steps = new Steps((error) => host?.onLateUse(error));
+  const draft = new Draft(topic, stored, steps);
+  const timer = host?.clock.setTimeout(() => {
+    const late = new Error(`${name} has not returned within ${host.timeoutMs} ms`);
+    steps.fail(Object.assign(late, { retriable: true }));
+  }, host.timeoutMs);
+  let own: DraftRefused | undefined;
   try {
-    const result: unknown = await run(draft.transaction(context), args);
-    verdict = refusalIn(result) ?? { changes: draft.changes, result };
+    return await steps.run(async () => {
+      try {
+        const result: unknown = await run(draft.transaction(context), args);
+        return (own = refusalIn(result)) ?? { changes: draft.changes, result };
+      } catch (cause) {
+        return (own = failureOf(name, cause));
+      }
+    });
   } catch (cause) {
-    verdict = failureOf(name, cause);
+    if (cause instanceof ReadFailed) throw cause.cause;
+    if (cause instanceof RoomError)
+      return { errorName: cause.errorName as RefusalName, reason: cause.reason };
+    if (!(cause instanceof SchemaMismatch)) return own ?? failureOf(name, cause);
+    const reason = cause.message.slice(0, REASON_LENGTH_MAX);
+    return { errorName: 'SchemaMismatch', reason, cause: context.isServer ? cause : undefined };
+  } finally {
+    if (timer !== undefined) host!.clock.clearTimeout(timer);
   }
+}
+
+async function reading<T>(read: () => T | Promise<T>): Promise<T> {
   try {
-    await draft.end();
-    return verdict;
-  } catch (error) {
-    if (error instanceof RoomError)
-      return { errorName: error.errorName as RefusalName, reason: error.reason };
-    if (!(error instanceof SchemaMismatch)) throw error;
-    return { errorName: 'SchemaMismatch', reason: error.message.slice(0, REASON_LENGTH_MAX) };
+    return await read();
+  } catch (cause) {
+    throw cause instanceof RoomError ? cause : new ReadFailed('', { cause });
   }
 }
 
@@ -81,37 +113,25 @@ class Draft {
   readonly changes = new Map<string, Uint8Array | null>();
   readonly #topic: Mutation['topic'];
   readonly #stored: StoredRows;
-  /** Rejects from the first failure on, also if the function has caught or ignored that. */
-  #last: Promise<unknown> = Promise.resolve();
-  #hasEnded = false;
+  readonly #steps: Steps;
 
-  constructor(topic: Mutation['topic'], stored: StoredRows) {
+  constructor(topic: Mutation['topic'], stored: StoredRows, steps: Steps) {
     this.#topic = topic;
     this.#stored = stored;
+    this.#steps = steps;
   }
 
   transaction(context: DraftContext): RowTransaction<unknown> {
     const { user, room, params, isServer, timestampMs } = context;
+    const steps = this.#steps;
     return {
       ...{ user, room, params, isServer, timestampMs },
-      get: (key) => this.#step(() => this.#get(key)),
-      list: () => this.#step(() => this.#list()),
-      set: (key, value) => this.#step(() => this.#set(key, value)),
-      update: (key, fields) => this.#step(() => this.#update(key, fields)),
-      delete: (key) => this.#step(async () => this.#change(key, null)),
+      get: (key) => steps.add('read', () => this.#get(key)),
+      list: () => steps.add('read', () => this.#list()),
+      set: (key, value) => steps.add('write', () => this.#set(key, value)),
+      update: (key, fields) => steps.add('write', () => this.#update(key, fields)),
+      delete: (key) => steps.add('write', async () => this.#change(key, null)),
     };
-  }
-
-  end(): Promise<unknown> {
-    this.#hasEnded = true;
-    return this.#last;
-  }
-
-  #step<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#hasEnded) return Promise.reject(new RangeError('the mutation has ended'));
-    const result = this.#last.then(work);
-    result.catch(() => {});
-    return (this.#last = result);
   }
 
   async #get(key: string): Promise<unknown> {
@@ -120,11 +140,11 @@ class Draft {
   }
 
   async #list(): Promise<Map<string, unknown>> {
-    const stored = await this.#stored.all();
+    const stored = await reading(() => this.#stored.all());
     const rows = new Map<string, unknown>();
     for (const key of [...new Set([...stored.keys(), ...this.changes.keys()])].sort()) {
-      const changed = this.changes.get(key);
-      const bytes = changed === undefined ? lifted(this.#topic, stored.get(key)!).value : changed;
+      this.#steps.spend(1);
+      const bytes = this.#current(key, stored.get(key));
       if (bytes !== null) rows.set(key, await this.#topic.value.decode(bytes));
     }
     return rows;
@@ -153,14 +173,25 @@ class Draft {
 
   async #bytesOf(key: string): Promise<Uint8Array | null> {
     checkKey(key);
+    const row = this.changes.has(key) ? undefined : await reading(() => this.#stored.get(key));
+    return this.#current(key, row);
+  }
+
+  /** The mutation's own change, or else the stored row in the topic's version. */
+  #current(key: string, row: Valued | undefined): Uint8Array | null {
     const changed = this.changes.get(key);
-    if (changed !== undefined) return changed;
-    const row = await this.#stored.get(key);
-    return row === undefined ? null : lifted(this.#topic, row).value;
+    this.#steps.spend(((changed ?? row?.value)?.length ?? 0) / BYTES_PER_STEP);
+    if (changed !== undefined || row === undefined) return changed ?? null;
+    try {
+      return lifted(this.#topic, row).value;
+    } catch (cause) {
+      throw new SchemaMismatch(`the row ${key} cannot be migrated`, { cause });
+    }
   }
 
   #change(key: string, value: Uint8Array | null): void {
     checkKey(key);
+    this.#steps.spend((value?.length ?? 0) / BYTES_PER_STEP);
     if (this.changes.set(key, value).size > CHANGED_ROWS_MAX)
       throw refusal('RecordTooLarge', `a mutation may change ${CHANGED_ROWS_MAX} rows`);
   }

@@ -9,8 +9,11 @@ import type { StoredWrite } from '../client/storage/format.ts';
 import { encodeContent } from '../wire/records.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
-import { runDraft } from './draft.ts';
+import { runDraft, type StoredRows } from './draft.ts';
 import { PredictedRows } from './predicted-rows.ts';
+
+/** The view shows no change while a prediction runs. */
+const TIMEOUT_MS = 5000;
 
 /** It holds for as long as the rows that it has read are the same. */
 interface Prediction {
@@ -89,7 +92,7 @@ export class CallPredictor implements Predictor {
     const user = this.#room.user() ?? { id: '' };
     try {
       const context = { user, room, params: {}, isServer: false, timestampMs };
-      const verdict = await runDraft(mutation, await argumentsOf(mutation, call), context, {
+      const stored: StoredRows = {
         get: (key) => prediction.read.set(key, rows.get(key)).get(key),
         all() {
           const all = rows.all();
@@ -97,7 +100,10 @@ export class CallPredictor implements Predictor {
           prediction.listedCount = all.size;
           return all;
         },
-      });
+      };
+      const host = { clock: this.#room.clock, timeoutMs: TIMEOUT_MS, onLateUse: this.#room.report };
+      const args = await argumentsOf(mutation, call);
+      const verdict = await runDraft(mutation, args, context, stored, host);
       if ('reason' in verdict) return Object.assign(prediction, { failure: verdict.cause });
       const headers = withVersion([], version);
       for (const [key, value] of verdict.changes) {
