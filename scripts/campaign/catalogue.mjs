@@ -251,6 +251,12 @@ export const CAMPAIGNS = [
     rounds: 20,
   },
   {
+    name: 'room-model',
+    what: 'generated writes, edits, erasures, deploys, restores and moves, after which every reader must agree with the model of a room',
+    test: 'test/rooms/model/model.test.ts',
+    rounds: 100,
+  },
+  {
     name: 'unruly',
     what: "floods and damaged requests of one user, in the rooms' wire format and over HTTP, against a server with a heap of 128 MB",
     test: 'test/rooms/unruly/unruly.test.ts',

@@ -28,6 +28,8 @@ export interface ClusterWorldOptions {
   readonly brokers: number;
   readonly settings?: ClusterSettings;
   readonly print?: ((line: TraceLine) => void) | undefined;
+  /** Shares the time and the network of another world. `prefix` begins the names of the new machines. For one broker only. */
+  readonly beside?: { readonly world: ClusterWorld; readonly prefix: string } | undefined;
 }
 
 export class ClusterWorld {
@@ -39,10 +41,12 @@ export class ClusterWorld {
   /** The first rule that was broken. */
   violation: string | undefined;
 
-  constructor({ seed, jobs, brokers, settings, print }: ClusterWorldOptions) {
-    const trace = (this.trace = new Trace(print));
-    const scheduler = (this.scheduler = new Scheduler(trace, jobs));
-    const network = (this.network = new Network(scheduler, new SeededRandom(seed, 'network')));
+  constructor({ seed, jobs, brokers, settings, print, beside }: ClusterWorldOptions) {
+    const { world, prefix = '' } = beside ?? {};
+    const trace = (this.trace = world?.trace ?? new Trace(print));
+    const scheduler = (this.scheduler = world?.scheduler ?? new Scheduler(trace, jobs));
+    const network = (this.network =
+      world?.network ?? new Network(scheduler, new SeededRandom(seed, 'network')));
     const ids = Array.from({ length: brokers }, (_, index) => index + 1);
     const all = {
       ...clusterSettings(new SeededRandom(seed, 'settings'), ids),
@@ -53,7 +57,7 @@ export class ClusterWorld {
       (nodeId) =>
         new BrokerNode({
           nodeId,
-          machine: machineOf(nodeId),
+          machine: prefix + machineOf(nodeId),
           entries: entriesFor(nodeId, all, false),
           seed,
           scheduler,
@@ -65,7 +69,7 @@ export class ClusterWorld {
           onBrokenInvariant: (message) => this.violate(message),
         }),
     );
-    const bootstrap = ids.map((nodeId) => ({ host: machineOf(nodeId), port: KAFKA_PORT }));
+    const bootstrap = this.brokers.map(({ machine }) => ({ host: machine, port: KAFKA_PORT }));
     this.environment = {
       seed,
       scheduler,

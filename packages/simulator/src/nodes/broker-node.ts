@@ -3,7 +3,7 @@
  * the clock are simulated, and the clock is slightly skewed. Both the files on the disk and the clock skew persist when
  * the broker restarts.
  */
-import { Broker, type ConfigEntry } from '@odradek/broker';
+import { Broker, type BrokerOptions, type ConfigEntry } from '@odradek/broker';
 import { createPatternEngine } from '@odradek/broker/pattern-engine';
 import {
   CompressionError,
@@ -62,6 +62,8 @@ export class BrokerNode {
   starts = 0;
   /** Starts what else runs in the broker's process. */
   onRunning: (process: Process, broker: Broker) => void = () => {};
+  /** For its next start. Without them, it cannot copy from another cluster. */
+  linkRunners: ((process: Process) => NonNullable<BrokerOptions['linkRunners']>) | undefined;
   readonly #options: BrokerNodeOptions;
   #boots = 1;
   #process: Process | undefined;
@@ -137,6 +139,7 @@ export class BrokerNode {
       dialPeer: network.dialFrom(process),
       isReachable: this.#options.isTab !== true,
       probe,
+      ...(this.linkRunners && { linkRunners: this.linkRunners(process) }),
     });
     this.#broker = broker;
     await this.#serve(process, broker);

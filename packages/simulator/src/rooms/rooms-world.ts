@@ -25,7 +25,9 @@ export class RoomsWorld extends ClusterWorld {
       brokerNode.onRunning = (process, broker) => node.startInBroker(process, broker);
       return node;
     });
-    this.gateways = Array.from({ length: servers }, (_, index) => nodeOn(`s${index + 1}`));
+    this.gateways = Array.from({ length: servers }, (_, index) =>
+      nodeOn(`${options.beside?.prefix ?? ''}s${index + 1}`),
+    );
     this.servers = [...own, ...this.gateways];
   }
 

@@ -4,7 +4,7 @@ import type { RoomsWorld } from '../rooms/rooms-world.ts';
 /** Stops the broker and the room servers, and starts them again after the work. */
 export async function whileStopped(world: RoomsWorld, work: () => Promise<void>): Promise<void> {
   const [broker] = world.brokers;
-  for (const server of world.servers) server.kill();
+  for (const server of world.gateways) server.kill();
   broker!.stop();
   await world.until(() => broker!.state === 'down');
   await world.result(work());

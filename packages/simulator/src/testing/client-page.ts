@@ -11,7 +11,7 @@ import { startClient } from '../workload/client-host.ts';
 let pageCount = 0;
 
 export class ClientPage {
-  readonly machine = `browser${++pageCount}`;
+  readonly machine: string;
   readonly errors: (Error & { errorName?: string })[] = [];
   /** What all sessions have sent. */
   readonly sent: FromPage[] = [];
@@ -33,7 +33,10 @@ export class ClientPage {
   /** The index of the server that it connects to. */
   server = 0;
   session: RoomSession | undefined;
-  readonly #world: RoomsWorld;
+  /** Whose servers it dials. */
+  world: RoomsWorld;
+  /** Gets each new connection before the session does. */
+  onConnection: (connection: Connection) => void = () => {};
   readonly #fronts: RoomFront[] = [];
   readonly #connections: Connection[] = [];
   #process: Process | undefined;
@@ -41,9 +44,10 @@ export class ClientPage {
   #isOffline = false;
   #starts = 0;
 
-  constructor(world: RoomsWorld, user: string) {
+  constructor(world: RoomsWorld, user: string, machine = `browser${++pageCount}`) {
     const memory = new MemoryStorage();
-    this.#world = world;
+    this.machine = machine;
+    this.world = world;
     this.user = user;
     this.storage = {
       transact: (mode, work) =>
@@ -74,7 +78,7 @@ export class ClientPage {
     };
     const credentials = async (): Promise<string> => this.user;
     const dial = (): Promise<Connection> => this.#dial(process);
-    const session = await this.#world.result(
+    const session = await this.world.result(
       RoomSession.open({ clock, random, storage, credentials, dial, ...options }),
     );
     [this.#process, this.session] = [process, session];
@@ -96,7 +100,7 @@ export class ClientPage {
   }
 
   #start(): ReturnType<typeof startClient> {
-    return startClient(this.#world.environment, this.machine, `${this.machine} ${++this.#starts}`);
+    return startClient(this.world.environment, this.machine, `${this.machine} ${++this.#starts}`);
   }
 
   #link(front: RoomFront, session: RoomSession): void {
@@ -108,7 +112,7 @@ export class ClientPage {
   }
 
   async #dial(process: Process): Promise<Connection> {
-    const { network, servers, scheduler } = this.#world;
+    const { network, servers, scheduler } = this.world;
     this.dialedAtMs.push(scheduler.nowMs);
     if (this.#isOffline) throw new Error('offline');
     const dial = network.dialFrom(process);
@@ -123,6 +127,7 @@ export class ClientPage {
     countRecords(connection, (count) => (this.receivedRecords += count));
     if (this.hiddenFields.length > 0) hideFields(connection, this.hiddenFields);
     if (this.isBeforeChanges) withoutChanges(connection);
+    this.onConnection(connection);
     this.#connections.push(connection);
     return connection;
   }

@@ -1,0 +1,97 @@
+/** A real page that has all rooms open. */
+import type { Connection } from '@odradek/ports';
+import type { Mutation, Room, RoomMessage, Timeline } from '@odradek/rooms';
+import type { RoomFront } from '@odradek/rooms/client';
+import { FrameReader, frameHead, type FromPage } from '@odradek/rooms/wire';
+import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { mutationOf, readerTopics, type Call, type Topics } from './app.ts';
+import { ROOMS } from './model.ts';
+import type { Value, Version } from './room.ts';
+
+export class Browser {
+  readonly page: ClientPage;
+  front!: RoomFront;
+  topics!: Topics;
+  mutation!: Mutation<Call>;
+  /** So many more frames pass, in either direction. The next one is lost with its connection. */
+  framesUntilCut = Infinity;
+  cuts = 0;
+
+  constructor(world: RoomsWorld, user: string, machine = user) {
+    this.page = new ClientPage(world, user, machine);
+    this.page.onConnection = (connection) => this.#countFrames(connection);
+  }
+
+  /** Opens a new tab, on the same storage. The earlier one stays to tell what becomes of its writes. */
+  async load(version: Version): Promise<void> {
+    if (this.page.session !== undefined) this.close();
+    this.topics = readerTopics(version);
+    this.mutation = mutationOf(this.topics, version);
+    this.front = this.page.front();
+    await this.page.lead();
+    for (const name of ROOMS) {
+      const { messages, tasks } = this.topics;
+      const room = this.room(name);
+      for (const store of [this.timeline(name), room.rows(tasks), room.unread(messages)])
+        store.subscribe(() => {});
+    }
+  }
+
+  close(): void {
+    for (const name of ROOMS) this.room(name).leave();
+    this.page.crash();
+  }
+
+  room(name: string): Room {
+    return this.front.room(name);
+  }
+
+  timeline(room: string): Timeline<Value> {
+    return this.room(room).timeline(this.topics.messages, { last: Infinity });
+  }
+
+  /** The list grows until the page is closed. */
+  follow(room: string, onError: (error: unknown) => void): readonly RoomMessage<Value>[] {
+    const all: RoomMessage<Value>[] = [];
+    const options = { from: 'earliest', onReset: () => void all.splice(0) } as const;
+    const collect = async (): Promise<void> => {
+      for await (const event of this.room(room).follow(this.topics.messages, options))
+        all.push(event);
+    };
+    collect().catch(onError);
+    return all;
+  }
+
+  #countFrames(connection: Connection): void {
+    let isCut = false;
+    const passing = (pass: (frame: Uint8Array) => void): ((bytes: Uint8Array) => void) => {
+      const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+      return (bytes) => {
+        frames.add(bytes, false);
+        for (let frame; !isCut && (frame = frames.next());) {
+          if (this.framesUntilCut-- > 0) {
+            const head = frameHead(frame.message as FromPage, frame.body.length);
+            pass(new Uint8Array(Buffer.concat([head, frame.body])));
+            continue;
+          }
+          [isCut, this.framesUntilCut] = [true, Infinity];
+          this.cuts++;
+          connection.destroy();
+        }
+      };
+    };
+    const [send, start] = [connection.send.bind(connection), connection.start.bind(connection)];
+    let hasSpace = true;
+    const sendBytes = passing((frame) => (hasSpace = send([frame])));
+    connection.send = (chunks) => {
+      for (const chunk of chunks) sendBytes(chunk);
+      return hasSpace;
+    };
+    connection.start = (handler) =>
+      start({
+        onDrain: () => handler.onDrain(),
+        onClose: (...reason) => handler.onClose(...reason),
+        onBytes: passing((frame) => handler.onBytes(frame, true)),
+      });
+  }
+}

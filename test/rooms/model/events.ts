@@ -1,0 +1,175 @@
+/** The table of what happens between writes. */
+import { compact, move, promoteALink } from './cluster-work.ts';
+import { USERS } from './model.ts';
+import type { Version } from './room.ts';
+import { settle, type Operation, type Pair, type Step } from './step.ts';
+import { WRITERS, writeWith } from './writers.ts';
+
+export const EVENTS: Readonly<Record<string, Operation>> = {
+  'read marker': {
+    weight: 3,
+    run({ model, site, user, room, say }) {
+      say(`${user} in ${room}`);
+      const [seat, browser] = [model.seat(user, room), site.browser(user)];
+      seat.marked = [...seat.copy.events.keys()];
+      browser.room(room).unread(browser.topics.messages).markRead();
+    },
+  },
+  erasure: {
+    weight: 1,
+    async run({ model, site, user, say }) {
+      say(user);
+      model.erase(user);
+      // Whoever must erase data must also give up the backups that have it.
+      model.backup = undefined;
+      await site.world.result(site.server.eraseAuthor(user));
+    },
+  },
+  'deletion of the room': {
+    weight: 1,
+    async run({ model, site, room, say }) {
+      say(room);
+      model.deleteRoom(room);
+      model.backup = undefined;
+      await site.world.result(site.server.room(room).delete());
+    },
+  },
+  'new version': { weight: 2, run: (step) => deploy(step, 2) },
+  rollback: { weight: 2, run: (step) => deploy(step, 1) },
+  reload: {
+    weight: 2,
+    async run({ model, site, user, say }) {
+      say(`${user} gets version ${model.version}`);
+      model.pages.get(user)!.version = model.version;
+      await site.browser(user).load(model.version);
+    },
+  },
+  'lost right': { weight: 1, run: (step) => setRight(step, false) },
+  'regained right': { weight: 3, run: (step) => setRight(step, true) },
+  offline: { weight: 2, run: (step) => toggle(step, false) },
+  online: { weight: 4, run: (step) => toggle(step, true) },
+  'cut connection': {
+    weight: 4,
+    run({ site, user, random, say }) {
+      const frames = random.below(random.pick([4, 30]));
+      say(`that of ${user}, after ${frames} more frames`);
+      site.browser(user).framesUntilCut = frames;
+    },
+  },
+  kill: {
+    weight: 2,
+    async run(step) {
+      const { site, random, say } = step;
+      const { world, index } = site;
+      const node = random.pick([...world.brokers, ...world.gateways]);
+      const [events, writer] = [random.below(30), random.pick(['page', 'mutation'] as const)];
+      say(`${node.machine}, ${events} simulated events after this ${writer}:`);
+      await writeWith(WRITERS[writer], step);
+      const end = world.scheduler.eventCount + events;
+      await world.until(() => world.scheduler.eventCount >= end);
+      index.mayRepeat = true;
+      node.kill();
+      node.start();
+      await world.until(() => world.brokers[0]!.isUp && world.servers.every((it) => it.isReady));
+      await world.wait(TAKEOVER_MS);
+      index.mayRepeat = false;
+    },
+  },
+  backup: {
+    weight: 1,
+    async run({ model, site, say }) {
+      say('of the broker and the search index');
+      model.backUp();
+      await site.backUp();
+    },
+  },
+  restore: {
+    weight: 3,
+    async run(step) {
+      const { model, site } = step;
+      if (model.backup === undefined) return;
+      await withoutPages(step, async () => {
+        model.restore();
+        await site.restore!();
+      });
+    },
+  },
+  move: { weight: 1, run: (step) => relocate(step, move) },
+  'promoted link': { weight: 1, run: (step) => relocate(step, promoteALink) },
+  compaction: {
+    weight: 1,
+    async run({ site, say, count }) {
+      say('of rows and of the state topic');
+      if (await compact(site)) count('compacted record');
+    },
+  },
+  'handler that fails': {
+    weight: 1,
+    run({ site, room, say }) {
+      say(`in ${room}`);
+      site.index.failing.add(room);
+    },
+  },
+  'handler that works again': {
+    weight: 2,
+    async run({ site, say }) {
+      if (site.index.failing.size === 0) return;
+      say('and its failures are retried');
+      site.index.failing.clear();
+      await site.world.wait(TAKEOVER_MS);
+    },
+  },
+};
+
+/** By then another server has taken over a handler, and the pause before a handler's next attempt is over. */
+const TAKEOVER_MS = 10_000;
+
+function setOnline({ model, site }: Pair, user: string, isOnline: boolean): void {
+  model.pages.get(user)!.isOnline = isOnline;
+  site.browser(user).page.setOffline(!isOnline);
+}
+
+function toggle(step: Step, isOnline: boolean): void {
+  const user = [step.user, ...USERS].find((it) => step.model.pages.get(it)!.isOnline !== isOnline);
+  if (user === undefined) return;
+  step.say(user);
+  setOnline(step, user, isOnline);
+}
+
+async function setRight({ model, site, say, ...step }: Step, hasRight: boolean): Promise<void> {
+  const seats = [model.seat(step.user, step.room), ...model.seats];
+  const seat = seats.find((each) => each.hasRight !== hasRight);
+  if (seat === undefined) return;
+  const { user, room } = seat;
+  say(`${user} in ${room}`);
+  seat.hasRight = hasRight;
+  site.banned[hasRight ? 'delete' : 'add'](`${user} ${room}`);
+  await site.world.result(site.server.recheck({ user, room }));
+}
+
+/** The pages return one by one, or stay offline, because the model cannot know who wins a race. */
+async function withoutPages(step: Step, work: () => Promise<void>): Promise<void> {
+  const { model, random } = step;
+  const returning = random
+    .shuffled(USERS)
+    .filter((user) => random.happens(0.8) && model.pages.get(user)!.isOnline);
+  step.say(`all pages go offline, and then return: ${returning.join(', ') || 'none'}`);
+  for (const user of USERS) setOnline(step, user, false);
+  await work();
+  for (const user of returning) {
+    setOnline(step, user, true);
+    await settle(step);
+  }
+}
+
+async function deploy(step: Step, version: Version): Promise<void> {
+  if (step.model.version === version) return;
+  step.model.version = version;
+  await withoutPages(step, () => step.site.deploy(version));
+}
+
+async function relocate({ model, site, say }: Step, how: typeof move): Promise<void> {
+  say('to a new cluster, which has no backup yet');
+  model.backup = undefined;
+  await how(site);
+}

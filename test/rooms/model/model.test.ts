@@ -1,0 +1,38 @@
+/** Compares the product with the model of a room (docs/internals/testing.md). With TEST_TRACE=1 it prints the servers' logs. */
+import type { TraceLine } from '@odradek/simulator';
+import { describe, expect, it } from 'vitest';
+import { campaign } from '../../support/campaign.ts';
+import { ENTRIES, runSeed } from './run.ts';
+
+const { seeds, rounds, report } = campaign('room-model', 12);
+const only = process.env['TEST_STEPS']?.split(',').map(Number);
+/** The seeds after the first have failed before, each by itself. */
+const [first, ...failed] = seeds;
+const FURTHER_SEEDS_MAX = 200;
+
+const print =
+  process.env['TEST_TRACE'] === '1'
+    ? ({ atMs, source, text }: TraceLine) =>
+        void process.stdout.write(`${atMs.toFixed(1)} ${source}: ${text}\n`)
+    : undefined;
+
+describe('every reader agrees with the model of a room', () => {
+  const counts = new Map<string, number>();
+  async function check(seed: number): Promise<void> {
+    const difference = await runSeed({ seed, only, counts, print, shrinks: only === undefined });
+    if (difference !== undefined) expect.unreachable(difference);
+  }
+
+  const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round);
+  it.each([...next, ...failed])('with seed %i', check);
+
+  if (only === undefined)
+    it('until each entry of the tables has run', async () => {
+      const missing = (): string[] => ENTRIES.filter((entry) => !counts.has(entry));
+      let runs = rounds;
+      while (missing().length > 0 && runs < rounds + FURTHER_SEEDS_MAX)
+        await check(first! + runs++);
+      expect(missing()).toEqual([]);
+      report({ runs, operations: counts.get('operations')! });
+    });
+});

@@ -1,0 +1,140 @@
+/**
+ * The second half of the model: when a write reaches its room. A cut connection, a kill, a move, a promoted link and
+ * compaction do not occur here, because they change nothing.
+ */
+import { apply, emptyRoom, erase, markRead, versionNeeded } from './room.ts';
+import type { Room, Version, Write } from './room.ts';
+
+export const ROOMS = ['red', 'blue'] as const;
+export const USERS = ['ann', 'bob'] as const;
+
+export type Outcome = 'pending' | 'accepted' | 'refused' | 'cancelled';
+
+/** A user's page in one room. Nothing in it affects another room or another user. */
+export interface Seat {
+  readonly user: string;
+  readonly room: string;
+  hasRight: boolean;
+  /** The room when the page was last online. */
+  copy: Room;
+  outbox: Write[];
+  /** The accepted writes, which the page sends again if a restore loses them. */
+  kept: Write[];
+  /** The events that it has marked as read, until the server knows. */
+  marked: number[];
+}
+
+/** All that a backup has. */
+interface Data {
+  readonly rooms: Map<string, Room>;
+  readonly writes: Set<number>;
+}
+
+export class Model {
+  version: Version;
+  readonly pages: ReadonlyMap<string, { version: Version; isOnline: boolean }>;
+  readonly seats: readonly Seat[] = USERS.flatMap((user) =>
+    ROOMS.map((room) => ({
+      user,
+      room,
+      hasRight: true,
+      copy: emptyRoom(),
+      outbox: [],
+      kept: [],
+      marked: [],
+    })),
+  );
+  /** What each writer was told first, by the id of the write. */
+  readonly outcomes = new Map<number, Outcome>();
+  backup: Data | undefined;
+  #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
+  readonly #acceptedAt = new Map<number, number>();
+  #now = 0;
+
+  constructor(version: Version) {
+    this.version = version;
+    this.pages = new Map(USERS.map((user) => [user, { version, isOnline: true }]));
+  }
+
+  room(name: string): Room {
+    return this.#data.rooms.get(name)!;
+  }
+
+  seat(user: string, room: string): Seat {
+    return this.seats.find((seat) => seat.user === user && seat.room === room)!;
+  }
+
+  /** Whether the server's version is too old for the write. */
+  mustWait(write: Write): boolean {
+    return versionNeeded(this.room(write.room), write) > this.version;
+  }
+
+  /** A write reaches the server. All writers come through here. */
+  admit(write: Write, hasRight = true): boolean {
+    const first = this.#acceptedAt.get(write.id);
+    const at = first ?? ++this.#now;
+    const version = write.isCall ? this.version : write.version;
+    const room = this.room(write.room);
+    const isAccepted = hasRight && apply(room, { ...write, version }, at, first !== undefined);
+    if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');
+    if (!isAccepted) return false;
+    room.newestVersion = Math.max(room.newestVersion, version);
+    this.#acceptedAt.set(write.id, at);
+    this.#data.writes.add(write.id);
+    return true;
+  }
+
+  enqueue(write: Write): void {
+    this.seat(write.author!, write.room).outbox.push(write);
+    this.outcomes.set(write.id, 'pending');
+  }
+
+  /** Returns whether it has come in time. */
+  cancel(id: number): boolean {
+    if (this.outcomes.get(id) !== 'pending') return false;
+    for (const seat of this.seats) seat.outbox = seat.outbox.filter((write) => write.id !== id);
+    this.outcomes.set(id, 'cancelled');
+    return true;
+  }
+
+  /** The pages that are online send what they have, and catch up. */
+  settle(): void {
+    const online = this.seats.filter(({ user }) => this.pages.get(user)!.isOnline);
+    for (let before; before !== this.#data.writes.size;) {
+      before = this.#data.writes.size;
+      for (const seat of online) this.#send(seat);
+    }
+    for (const seat of online)
+      seat.copy = seat.hasRight ? structuredClone(this.room(seat.room)) : emptyRoom();
+  }
+
+  /** Lost writes go first. A write that waits holds up those behind it. */
+  #send(seat: Seat): void {
+    if (!seat.hasRight) [seat.kept, seat.marked] = [[], []];
+    const lost = seat.kept.filter(({ id }) => !this.#data.writes.has(id));
+    seat.kept = seat.kept.filter((write) => !lost.includes(write));
+    seat.outbox.unshift(...lost);
+    for (let write; (write = seat.outbox[0]); seat.outbox.shift()) {
+      if (seat.hasRight && this.mustWait(write)) break;
+      if (this.admit(write, seat.hasRight)) seat.kept.push(write);
+    }
+    markRead(this.room(seat.room), seat.user, seat.marked.splice(0));
+  }
+
+  erase(user: string): void {
+    for (const room of this.#data.rooms.values()) erase(room, user, ++this.#now);
+  }
+
+  deleteRoom(name: string): void {
+    this.#data.rooms.set(name, emptyRoom(++this.#now));
+  }
+
+  backUp(): void {
+    this.backup = structuredClone(this.#data);
+  }
+
+  /** Only pages send their writes again. Those of all other writers are lost. */
+  restore(): void {
+    this.#data = structuredClone(this.backup!);
+  }
+}

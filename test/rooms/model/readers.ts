@@ -1,0 +1,187 @@
+/** The table of readers. After each operation, each must agree with the model in each room. */
+import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
+import { checkDeploy } from '@odradek/rooms/operator';
+import { z } from 'zod';
+import { TOPICS, readerTopics, topicsOf, type TopicName } from './app.ts';
+import type { Browser } from './browser.ts';
+import { USERS } from './model.ts';
+import { eventsOf, firstValuesOf, isReadable, rowsOf, unreadOf } from './room.ts';
+import type { Item, Room, Value, Version } from './room.ts';
+import { GUEST } from './site.ts';
+import { pendingOf, type Pair } from './step.ts';
+import { eventOf, lineOf, type Seen } from './values.ts';
+
+export interface Comparison {
+  readonly of: string;
+  readonly product: readonly string[];
+  readonly model: readonly string[];
+}
+
+export interface Reading extends Pair {
+  readonly room: string;
+  /** A page that has just been opened, and what its `follow` has got. */
+  readonly visitor: Browser;
+  readonly followed: readonly Seen[];
+}
+
+type Reader = (reading: Reading) => Iterable<Comparison> | AsyncIterable<Comparison>;
+
+const ITEMS: Record<TopicName, (room: Room) => Item[]> = { messages: eventsOf, tasks: rowsOf };
+const READER_TOPICS = { 1: readerTopics(1), 2: readerTopics(2) };
+
+export const READERS: Readonly<Record<string, Reader>> = {
+  *timeline(reading) {
+    for (const { name, browser, copy, version } of pagesOf(reading)) {
+      const { messages } = browser.timeline(reading.room).getSnapshot();
+      yield compare(name, messages, eventsOf(copy), version);
+    }
+  },
+  *rows(reading) {
+    for (const { name, browser, copy, version } of pagesOf(reading)) {
+      const { rows } = browser.room(reading.room).rows(browser.topics.tasks).getSnapshot();
+      yield compare(name, [...rows.values()], rowsOf(copy), version);
+    }
+  },
+  *follow({ model, site, room, followed }) {
+    const events = eventsOf(model.room(room));
+    yield compare('a new loop', followed, events, 2);
+    // A loop that keeps up gets each event once and in order, and no later change.
+    const got = site.followed.get(room)!.map(({ value }) => eventOf(value));
+    yield {
+      of: 'a loop from the start',
+      product: got.filter((id) => !model.room(room).removed.has(id)).map(String),
+      model: events.map(({ name }) => String(name)),
+    };
+  },
+  *unread(reading) {
+    for (const { name, browser, copy, isOnline } of pagesOf(reading)) {
+      if (!isOnline) continue;
+      const count = browser.room(reading.room).unread(browser.topics.messages).getSnapshot();
+      yield { of: name, product: [`${count}`], model: [`${unreadOf(copy, browser.page.user)}`] };
+    }
+  },
+  async *preload({ model, site, room }) {
+    const { messages, tasks } = READER_TOPICS[2];
+    const preload = (topic: TopicName) =>
+      site.server.room(room).preload(topic, { user: { id: GUEST }, last: 1000 });
+    const timeline = preloadedTimeline(undefined, messages, await preload('messages'));
+    yield compare('messages', timeline.getSnapshot().messages, eventsOf(model.room(room)), 2);
+    const { rows } = preloadedRows(undefined, tasks, await preload('tasks')).getSnapshot();
+    yield compare('tasks', [...rows.values()], rowsOf(model.room(room)), 2);
+  },
+  async *read({ model, site, room }) {
+    for (const topic of TOPICS) {
+      const records = await site.server.room(room).read<Value>(topic, { last: 1000 });
+      yield compare(topic, records, ITEMS[topic](model.room(room)), model.version);
+    }
+  },
+  async *stream({ model, site, room }) {
+    const { status, text } = await site.fetch(`streams/messages/${room}`, GUEST);
+    const events = anonymous(firstValuesOf(model.room(room)));
+    // A stream cannot skip an event that is too new and deliver it later, so it ends in front of it.
+    const end = events.findIndex(({ version }) => version > model.version);
+    if (end === 0 && status === 503) return;
+    if (status !== 200) return yield { of: text, product: [`${status}`], model: ['200'] };
+    const values = (JSON.parse(text) as Value[]).map((value) => ({ value }));
+    yield compare('messages', values, end < 0 ? events : events.slice(0, end), model.version);
+  },
+  async *handler({ model, site, room }) {
+    const { index, server } = site;
+    yield { of: 'its ids', product: index.problems, model: [] };
+    if (index.failing.has(room)) return;
+    for (const topic of TOPICS) {
+      for (const failure of await server.failures(topic).list())
+        if (failure.room === room)
+          await server
+            .failures(topic)
+            .retry(failure.id)
+            .catch(() => {});
+      // A write of a newer version may hold up its own room.
+      if (model.room(room).newestVersion > model.version) continue;
+      const items = ITEMS[topic](model.room(room)).filter((item) => isReadable(item, 2));
+      const product = index.entriesOf(topic, room).map((entry) => lineOf(entry, 1));
+      yield { of: topic, product: product.sort(), model: items.map(lineOfItem).sort() };
+    }
+  },
+  async *'room check'({ model, site, room }) {
+    const product: string[] = [];
+    for await (const found of checkDeploy(site.bus.cluster, REFUSING_APP, []))
+      if (found.type === 'unfit' && found.room === room)
+        product.push(/«(.*)»/.exec(found.problem)?.[1] ?? 'no migration');
+    const items = TOPICS.flatMap((topic) => ITEMS[topic](model.room(room)));
+    const lines = items.map((item) =>
+      isReadable(item, 2) ? lineOf({ value: item.value }, 1) : 'no migration',
+    );
+    yield { of: 'a schema that nothing fits', product: product.sort(), model: lines.sort() };
+  },
+  *outcome({ model, site }) {
+    for (const [id, expected] of model.outcomes) {
+      const { outcome, detail = '' } = site.outcomes.get(id)!;
+      yield { of: `#${id} ${detail}`, product: [outcome], model: [expected] };
+    }
+    for (const user of USERS) {
+      const { pending } = site.browser(user).front.getSnapshot();
+      yield {
+        of: `the outbox of ${user}`,
+        product: [`${pending}`],
+        model: [`${pendingOf(model, user)}`],
+      };
+    }
+  },
+};
+
+/** Its schema quotes each value, so `room check` lists all that it takes for the content of a room. */
+const REFUSING_APP = defineApp({
+  topics: topicsOf(
+    2,
+    z.custom(() => false, { error: ({ input }) => `«${lineOf({ value: input as Value }, 2)}»` }),
+  ),
+  authenticate: () => undefined,
+  rooms: { ':name': { read: () => false } },
+});
+
+interface OpenPage {
+  readonly name: string;
+  readonly browser: Browser;
+  readonly copy: Room;
+  readonly version: Version;
+  readonly isOnline: boolean;
+}
+
+/** The model does not say what a page predicts, so a page with pending writes in the room is left out. */
+function* pagesOf({ model, site, room, visitor }: Reading): Iterable<OpenPage> {
+  const guest = { copy: model.room(room), version: 2, isOnline: true } as const;
+  yield { ...guest, name: 'a new page', browser: visitor };
+  yield { ...guest, name: 'a page that only reads', browser: site.browser(GUEST) };
+  for (const [name, page] of model.pages) {
+    const { copy, outbox } = model.seat(name, room);
+    if (outbox.length === 0) yield { ...page, name, copy, browser: site.browser(name) };
+  }
+}
+
+const anonymous = (items: readonly Item[]): Item[] =>
+  items.map((item) => ({ ...item, author: null }));
+
+const lineOfItem = ({ name, author, value }: Item): string =>
+  lineOf({ key: typeof name === 'string' ? name : null, author, value }, 1);
+
+/** Events have an order, and rows have none. In place of an item that is too new, a reader may keep an earlier value. */
+function compare(
+  of: string,
+  seen: readonly Seen[],
+  items: readonly Item[],
+  version: Version,
+): Comparison {
+  const isEarlier = ({ key, value }: Seen): boolean =>
+    items.some(
+      (it) =>
+        it.version > version &&
+        it.name === (key ?? eventOf(value)) &&
+        it.value.write !== value.write,
+    );
+  const product = seen.filter((it) => !isEarlier(it)).map((it) => lineOf(it, version));
+  const model = items.filter((it) => isReadable(it, version)).map(lineOfItem);
+  return seen[0]?.key
+    ? { of, product: product.sort(), model: model.sort() }
+    : { of, product, model };
+}

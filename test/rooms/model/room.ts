@@ -1,0 +1,174 @@
+/** The first half of the model: what a room holds, what a write does to it, and what readers get. It imports nothing. */
+
+export type Version = 1 | 2;
+
+export interface Value {
+  /** The `id` of the last write. */
+  readonly write: number;
+  readonly text: string;
+  /** In euros, whatever the version. Null fits no schema, and the migration throws on it. */
+  readonly price: number | null;
+}
+
+/** An event is known by the `id` of the write that has published it. */
+export type Change =
+  | { readonly type: 'publish'; readonly value: Value }
+  | { readonly type: 'edit'; readonly event: number; readonly value: Value }
+  | { readonly type: 'remove'; readonly event: number }
+  | { readonly type: 'set'; readonly key: string; readonly value: Value }
+  | { readonly type: 'update'; readonly key: string; readonly fields: Partial<Value> }
+  | { readonly type: 'delete'; readonly key: string }
+  /** Moves a euro from one row to another. */
+  | { readonly type: 'transfer'; readonly key: string; readonly to: string };
+
+export interface Write {
+  readonly id: number;
+  readonly room: string;
+  readonly author: string | null;
+  readonly version: Version;
+  readonly change: Change;
+  /** A mutation makes the change, so it has the server's version. */
+  readonly isCall: boolean;
+  /** Its value breaks the schema or a limit, or the app's code slips on it. */
+  readonly isFaulty: boolean;
+}
+
+/** `at` counts up. It says when a write was first accepted, and stays the same if the write is sent again. */
+export interface Stored<V = Value> {
+  readonly value: V;
+  readonly version: Version;
+  readonly author: string | null;
+  readonly at: number;
+}
+
+export interface Room {
+  /** By id, in the order of their arrival, with their first values. */
+  readonly events: Map<number, Stored>;
+  /** After a restore, an edit or a removal may come back before its event. */
+  readonly edits: Map<number, Stored>;
+  readonly removed: Set<number>;
+  /** A deleted row has the value null. */
+  readonly rows: Map<string, Stored<Value | null>>;
+  /** The events that each user has read. */
+  readonly read: Map<string, ReadonlySet<number>>;
+  readonly erasedAt: Map<string | null, number>;
+  readonly deletedAt: number;
+  /** Of all its writes, also of those that are replaced. */
+  newestVersion: number;
+}
+
+/** An event or a row, as it is now. */
+export interface Item extends Stored {
+  readonly name: number | string;
+}
+
+export const emptyRoom = (deletedAt = 0): Room => ({
+  events: new Map(),
+  edits: new Map(),
+  removed: new Set(),
+  rows: new Map(),
+  read: new Map(),
+  erasedAt: new Map(),
+  deletedAt,
+  newestVersion: 1,
+});
+
+/** Returns false, and changes nothing, if the write is refused. `isResent` says that a restore has lost it. */
+export function apply(room: Room, write: Write, at: number, isResent: boolean): boolean {
+  const { id, author, version, change } = write;
+  if (write.isFaulty || at < Math.max(room.deletedAt, room.erasedAt.get(author) ?? 0)) return false;
+  if (change.type === 'publish') {
+    room.events.set(id, { value: change.value, version, author, at });
+    return true;
+  }
+  if (change.type === 'edit' || change.type === 'remove') {
+    const { event } = change;
+    if (room.removed.has(event) || !(room.events.has(event) || isResent)) return false;
+    if (change.type === 'remove') room.removed.add(event);
+    else if (at < (room.edits.get(event)?.at ?? 0)) return false;
+    else room.edits.set(event, { value: change.value, version, author, at });
+    return true;
+  }
+  const rows = changedRows(room, id, change);
+  if (rows === undefined) return false;
+  // Of two changes of a row the later one wins. But a lost call runs again, on the rows as they are then.
+  if (!write.isCall && at < (room.rows.get(change.key)?.at ?? 0)) return false;
+  for (const [key, value] of rows) {
+    const before = room.rows.get(key);
+    const isNewer = change.type === 'update' && before!.version > version;
+    room.rows.set(key, {
+      value,
+      version: isNewer ? before!.version : version,
+      author,
+      at: Math.max(at, before?.at ?? 0),
+    });
+  }
+  return true;
+}
+
+/** Undefined if the change needs a row that is missing. */
+function changedRows(
+  { rows }: Room,
+  write: number,
+  change: Extract<Change, { key: string }>,
+): (readonly [string, Value | null])[] | undefined {
+  const { key } = change;
+  if (change.type === 'set') return [[key, change.value]];
+  if (change.type === 'delete') return [[key, null]];
+  const row = rows.get(key)?.value;
+  if (!row) return undefined;
+  if (change.type === 'update') return [[key, { ...row, ...change.fields }]];
+  const other = rows.get(change.to)?.value;
+  if (!other) return undefined;
+  return [
+    [key, { ...row, write, price: row.price! - 1 }],
+    [change.to, { ...other, write, price: other.price! + 1 }],
+  ];
+}
+
+/** The oldest version that understands the write, and what it changes. */
+export function versionNeeded(room: Room, { change, version }: Write): number {
+  const names: unknown[] = [
+    'event' in change && change.event,
+    'key' in change && change.key,
+    'to' in change && change.to,
+  ];
+  const changed = [...eventsOf(room), ...rowsOf(room)].filter(({ name }) => names.includes(name));
+  return Math.max(version, ...changed.map((item) => item.version));
+}
+
+/** Takes the user's events, and the rows that the user has written last. Edits of others' events stay. */
+export function erase(room: Room, user: string, at: number): void {
+  room.erasedAt.set(user, at);
+  for (const [id, { author }] of room.events) if (author === user) room.removed.add(id);
+  for (const [key, row] of room.rows)
+    if (row.author === user && row.value) room.rows.set(key, { ...row, value: null, at });
+}
+
+export function markRead(room: Room, user: string, events: readonly number[]): void {
+  room.read.set(user, new Set([...(room.read.get(user) ?? []), ...events]));
+}
+
+/** A stream never changes what it has delivered, so it has the first values. */
+export const firstValuesOf = ({ events, removed }: Room): Item[] =>
+  [...events].flatMap(([name, event]) => (removed.has(name) ? [] : { ...event, name }));
+
+/** An edited event keeps its place and its author. */
+export const eventsOf = (room: Room): Item[] =>
+  firstValuesOf(room).map((event) => ({
+    ...event,
+    ...room.edits.get(event.name as number),
+    author: event.author,
+  }));
+
+export const rowsOf = ({ rows }: Room): Item[] =>
+  [...rows].flatMap(([name, { value, ...row }]) => (value ? { ...row, name, value } : []));
+
+export const unreadOf = (room: Room, user: string): number =>
+  eventsOf(room).filter(
+    ({ name, author }) => author !== user && !room.read.get(user)?.has(name as number),
+  ).length;
+
+/** What a reader cannot understand is left out, and hides nothing else. */
+export const isReadable = (item: Stored, version: Version): boolean =>
+  item.version <= version && item.value.price !== null;

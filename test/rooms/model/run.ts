@@ -1,0 +1,169 @@
+/** Generates a list of operations from a seed, runs it on the model and on the product, and shrinks it if they differ. */
+import { messageOf } from '@odradek/ports/errors';
+import { SeededRandom } from '@odradek/simulator/testing/rooms';
+import fc from 'fast-check';
+import { EVENTS } from './events.ts';
+import { Model, ROOMS, USERS } from './model.ts';
+import { READERS, type Reading } from './readers.ts';
+import { LAYOUTS, Site, type SiteOptions } from './site.ts';
+import { PATIENCE_MS, settle, type Operation, type Pair } from './step.ts';
+import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
+
+const OPERATIONS_MAX = 70;
+const SHRINKING_RUNS_MAX = 300;
+/** A seed uses only some entries, so that these meet each other often. */
+const ENTRY_SHARE = 0.6;
+/** They end every run, so that all that waits arrives and is compared. */
+const REPAIRS = ['new version', 'online', 'online', 'handler that works again'];
+
+const OPERATIONS: Readonly<Record<string, Operation>> = {
+  ...Object.fromEntries(
+    Object.entries(WRITERS).map(([name, writer]): [string, Operation] => [
+      name,
+      { weight: writer.weight, run: (step) => writeWith(writer, step) },
+    ]),
+  ),
+  ...EVENTS,
+};
+
+/** All that `counts` can have. A reader counts when it has agreed on something that is not empty. */
+export const ENTRIES: readonly string[] = [
+  ...[OPERATIONS, CHANGES, FLAWS, LAYOUTS].flatMap((table) => Object.keys(table)),
+  ...Object.keys(READERS).map((name) => `reader ${name}`),
+  'compacted record',
+  'lost frame',
+];
+
+export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
+  readonly shrinks: boolean;
+  /** Runs only the operations with these numbers. */
+  readonly only?: readonly number[] | undefined;
+  /** Gets how often each of `ENTRIES` has run. */
+  readonly counts?: Map<string, number>;
+}
+
+interface Run extends Pair {
+  readonly lines: string[];
+  readonly ids: number[];
+}
+
+/** Resolves with a report if the product differs from the model. */
+export async function runSeed(options: RunOptions): Promise<string | undefined> {
+  const { seed, shrinks, only, counts, print } = options;
+  const random = new SeededRandom(seed, 'model');
+  const layout = random.pick(Object.keys(LAYOUTS)) as keyof typeof LAYOUTS;
+  const version = random.pick([1, 2] as const);
+  const count = (entry: string): void => void counts?.set(entry, (counts.get(entry) ?? 0) + 1);
+  let [runs, report] = [0, ''];
+
+  const property = fc.asyncProperty(commandsOf(seed, only), async (commands) => {
+    if (++runs > SHRINKING_RUNS_MAX) return;
+    const [model, site] = [new Model(version), new Site({ seed, layout, version, print })];
+    const run: Run = { model, site, count, lines: [], ids: [] };
+    try {
+      await site.start();
+      model.backUp();
+      await site.backUp();
+      await settle(run);
+      await fc.asyncModelRun(() => ({ model, real: run }), commands);
+      for (const name of REPAIRS) await perform({ ...run, count() {} }, name, 0, seed);
+      count(layout);
+      if (USERS.some((user) => site.browser(user).cuts > 0)) count('lost frame');
+    } catch (error) {
+      report = [
+        `Seed ${seed}, with ${layout}, version ${version} and a backup of the empty rooms:`,
+        ...run.lines,
+        error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
+        `Replay: TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
+      ].join('\n');
+      throw error;
+    }
+  });
+  const { failed } = await fc.check(property, {
+    seed,
+    numRuns: 1,
+    unbiased: true,
+    endOnFailure: !shrinks,
+  });
+  return failed ? report : undefined;
+}
+
+function commandsOf(
+  seed: number,
+  only: RunOptions['only'],
+): fc.Arbitrary<Iterable<fc.AsyncCommand<Model, Run>>> {
+  const isUsed = (name: string): boolean =>
+    name === 'page' || REPAIRS.includes(name) || new SeededRandom(seed, name).happens(ENTRY_SHARE);
+  const names = Object.entries(OPERATIONS).flatMap(([name, { weight }]) =>
+    isUsed(name) ? Array.from({ length: weight }, () => name) : [],
+  );
+  let generated = 0;
+  const command = fc.constantFrom(...names).map((name): fc.AsyncCommand<Model, Run> => {
+    const id = ++generated;
+    return {
+      check: () => only?.includes(id) ?? true,
+      run: (_, run) => perform(run, name, id, seed),
+      toString: () => name,
+    };
+  });
+  return fc.commands([fc.noShrink(command)], { maxCommands: OPERATIONS_MAX, size: 'max' });
+}
+
+async function perform(run: Run, name: string, id: number, seed: number): Promise<void> {
+  const { lines, ids, site } = run;
+  const random = new SeededRandom(seed, `operation ${id}`);
+  const at = lines.length;
+  const say = (text: string): void => {
+    lines[at] = `${lines[at] ?? `  ${id === 0 ? 'at the end,' : `#${id}`} ${name}:`} ${text}`;
+    site.world.trace.add('model', lines[at]);
+  };
+  const [user, room] = [random.pick(USERS), ROOMS[random.happens(0.8) ? 0 : 1]];
+  if (id > 0) ids.push(id);
+  await OPERATIONS[name]!.run({ ...run, id, user, room, random, say });
+  if (lines.length === at) return;
+  run.count(name);
+  run.count('operations');
+  await settle(run);
+  await expectAgreement(run);
+}
+
+class Difference extends Error {}
+
+/** A reader may be late, as a handler is after a kill. */
+async function expectAgreement(pair: Pair): Promise<void> {
+  const { site } = pair;
+  const { world } = site;
+  for (let waitMs = 200; ; waitMs *= 5) {
+    const visitor = site.newBrowser();
+    await visitor.load(2);
+    const readings = ROOMS.map((room) => ({
+      ...pair,
+      room,
+      visitor,
+      followed: visitor.follow(room, site.fail),
+    }));
+    await world.wait(waitMs);
+    const differences = await world.result(differencesIn(readings));
+    visitor.close();
+    if (world.violation !== undefined) throw new Difference(world.violation);
+    if (differences.length === 0) return;
+    if (waitMs > PATIENCE_MS) throw new Difference(differences.join('\n'));
+  }
+}
+
+/** The first of each reader. */
+async function differencesIn(readings: readonly Reading[]): Promise<string[]> {
+  const differences = new Map<string, string>();
+  for (const reading of readings)
+    for (const [name, read] of Object.entries(READERS))
+      for await (const { of, product, model } of read(reading)) {
+        const [got, expected] = [product, model].map((lines) => lines.join('; ') || 'nothing');
+        if (got === expected && !['nothing', '0'].includes(got!)) reading.count(`reader ${name}`);
+        if (got === expected || differences.has(name)) continue;
+        differences.set(
+          name,
+          `${name} differs in ${reading.room}, for ${of}\n  product: ${got!.slice(0, 1000)}\n  model:   ${expected}`,
+        );
+      }
+  return [...differences.values()];
+}
