@@ -7,6 +7,7 @@ import { Move } from '@odradek/client/move';
 import { stateTopicOf } from '@odradek/rooms/server';
 import { clientIn } from '@odradek/simulator/testing/rooms';
 import { stopBroker, type Site } from './site.ts';
+import { valueOf } from './values.ts';
 
 const POLLS_MAX = 200;
 
@@ -76,7 +77,7 @@ async function relocate(
 }
 
 /** Lets the cleaner do at once what it does after a week. Returns whether that has removed any record. */
-export async function compact(site: Site): Promise<boolean> {
+export async function compact(site: Site, id: number): Promise<boolean> {
   const { world, bus } = site;
   const topics = ['tasks', stateTopicOf(site.app.name)];
   const configure = (configs: Record<string, string>): Promise<unknown> =>
@@ -84,10 +85,12 @@ export async function compact(site: Site): Promise<boolean> {
   const count = async (): Promise<number> => (await world.result(recordsOf(site, 'tasks'))).length;
   const before = await count();
   await configure({ 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '1000' });
-  await world.wait(10_000);
+  // A segment is closed, and can be cleaned, only when a record follows.
+await world.result(site.server.room('elsewhere').publish('tasks', { key: `${id}`, value: valueOf(id) }));
+await world.wait(6000);
   const week = String(7 * 86_400_000);
   await configure({ 'min.compaction.lag.ms': week, 'max.compaction.lag.ms': week });
-  return (await count()) < before;
+  return (await count()) <= before;
 }
 
 /** What a Kafka program reads. */

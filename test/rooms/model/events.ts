@@ -98,9 +98,9 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
   'promoted link': { weight: 1, run: (step) => relocate(step, promoteALink) },
   compaction: {
     weight: 1,
-    async run({ site, say, count }) {
+    async run({ site, id, say, count }) {
       say('of rows and of the state topic');
-      if (await compact(site)) count('compacted record');
+      if (await compact(site, id)) count('compacted record');
     },
   },
   'handler that fails': {

@@ -1,4 +1,4 @@
-/** The table of readers. After each operation, each must agree with the model in each room. */
+/** The table of readers. Each must agree with the model in each room. */
 import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import { checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';

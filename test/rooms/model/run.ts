@@ -13,6 +13,8 @@ const OPERATIONS_MAX = 70;
 const SHRINKING_RUNS_MAX = 300;
 /** A seed uses only some entries, so that these meet each other often. */
 const ENTRY_SHARE = 0.6;
+/** Reading costs more than writing, and reading after each operation would keep all caches warm. */
+const COMPARED_SHARE = 0.3;
 /** They end every run, so that all that waits arrives and is compared. */
 const REPAIRS = ['new version', 'online', 'online', 'handler that works again'];
 
@@ -66,7 +68,9 @@ export async function runSeed(options: RunOptions): Promise<string | undefined> 
       await site.backUp();
       await settle(run);
       await fc.asyncModelRun(() => ({ model, real: run }), commands);
-      for (const name of REPAIRS) await perform({ ...run, count() {} }, name, 0, seed);
+      await expectAgreement(run);
+for (const name of REPAIRS) await perform({ ...run, count() {} }, name, 0, seed);
+await expectAgreement(run);
       count(layout);
       if (USERS.some((user) => site.browser(user).cuts > 0)) count('lost frame');
     } catch (error) {
@@ -118,13 +122,14 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
     site.world.trace.add('model', lines[at]);
   };
   const [user, room] = [random.pick(USERS), ROOMS[random.happens(0.8) ? 0 : 1]];
-  if (id > 0) ids.push(id);
+  const isCompared = id > 0 && random.happens(COMPARED_SHARE);
+if (id > 0) ids.push(id);
   await OPERATIONS[name]!.run({ ...run, id, user, room, random, say });
   if (lines.length === at) return;
   run.count(name);
   run.count('operations');
   await settle(run);
-  await expectAgreement(run);
+if (isCompared) await expectAgreement(run);
 }
 
 class Difference extends Error {}

@@ -30,6 +30,8 @@ export interface SiteOptions {
 /** A user who only reads, with the newest version, and never loses a right. */
 export const GUEST = 'guest';
 const SETTINGS = { 'log.cleaner.backoff.ms': '2000' };
+/** Only a super user may create a link from another machine. */
+const TARGET_SETTINGS = { ...SETTINGS, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS' };
 const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => SILENT };
 
 export class Site {
@@ -91,7 +93,7 @@ export class Site {
       app: this.app,
       jobs: hostJobs(),
       brokers: 1,
-      settings: SETTINGS,
+      settings: beside ? TARGET_SETTINGS : SETTINGS,
       beside: beside && { world: beside, prefix: `c${++this.#machines}` },
     });
   }
