@@ -4,9 +4,10 @@
  *
  * - how far the source has been copied, so that the copier can resume from there after a crash
  * - the source and target offsets of the records, so that offsets can be translated later (offset-index.ts)
+ *
+ * The topics of apps keep their offsets instead (exact-copy.ts).
  */
 import type { AbortSignalLike } from '@odradek/ports';
-import type { Cluster } from '../cluster/cluster.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import type { PolledBatch } from '../consumer/consumer.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';
@@ -15,6 +16,8 @@ import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { Transactions } from '../transactions/transactions.ts';
 import { countOf, endOf } from './copied-range.ts';
 import type { CopiedRange } from './copied-range.ts';
+import { ExactCopy } from './exact-copy.ts';
+import type { ExactCopyOptions } from './exact-copy.ts';
 import type { OffsetIndex } from './offset-index.ts';
 import { OffsetsMissing, encodeProgress, readProgress } from './progress.ts';
 import { sendAll } from './send-records.ts';
@@ -24,9 +27,9 @@ const IDLE_MS = 200;
 const RECORDS_MAX = 20_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
-export interface CopierOptions {
-  readonly source: Cluster;
-  readonly target: Cluster;
+export interface CopierOptions extends ExactCopyOptions {
+  /** The names of topics. */
+  readonly withSameOffsets: ReadonlySet<string>;
   /** The name of the group and the transactional id at the target. */
   readonly name: string;
   readonly partitions: readonly TopicPartition[];
@@ -43,11 +46,16 @@ export class Copier {
   readonly #copied = new Map<string, number>();
   /** By partition: the offset of the next record at the target, if nobody else writes there. */
   #expected = new Map<string, number>();
+  /** By partition. */
+  readonly #exact = new Map<string, ExactCopy>();
   #recordCount = 0;
 
   constructor(options: CopierOptions) {
     this.#options = options;
     this.#transactions = new Transactions(options.target, { id: options.name });
+    for (const each of options.partitions)
+      if (options.withSameOffsets.has(each.topic))
+        this.#exact.set(keyOf(each), new ExactCopy(options, each));
   }
 
   /** The number of records that this process has copied. */
@@ -58,6 +66,13 @@ export class Copier {
   /** All records of the source before this offset are at the target. Undefined if that is not known yet. */
   copiedTo(partition: TopicPartition): number | undefined {
     return this.#copied.get(keyOf(partition));
+  }
+
+  /** The offset at which a reader of the target continues. The records before `offset` must have been copied. */
+  async translate(partition: TopicPartition, offset: number): Promise<number> {
+    return this.#exact.has(keyOf(partition))
+      ? offset
+      : this.#options.index.translate(partition, offset);
   }
 
   /** How many offsets are left. Undefined until the source has answered. */
@@ -80,13 +95,15 @@ export class Copier {
     await this.close();
     await (await this.#transactions.begin()).abort();
     await index.load(signal);
-    const progress = await readProgress(this.#options, signal);
+    const others = partitions.filter((each) => !this.#exact.has(keyOf(each)));
+    const progress = await readProgress({ ...this.#options, partitions: others }, signal);
+    for (const copy of this.#exact.values()) await copy.resume();
     this.#expected = new Map(progress.targetEnds);
     const consumer = new Consumer(source, { from: 'earliest', autoCommit: false });
     this.#consumer = consumer;
     await consumer.assign(partitions, { signal });
     for (const each of partitions) {
-      const next = progress.sourceOffsets.get(keyOf(each));
+      const next = this.#exact.get(keyOf(each))?.end || progress.sourceOffsets.get(keyOf(each));
       if (next === undefined) continue;
       consumer.seek(each, next);
       this.#copied.set(keyOf(each), next);
@@ -114,7 +131,13 @@ export class Copier {
       const position = consumer.position(each);
       if (position !== undefined) positions.set(keyOf(each), position);
     }
-    if (batches.length > 0) await this.#write(batches, positions);
+    const others = batches.filter((batch) => !this.#exact.has(keyOf(batch)));
+    if (others.length > 0) await this.#write(others, positions);
+    for (const [key, copy] of this.#exact) {
+      const records = batches.flatMap((batch) => (keyOf(batch) === key ? batch.records : []));
+      await copy.write(records, positions.get(key) ?? 0);
+      this.#recordCount += records.length;
+    }
     for (const [key, position] of positions) this.#copied.set(key, position);
   }
 

@@ -9,7 +9,6 @@ import { GroupCoordinator } from '../consumer/group-coordinator.ts';
 import type { OffsetToCommit } from '../consumer/group-coordinator.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { CommitFailed } from '../errors/errors.ts';
-import type { OffsetIndex } from './offset-index.ts';
 
 /** How many groups are copied at the same time. */
 const AT_ONCE = 10;
@@ -18,7 +17,7 @@ export interface GroupOffsetsOptions {
   readonly source: Cluster;
   readonly target: Cluster;
   readonly partitions: readonly TopicPartition[];
-  readonly index: OffsetIndex;
+  readonly translate: (partition: TopicPartition, offset: number) => Promise<number>;
   readonly isWanted: (groupId: string) => boolean;
   /** All records of the source before this offset are at the target. */
   readonly copiedTo: (partition: TopicPartition) => number | undefined;
@@ -63,7 +62,7 @@ export class GroupOffsets {
   }
 
   async #copy(groupId: string, isLast: boolean): Promise<void> {
-    const { source, target, partitions, index, copiedTo, notify } = this.#options;
+    const { source, target, partitions, translate, copiedTo, notify } = this.#options;
     const committed = await new GroupCoordinator(source, groupId).committed(partitions, isLast);
     const written = this.#written.get(groupId) ?? new Map<string, number>();
     const changed: OffsetToCommit[] = [];
@@ -71,7 +70,7 @@ export class GroupOffsets {
     for (const [key, { topic, partition, offset, metadata }] of committed) {
       const isCopied = offset <= (copiedTo({ topic, partition }) ?? -1);
       if (!isCopied || (!isLast && written.get(key) === offset)) continue;
-      const translated = await index.translate({ topic, partition }, offset);
+      const translated = await translate({ topic, partition }, offset);
       changed.push({ topic, partition, offset: translated, metadata: metadata ?? '' });
       sourceOffsets.set(key, offset);
     }

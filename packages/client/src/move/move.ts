@@ -10,6 +10,8 @@ import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { OutcomeUnknown, ProducerFenced, asError } from '../errors/errors.ts';
 import { backoffMs, pause, throwIfAborted } from '../errors/retry.ts';
 import { mayRetryTransaction } from '../transactions/transactional-id.ts';
+import { movedTopics } from './app-topics.ts';
+import type { MovedTopics } from './app-topics.ts';
 import { Copier } from './copier.ts';
 import { GroupOffsets } from './group-offsets.ts';
 import { MoveRefused } from './move-refused.ts';
@@ -19,6 +21,8 @@ import { sharedProducerIds } from './shared-producer-ids.ts';
 import { switchOver } from './switch-over.ts';
 import { prepareTopic } from './target-topic.ts';
 
+/** An app's servers create it where they run, and need none of its earlier records. */
+const CONTROL_TOPIC = /^odradek\.rooms\.[a-z0-9-]+\.control$/;
 const GROUPS_EVERY_MS = 3000;
 /** The copy has caught up when one more transaction would copy the rest. */
 const CAUGHT_UP_LAG = 10_000;
@@ -47,25 +51,27 @@ export class Move {
   #isWarned = false;
 
   /** Creates missing topics at the target, and continues an earlier move. */
-  static async start(source: Cluster, target: Cluster, options: MoveOptions): Promise<Move> {
-    const from = new Admin(source, options);
-    const to = new Admin(target, options);
+  static async start(source: Cluster, target: Cluster, given: MoveOptions): Promise<Move> {
+    const from = new Admin(source, given);
+    const to = new Admin(target, given);
     const { clusterId } = await from.describeCluster();
     if ((await to.describeCluster()).clusterId === clusterId)
       throw new MoveRefused('both addresses belong to the same cluster');
     const partitions: TopicPartition[] = [];
-    for (const topic of options.topics) await requirePausable(source, topic);
-    for (const topic of new Set(options.topics)) {
+    for (const topic of given.topics) await requirePausable(source, topic);
+    const existing = (await from.listTopics()).flatMap((it) => (it.isInternal ? [] : it.name!));
+    const options = { ...given, ...(await movedTopics(source, existing, given)) };
+    for (const topic of options.topics) {
       const described = await prepareTopic(from, to, topic, options.notify);
       for (const { partitionIndex: partition } of described.partitions)
         partitions.push({ topic, partition });
     }
-    const left = (await from.listTopics()).filter(
-      ({ name, isInternal }) => !isInternal && !options.topics.includes(name!),
+    const left = existing.filter(
+      (name) => !options.topics.includes(name) && !CONTROL_TOPIC.test(name),
     );
     if (left.length > 0)
       options.notify(
-        `these topics are not moved: ${left.map(({ name }) => name).join(', ')}. After the switch, programs do not find them`,
+        `these topics are not moved: ${left.join(', ')}. After the switch, programs do not find them`,
       );
     const name = `odradek-move-${clusterId}`;
     await to.ensureTopic({ name, partitions: 1, keep: 'forever' });
@@ -77,7 +83,7 @@ export class Move {
   private constructor(
     source: Cluster,
     target: Cluster,
-    options: MoveOptions,
+    options: MoveOptions & MovedTopics,
     name: string,
     partitions: readonly TopicPartition[],
   ) {
@@ -86,13 +92,13 @@ export class Move {
     this.#target = target;
     this.#options = options;
     this.#partitions = partitions;
-    this.#copier = new Copier({ source, target, name, partitions, index });
+    this.#copier = new Copier({ ...options, source, target, name, partitions, index });
     this.#groups = new GroupOffsets({
       ...options,
       source,
       target,
       partitions,
-      index,
+      translate: (partition, offset) => this.#copier.translate(partition, offset),
       copiedTo: (partition) => this.#copier.copiedTo(partition),
     });
   }

@@ -4,6 +4,7 @@
  * producer already has that id. Such collisions happen because Apache Kafka and older versions of Odradek assign
  * producer ids from 0 upwards.
  */
+import { SHARED_PRODUCER_ID } from '@odradek/protocol';
 import { describeProducers } from '../admin/cluster-info.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
@@ -18,5 +19,6 @@ export async function sharedProducerIds(
       return new Set(producers.map(({ producerId }) => producerId));
     }),
   );
-  return [...here!].filter((id) => there!.has(id));
+  // Room servers and moves use the higher ids, and go by the sequence numbers that they find.
+  return [...here!].filter((id) => there!.has(id) && id < SHARED_PRODUCER_ID);
 }
