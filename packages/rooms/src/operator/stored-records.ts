@@ -12,6 +12,8 @@ import { utf8Decode } from '@odradek/protocol/core';
 import { AUTHOR_HEADER, MARK_HEADER, WRITE_HEADER, parseRecordKey } from '../records/keys.ts';
 import { deadlineIn } from './deadline.ts';
 import { RoomServerError } from './questioner.ts';
+import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
+import { headersThatCount, sealScopeOf } from '../records/passed-headers.ts';
 
 /** Offsets that are closer than this are read by one fetch. */
 const GAP_MAX = 32;
@@ -107,10 +109,12 @@ export async function* follow(
 /** Undefined for a record of another room, or a note of the servers. */
 function ofRoom(
   { room, topic }: RoomPlace,
-  { partition, offset, timestampMs, key, value, headers }: ReadRecord,
+  { partition, offset, timestampMs, key, value, headers: all }: ReadRecord,
 ): StoredRecord | 'deleted' | undefined {
   const names = key && parseRecordKey(key);
   if (names?.room !== room) return undefined;
+  const scope = sealScopeOf(new TopicSeals(topic), { value, headers: all }, room, names.key);
+  const headers = headersThatCount(all, scope);
   const textOf = (name: string): string | null => {
     const bytes = headers.findLast((header) => header.key === name)?.value;
     return bytes ? utf8Decode(bytes) : null;
@@ -125,6 +129,8 @@ function ofRoom(
     key: names.key,
     author: textOf(AUTHOR_HEADER),
     value,
-    headers: headers.filter((header) => ![AUTHOR_HEADER, WRITE_HEADER].includes(header.key)),
+    headers: headers.filter(
+      (header) => ![AUTHOR_HEADER, WRITE_HEADER, SEAL_HEADER].includes(header.key),
+    ),
   };
 }

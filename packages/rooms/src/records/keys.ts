@@ -14,7 +14,11 @@ export const AUTHOR_HEADER = 'odradek.author';
 export const WRITE_HEADER = 'odradek.write';
 /** In a record that a page has sent again after a restore: when it was first accepted, in milliseconds. */
 export const RESTORED_HEADER = 'odradek.restored';
-/** Makes the record a note of the servers. In a room its key is `ROOM|`, and only the mark `edited` has a value. */
+/** In an event that a page has sent again: the offset that it had at first. */
+export const FIRST_OFFSET_HEADER = 'odradek.first';
+/** `SIGNATURE:SEQUENCE:AUTHOR|WRITER` in a page's edit or removal. It names the write that has made the event. */
+export const PROOF_HEADER = 'odradek.proof';
+/** Makes the record a note of the servers. In a room its key is `ROOM|`, and only an edit has a value. */
 export const MARK_HEADER = 'odradek.mark';
 /** The state of the room's stream from this record on, as JSON. */
 export const STREAM_HEADER = 'odradek.stream';
@@ -39,6 +43,8 @@ export const SOURCE_HEADER = 'odradek.source';
  * - closed: the same, and the room takes no more writes of users.
  * - edited: has the new value of an earlier event (records/changes.ts).
  * - removed: an earlier event is removed.
+ * - early: a lost edit or removal that waits for its lost event.
+ * - gap: a move has filled an offset without a record.
  * - erased: the earlier records of its author in the room are erased.
  */
 export type Mark =
@@ -51,6 +57,8 @@ export type Mark =
   | 'closed'
   | 'edited'
   | 'removed'
+  | 'early'
+  | 'gap'
   | 'erased';
 
 /** Control characters, and halves of surrogate pairs, which UTF-8 cannot keep apart. */

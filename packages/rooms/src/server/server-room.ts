@@ -19,12 +19,13 @@ import type {
   UpdateOptions,
 } from './api.ts';
 import { changeMark } from './log/change-marks.ts';
-import { currentEvent, readAllCurrent } from './log/current-events.ts';
+import { readAllCurrent } from './log/current-events.ts';
 import type { Services } from './services.ts';
 import { problemOfContent } from './admission/validate-form.ts';
 import { preload } from './readers/preload.ts';
 import { deleteRoom } from './erasure/delete-room.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
+import { eventOfServer } from './admission/event-lookup.ts';
 
 const LAST_DEFAULT = 50;
 
@@ -185,16 +186,15 @@ export class TrustedRoom implements ServerRoom {
 
   async #change(
     topic: AnyTopic,
-    { offset }: { readonly offset: number },
+    named: { readonly offset: number },
     content: Parameters<typeof changeMark>[1],
   ): Promise<boolean> {
     const { logs, serverWriter } = this.#services;
     if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
-    if (!Number.isSafeInteger(offset)) throw new RangeError('an event needs its `offset`');
+    if (!Number.isSafeInteger(named.offset)) throw new RangeError('an event needs its `offset`');
     await this.#ready;
     const log = logs.of(topic.name, this.name);
-    await log.partition.sync();
-    const event = await currentEvent(log.partition, this.name, offset);
+    const event = await eventOfServer(log.partition, this.name, named);
     if (event === undefined) return false;
     const write = { room: this.name, key: null, author: null };
     await serverWriter.append(log, write, changeMark(event, content));

@@ -79,8 +79,11 @@ export type FromPage =
     }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
   | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
-  /** Subscribes to the number of events of other authors behind the user's read marker. Answered by `unread`. */
-  | { type: 'count'; id: number; room: string; topic: string }
+  /**
+   * Subscribes to the number of events of other authors behind the user's read marker. Answered by `unread`. `after` is
+   * the last marker that this device has set, with a time from its event's to the next one's.
+   */
+  | { type: 'count'; id: number; room: string; topic: string; after?: Position }
   /** Moves the read marker of a `count` forward, for all devices of the user. `unread` confirms it. */
   | { type: 'read'; id: number; offset: number }
   /** Ends a `follow`, `older` or `count`. */
@@ -114,6 +117,8 @@ export type FromPage =
       isRepeated?: boolean;
       removed?: readonly string[];
       acceptedMs?: number;
+      /** Of a lost write: its `proof`, or else the offset that it had at first. */
+      origin?: string | number;
     }
   /** Subscribes to the members and signals of a joined room, or ends that. */
   | { type: 'watch'; room: string; isOn: boolean }
@@ -222,8 +227,18 @@ export type FromServer =
    */
   | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind' }
   | { type: 'done'; id: number; hasOlder: boolean }
-  /** The offsets of the read marker and of the room's last event, or -1. */
-  | { type: 'unread'; id: number; count: number; readOffset: number; lastOffset: number }
+  /**
+   * The offsets of the read marker and of the room's last event, or -1, at the time `atMs`. A server that names this has
+   * applied the `after` of the `count`.
+   */
+  | {
+      type: 'unread';
+      id: number;
+      count: number;
+      readOffset: number;
+      lastOffset: number;
+      atMs?: number;
+    }
   | { type: 'checked'; id: number; verdict: 'valid' | 'deleted' | 'denied' }
   /**
    * The log lacks the first `lost` writes. With `isRecreated` they belong to an earlier topic of this name, and must not
@@ -244,7 +259,15 @@ export type FromServer =
       reason: string;
     }
   /** The record reaches subscriptions before or after this. `acceptedMs` is missing if the log has no such record. A mutation has returned `value`. */
-  | { type: 'written'; sequence: number; offset: number; acceptedMs?: number; value?: unknown }
+  | {
+      type: 'written';
+      sequence: number;
+      offset: number;
+      acceptedMs?: number;
+      value?: unknown;
+      /** Of an edit or a removal. The page keeps it with the write. */
+      proof?: string;
+    }
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
   /** A write, or without `sequence` the joining of the room, has to wait. */
   | { type: 'delayed'; room: string; sequence?: number; errorName: DelayName; reason: string }

@@ -128,11 +128,18 @@ export class Ledger {
     this.#reading.request();
   }
 
-  settle(sequence: number, outcome: WriteOutcome, acceptedMs?: number): void {
+  settle(
+    sequence: number,
+    outcome: WriteOutcome,
+    { acceptedMs, proof }: { readonly acceptedMs?: number; readonly proof?: string } = {},
+  ): void {
     const write = this.pending.get(sequence);
     if (write === undefined) return;
     this.pending.delete(sequence);
-    this.#decided.set(sequence, Object.assign({}, write, { outcome, acceptedMs }));
+    this.#decided.set(
+      sequence,
+      Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof }),
+    );
     this.#saving.request();
   }
 
@@ -191,8 +198,8 @@ export class Ledger {
 
   async #saveRevision({ lane, removed, lost, left }: Revision): Promise<void> {
     const revived = lost.map(
-      ({ room, topic, key, timestampMs, body, removed: names, receipt }) => ({
-        ...{ room, topic, key, timestampMs, body, removed: names },
+      ({ room, topic, key, timestampMs, body, removed: names, receipt, origin = receipt[1] }) => ({
+        ...{ room, topic, key, timestampMs, body, removed: names, origin },
         ...{ sequence: receipt[0], acceptedMs: receipt[2], outcome: undefined },
       }),
     );
@@ -259,13 +266,13 @@ export class Ledger {
       const stored = (await Promise.all(
         decided.map(({ sequence }) => transaction.get(WRITES, sequence)),
       )) as (StoredWrite | undefined)[];
-      const accepted = decided.flatMap(({ sequence, outcome, acceptedMs }, index) => {
+      const accepted = decided.flatMap(({ sequence, outcome, acceptedMs, origin }, index) => {
         const before = stored[index];
         if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
           return [];
         const { room, topic, key, timestampMs, body, removed } = before;
         const receipt = [sequence, outcome.offset, acceptedMs] as const;
-        return { room, topic, key, timestampMs, body, removed, receipt, keptAtMs };
+        return { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
       });
       const onDone = await this.#kept.add(transaction, accepted);
       let { pending, refused, bytes } = head;

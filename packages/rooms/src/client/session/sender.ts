@@ -89,7 +89,7 @@ export class Sender {
             ...('value' in answer && { value: answer.value }),
           }
         : { state: 'refused', errorName: answer.errorName, reason: answer.reason },
-      answer.type === 'written' ? answer.acceptedMs : undefined,
+      answer.type === 'written' ? answer : {},
     );
     this.#pump();
   }
@@ -132,9 +132,9 @@ export class Sender {
       this.#clock.monotonicMs() - monotonicMs,
     );
     for (let write; (write = this.#window?.next());) {
-      const { sequence, room, topic, removed, body, acceptedMs } = write;
+      const { sequence, room, topic, removed, body, acceptedMs, origin } = write;
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
-      const flags = isNew ? {} : { isRepeated: true, acceptedMs };
+      const flags = isNew ? {} : { isRepeated: true, acceptedMs, origin };
       this.#server.send({ type: 'write', sequence, room, topic, removed, ...flags }, body);
     }
   }

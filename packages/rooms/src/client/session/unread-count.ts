@@ -4,6 +4,7 @@ import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { Part, failureOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { OpenRequest } from './server-link.ts';
+import type { Position } from '../../records/room-record.ts';
 
 const UNKNOWN: UnreadState = { count: 0, readOffset: -1, lastOffset: -1 };
 
@@ -42,8 +43,9 @@ export class UnreadCount extends Part<'unread'> {
     this.#stop();
     if (!this.room.isOpen) return;
     const { room, topic } = this.#name;
-    this.#request = this.context.server.request({ type: 'count', room, topic }, (answer) => {
-      if (answer.type === 'unread') this.#counted(answer);
+    const { after } = this.#state;
+    this.#request = this.context.server.request({ type: 'count', room, topic, after }, (answer) => {
+      if (answer.type === 'unread') this.#counted(answer, after);
       else if (answer.type === 'failed' && !this.retries(answer, () => this.restart())) {
         this.context.report(failureOf(answer), room);
         this.#set({ ...this.#state, markedOffset: undefined });
@@ -76,22 +78,38 @@ export class UnreadCount extends Part<'unread'> {
     const isAwaited = known < 0 && !this.#isAnswered && server.status.connection !== 'offline';
     const offset = wanted < Infinity || isAwaited ? wanted : known;
     if (offset <= markedOffset) return;
-    this.#set({ ...this.#state, markedOffset: offset, count: this.#estimate(offset, lastOffset) });
+    const event = [copied, ...this.#sources.events()].find((it) => it?.offset === offset);
+    const timestampMs =
+      event?.timestampMs ?? (offset === lastOffset ? this.#state.atMs : undefined);
+    const after = timestampMs ? { offset, timestampMs } : this.#state.after;
+    this.#set({
+      ...this.#state,
+      after,
+      markedOffset: offset,
+      count: this.#estimate(offset, lastOffset),
+    });
     if (this.#isAnswered) server.send({ type: 'read', id: this.#request!.id, offset });
   }
 
-  #counted({ id, count, readOffset, lastOffset }: MessageOf<FromServer, 'unread'>): void {
+  #counted(
+    { id, count, readOffset, lastOffset, atMs }: MessageOf<FromServer, 'unread'>,
+    sent: Position | undefined,
+  ): void {
     const isFirst = !this.#isAnswered;
     const { markedOffset: marked = -1 } = this.#state;
     // The room may have been deleted since the marker was set.
     const markedOffset = isFirst ? Math.min(marked, lastOffset) : marked;
     this.#isAnswered = true;
     this.failures = 0;
-    if (markedOffset <= readOffset || lastOffset < 0)
-      return this.#set({ count, readOffset, lastOffset });
+    const isAll = marked === Infinity && atMs && lastOffset >= 0;
+    const after = isAll ? { offset: lastOffset, timestampMs: atMs } : this.#state.after;
+    const state = { count, readOffset, lastOffset, atMs, after };
+    // After a restore its offset may be that of another event, so the server has gone by its time.
+    const isApplied = isFirst && atMs && marked === sent?.offset;
+    if (isApplied || markedOffset <= readOffset || lastOffset < 0) return this.#set(state);
     if (isFirst) this.context.server.send({ type: 'read', id, offset: markedOffset });
     const estimate = Math.min(count, this.#estimate(markedOffset, lastOffset));
-    this.#set({ count: estimate, readOffset, lastOffset, markedOffset });
+    this.#set({ ...state, count: estimate, markedOffset });
   }
 
   /** The count behind a marker that the server does not have yet. */

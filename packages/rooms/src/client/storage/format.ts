@@ -43,6 +43,8 @@ export interface NewWrite {
   readonly body: Uint8Array | undefined;
   /** Set for a patch. */
   readonly removed: readonly string[] | undefined;
+  /** As in the message `write`. */
+  readonly origin?: string | number | undefined;
 }
 
 export interface StoredWrite extends NewWrite {
@@ -100,6 +102,9 @@ export interface UnreadState {
   readonly lastOffset: number;
   /** A read marker that the server has not confirmed. */
   readonly markedOffset?: number | undefined;
+  /** As in the messages `unread` and `count`. */
+  readonly atMs?: number | undefined;
+  readonly after?: Position | undefined;
 }
 
 export interface CopyName {

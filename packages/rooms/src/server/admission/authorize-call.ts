@@ -41,6 +41,7 @@ export async function authorizeCall(
   try {
     return await runner.decide({
       ...{ writer, sequence, room, author, user: await sender.user() },
+      acceptedMs: write.acceptedMs,
       hasEnded: () => sender.hasEnded(),
       admit(changes, read) {
         let bytes = 0;

@@ -1,28 +1,20 @@
 /** Decides about a page's edit or removal of an event. */
 import { versionOf } from '@odradek/client/versions';
 import { changeMark } from '../log/change-marks.ts';
-import { currentEvent } from '../log/current-events.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
-import { writerKeyOf, type LogRecord } from '../log/log-record.ts';
+import type { LogRecord } from '../log/log-record.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { ServerOutdated, type Accepted, type Refused } from '../log/writes/write.ts';
 import { authorizeWrite, shownToRule, type Sender } from './authorize-write.ts';
-import { refused, type PageWrite, type Target } from './validate-form.ts';
+import { refused, type PageWrite } from './validate-form.ts';
+import { eventOfPage, type Changer } from './event-lookup.ts';
+import { proofHeaders, type Prover } from './proofs.ts';
 
-/** The lane cannot judge an earlier write again while this one waits, so the wait has to end. */
-const EARLIER_WRITE_MS = 1000;
-
-export interface ChangeSender extends Sender {
-  readonly author: string;
-  /** Whether an earlier write of this page still waits here. */
-  isUnanswered(writer: string, sequence: number): boolean;
-}
+export type ChangeSender = Sender & Changer & Prover;
 
 /** Fails as `authorizeWrite` does. */
 export async function authorizeChange(
   sender: ChangeSender,
   write: PageWrite,
-  target: Target,
 ): Promise<Accepted | Refused> {
   const { services, asker, allowance } = sender;
   const { room, value, headers } = write;
@@ -37,7 +29,7 @@ export async function authorizeChange(
   checkVersion(write);
   const rule = rules[verb]?.get(topic.name);
   if (rule === undefined) return refused('NotAllowed', usualReason);
-  const event = await find(sender, services.logs.of(topic.name, room).partition, room, target);
+  const event = await eventOfPage(sender, services.logs.of(topic.name, room).partition, write);
   if (event === undefined) return refused('EventMissing', 'the event does not exist any more');
   checkVersion(event);
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
@@ -55,27 +47,7 @@ export async function authorizeChange(
   const invoke = (): ReturnType<typeof rule> => rule(user, subject);
   const question = { rule, room, usualReason, about: event.offset, invoke };
   const reason = await asker.whyRefused('write', question);
-  return reason === undefined ? changeMark(event, write) : refused('NotAllowed', reason);
-}
-
-async function find(
-  sender: ChangeSender,
-  partition: FollowedPartition,
-  room: string,
-  { position, own }: Target,
-): Promise<LogRecord | undefined> {
-  const isAnswered = (): boolean => !own || !sender.isUnanswered(own.writer, own.sequence);
-  if (!(await partition.changes.until(isAnswered, EARLIER_WRITE_MS)))
-    throw new Error('the event is not stored yet');
-  // The page may know the event, or its removal, from a server that is ahead of this one.
-  await partition.sync();
-  // The page's own event may have been pending, or have got another offset after a restore.
-  const written =
-    own &&
-    (await partition.ask((index) =>
-      index.write(room, writerKeyOf(sender.author, own.writer), own.sequence),
-    ));
-  if (typeof written === 'object') return currentEvent(partition, room, written.offset);
-  const event = await currentEvent(partition, room, position.offset);
-  return event?.timestampMs === position.timestampMs ? event : undefined;
+  if (reason !== undefined) return refused('NotAllowed', reason);
+  const mark = changeMark(event, write);
+  return { ...mark, headers: [...mark.headers, ...proofHeaders(sender, write, event)] };
 }

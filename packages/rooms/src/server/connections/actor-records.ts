@@ -57,7 +57,7 @@ export function shownTo(
     if (value === record.value) return record;
     const blank = { offset, timestampMs, key: null, value: null, headers: NO_HEADERS };
     const shown = Object.assign(
-      new LogRecord(blank, false),
+      new LogRecord(blank),
       value === undefined
         ? { room, key: record.key, value: HIDDEN, headers: record.headers.filter(isRemoval) }
         : { ...record, value },

@@ -25,6 +25,7 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 /** Fifteen digits, as in the header of a write. */
 const number = integer(0, 1e15 - 1);
 const name = text(1024);
+const proof = text(2048);
 const anyText = text(Infinity);
 const position: Check = (value) =>
   isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);
@@ -56,7 +57,7 @@ const FIELDS: {
     before: integer(0, Number.MAX_SAFE_INTEGER),
     count: integer(1, PAGE_RECORDS_MAX),
   },
-  count: request,
+  count: { ...request, after: optional(position) },
   read: { id: number, offset: integer(-1, 1e15) },
   cancel: { id: number },
   check: { ...request, after: position },
@@ -67,6 +68,7 @@ const FIELDS: {
   },
   write: {
     acceptedMs: optional(number),
+    origin: optional((value) => number(value) || proof(value)),
     sequence: number,
     room: name,
     topic: name,

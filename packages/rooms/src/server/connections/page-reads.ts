@@ -51,7 +51,7 @@ export class PageReads implements ReadOwner {
     this.#add(id, membership, partition, (parts) => {
       if (message.type === 'follow') return new Subscription(parts, message.after, message);
       if (message.type === 'older') return new OlderEvents(parts, message.before, message.count);
-      return new UnreadCount(parts);
+      return new UnreadCount(parts, undefined, message.after);
     });
   }
 

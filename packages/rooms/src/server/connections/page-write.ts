@@ -1,10 +1,9 @@
 /** One write of a page on its way into the log. The lane may ask for its judgement several times before it ends. */
 import type { User } from '../../app/rules.ts';
-import { RESTORED_HEADER } from '../../records/keys.ts';
 import type { DelayName } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { whySuperseded } from '../log/history.ts';
-import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import type { LogRecord } from '../log/log-record.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
@@ -50,6 +49,7 @@ export class PageAdmission implements ChangeSender, Write {
   readonly isRepeated: boolean;
   readonly needsPrevious: boolean;
   readonly scope: Write['scope'];
+  readonly claim: string | undefined;
   readonly submitted: Submitted;
   /** Set for the call of a mutation that the app has. */
   readonly #runner: CallRunner | undefined;
@@ -84,11 +84,13 @@ export class PageAdmission implements ChangeSender, Write {
     const mutation = call && services.app.mutations?.get(call.name);
     this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
     this.scope = call && (this.#runner?.scope ?? 'room');
+    this.claim = partition.hasRows ? undefined : claimOfResent(this, write);
     this.submitted = appender.submit(this);
   }
 
   dependsOn(key: string): boolean {
-    return this.scope === undefined || (this.#runner?.read?.includes(key) ?? false);
+    if (this.scope === undefined || this.#write.acceptedMs !== undefined) return true;
+    return this.#runner?.read?.includes(key) ?? false;
   }
 
   hasEnded(): boolean {
@@ -119,13 +121,15 @@ export class PageAdmission implements ChangeSender, Write {
 
   /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
-    const { acceptedMs, call } = this.#write;
+    const write = this.#write;
     this.#checkRate();
     this.#release?.();
-    if (call !== undefined) return this.#decideCall(acceptedMs);
-    return acceptedMs === undefined
-      ? this.#judge(row)
-      : this.#decideLost(row, Math.min(acceptedMs, Math.ceil(this.services.clock.wallTimeMs())));
+    if (write.acceptedMs === undefined && this.claim === undefined) return this.#authorize(row);
+    const authorize = (): MaybePromise<Accepted | CallVerdict> => (
+      this.#checkRate(),
+      this.#authorize(row)
+    );
+    return decideResent({ sender: this, partition: this.#partition, write, row, authorize });
   }
 
   isUnanswered(writer: string, sequence: number): boolean {
@@ -156,38 +160,14 @@ export class PageAdmission implements ChangeSender, Write {
     this.asker.forget();
   }
 
-  #judge(row: LogRecord | undefined): MaybePromise<Accepted | Refused> {
+  #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     const write = this.#write;
-    return write.target
-      ? authorizeChange(this, write, write.target)
-      : authorizeWrite(this, write, row);
+    if (write.call !== undefined) return authorizeCall(this, write, this.#runner);
+    return write.target ? authorizeChange(this, write) : authorizeWrite(this, write, row);
   }
 
   #checkRate(): void {
     const waitMs = this.allowance.waitMs('work');
     if (waitMs > 0) throw new OverRate(waitMs);
-  }
-
-  /** A call that the log has lost runs again, on the rows as they are now. */
-  async #decideCall(acceptedMs: number | undefined): Promise<CallVerdict> {
-    const lost = acceptedMs && { room: this.room, key: undefined, author: this.author, acceptedMs };
-    const refusal = lost && (await whySuperseded(this.#partition, lost, undefined));
-    return refusal || authorizeCall(this, this.#write, this.#runner);
-  }
-
-  async #decideLost(row: LogRecord | undefined, acceptedMs: number): Promise<Accepted | Outcome> {
-    const { room, topic, key, removed = [] } = this.#write;
-    const { hasSets } = this.services.app.topics.get(topic)!;
-    // What has replaced these fields of a set may be lost for good, and they do no harm.
-    if (hasSets && removed.length > 0) return { offset: -1 };
-    const mayUndo = this.#partition.hasRows && !hasSets;
-    const lost = { room, key: mayUndo ? key! : undefined, author: this.author, acceptedMs };
-    const refusal = await whySuperseded(this.#partition, lost, row);
-    if (refusal !== undefined) return refusal;
-    this.#checkRate();
-    const decision = await this.#judge(row);
-    if ('reason' in decision) return decision;
-    const headers = [...decision.headers, textHeader(RESTORED_HEADER, String(acceptedMs))];
-    return { ...decision, headers };
   }
 }

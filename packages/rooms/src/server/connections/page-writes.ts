@@ -138,11 +138,14 @@ export class PageWrites implements WriteOwner {
       value,
       headers,
       removed,
-      acceptedMs,
+      acceptedMs:
+        acceptedMs && Math.min(acceptedMs, Math.ceil(this.page.services.clock.wallTimeMs())),
+      origin: message.origin,
       call: headers.length === 0 ? undefined : callOf({ value, headers }),
     });
     let heldBytes = COSTS.write + body.length;
     for (const header of headers) heldBytes += NAME_BYTES + 2 * header.key.length;
+    if (typeof write.origin === 'string') heldBytes += 4 * write.origin.length;
     for (const name of removed ?? []) heldBytes += NAME_BYTES + 2 * name.length;
     const entry: Unanswered = {
       write,
@@ -232,6 +235,7 @@ export class PageWrites implements WriteOwner {
             offset: outcome.offset,
             acceptedMs: outcome.acceptedMs,
             value: outcome.value,
+            proof: outcome.proof,
           }
         : { type: 'refused', sequence, ...outcome },
     );

@@ -21,7 +21,7 @@ export interface ChangeMark extends Omit<Content, 'key'> {
 
 /** Without a value it removes the event. */
 export const changeMark = (
-  { offset, timestampMs, author }: LogRecord,
+  { offset, timestampMs, author }: Pick<LogRecord, 'offset' | 'timestampMs' | 'author'>,
   { value, headers }: Omit<Content, 'key'>,
 ): ChangeMark => ({
   mark: value === null ? 'removed' : 'edited',

@@ -24,6 +24,7 @@ import { LogRecord } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
 import { RecordRouter, type RoomListener, type RouterOptions } from './record-router.ts';
+import { TopicSeals } from '@odradek/protocol/seal';
 
 const FETCH_BYTES = 512 * 1024;
 /** A compressed fetch can hold a thousand times its size. What follows after so many bytes is fetched again. */
@@ -34,14 +35,19 @@ const RETRY_MS_MAX = 2000;
 const METADATA_AGE_MS_MAX = 30_000;
 /** Far below the day after which a broker forgets a producer, and would accept an outdated sequence number. */
 const SILENCE_MS_MAX = 60_000;
+const CLOCK_SKEW_MS_MAX = 5000;
 const FAILURES_BEFORE_WARNING = 5;
 
 export interface FollowOptions extends RouterOptions {
   readonly client: PartitionClient;
   /** The id of the topic that `partitionCount` was agreed for. */
   readonly topicId: string;
-  /** Rejects if the servers use another number of partitions for the topic that has replaced that one. */
-  readonly checkPartitions: (topicId: string, partitionCount: number) => Promise<void>;
+  readonly firstId: string;
+  /**
+   * Resolves with the first id of the topic that has replaced that one. Rejects if the servers use another number of
+   * partitions for it.
+   */
+  readonly checkPartitions: (topicId: string, partitionCount: number) => Promise<string>;
   /** How long the topic keeps the records that delete rows. */
   readonly tombstonesMs: number;
   readonly budgets?: RoomBudgets | undefined;
@@ -58,6 +64,9 @@ export interface FollowOptions extends RouterOptions {
 export class FollowedPartition {
   readonly client: PartitionClient;
   readonly hasRows: boolean;
+  readonly seals: TopicSeals;
+  /** Its id where it was created. It changes if the topic is created again, but not by a move or a link. */
+  topicId: string;
   /** Notified after each fetch, and each held batch. */
   readonly changes: Changes;
   readonly router: RecordRouter;
@@ -85,9 +94,11 @@ export class FollowedPartition {
     this.#options = options;
     this.client = options.client;
     this.hasRows = options.hasRows;
+    this.seals = new TopicSeals(options.client.topic);
+    this.topicId = options.firstId;
     this.#checkedTopicId = options.topicId;
     this.changes = new Changes(options.client.cluster.host.clock);
-    this.#reader = new RecordReader(options.client, options.hasRows, options.budgets);
+    this.#reader = new RecordReader(options.client, this, options.budgets);
     this.router = new RecordRouter(options.client, options);
     options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
     this.#end = new LogEnd(options.client, this.changes);
@@ -104,8 +115,11 @@ export class FollowedPartition {
     return this.#checkpoint.wholeFrom ?? this.nextOffset;
   }
 
-  get topicId(): string {
-    return this.#checkedTopicId;
+  /** No server has accepted a record below `nextOffset` later than this, also if its clock is ahead. */
+  get latestMs(): number {
+    const nowMs = Math.floor(this.client.cluster.host.clock.wallTimeMs());
+    const lastMs = this.#checkpoint.lastBatch?.maxTimestampMs ?? nowMs;
+    return Math.max(nowMs, Math.min(lastMs, nowMs + CLOCK_SKEW_MS_MAX));
   }
 
   get nextSequence(): number | undefined {
@@ -248,7 +262,7 @@ export class FollowedPartition {
     }
     if (topicId !== this.#checkedTopicId) {
       this.#hasCaughtUp = false;
-      await this.#options.checkPartitions(topicId, partitions.length);
+      this.topicId = await this.#options.checkPartitions(topicId, partitions.length);
       this.#checkedTopicId = topicId;
     }
     this.#checkpoint = { ...this.#checkpoint, topicId };
@@ -315,7 +329,7 @@ export class FollowedPartition {
     );
     this.#setLogStart(logStart);
     this.#options.counters.noteTime(this.#nowMs());
-    for (const record of records) this.#route(new LogRecord(record, this.hasRows));
+    for (const record of records) this.#route(new LogRecord(record, this));
     const header = {
       baseOffset,
       lastOffsetDelta: records.length - 1,
@@ -360,13 +374,15 @@ export class FollowedPartition {
     for (const batch of batchesIn(bytes)) {
       if (unpackedBytes > APPLIED_BYTES_MAX) break;
       const { records, nextOffset } = fetched.read(cluster.host, topic, partition, this.nextOffset);
+      let count = 0;
       for (const each of records) {
-        const record = new LogRecord(each, this.hasRows);
+        const record = new LogRecord(each, this);
+        if (record.mark !== 'gap') count++;
         if (batch.compression !== undefined) unpackedBytes += record.sizeBytes;
         // Others would push out the records that pages need, and keep the collector busy.
         if (this.#route(record)) applied.push(record);
       }
-      this.#passed(batch, nextOffset, records.length);
+      this.#passed(batch, nextOffset, count);
       if (batch.producerId === SHARED_PRODUCER_ID) this.onServersBatch();
     }
     return { records: applied, unpackedBytes };

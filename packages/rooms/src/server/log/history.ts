@@ -1,8 +1,6 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
-import type { Refused } from './writes/write.ts';
 import type { FollowedPartition } from './followed-partition.ts';
-import type { LogRecord } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';
 
 export type Verification = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'>;
@@ -32,27 +30,8 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
   return { lost, ...(isRecreated && { isRecreated }), voidUpToMs };
 }
 
-/** Refuses a lost write that would undo what has happened since it was first accepted. `key` is set for a row. */
-export async function whySuperseded(
-  partition: FollowedPartition,
-  {
-    room,
-    key,
-    author,
-    acceptedMs,
-  }: { room: string; author: string; key: string | undefined; acceptedMs: number },
-  row: LogRecord | undefined,
-): Promise<Refused | undefined> {
-  const last = key === undefined ? undefined : (row ?? (await partition.row(room, key, true)));
-  const isReplaced = last !== undefined && last.acceptedMs > acceptedMs;
-  if (!isReplaced && acceptedMs > ((await deletedMs(partition, room, author)) ?? -1))
-    return undefined;
-  const since = isReplaced ? 'the row has changed' : 'the room or your records were deleted';
-  return { errorName: 'Superseded', reason: `the server has lost this write, and ${since} since` };
-}
-
 /** Offsets repeat after a restore, so only the time tells whether a deletion, or an erasure of the author, has come after a write. */
-async function deletedMs(
+export async function deletedMs(
   partition: FollowedPartition,
   room: string,
   author: string,
@@ -76,5 +55,5 @@ async function isLost(
   if (offset < partition.logStart) return false;
   if (offset >= partition.wholeFrom) return true;
   // The index was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
-  return (await partition.readAll([offset])).length > 0;
+  return (await partition.readAll([offset])).some(({ mark }) => mark !== 'gap');
 }

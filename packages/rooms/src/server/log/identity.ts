@@ -1,7 +1,37 @@
-/** The id that a write keeps for life. */
+/**
+ * The identity that a write keeps for life. Moves and links keep its position, but a write that is sent again after a
+ * restore gets a new one. Such a write is known by its writer and its sequence number.
+ */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import type { Position } from '../../records/room-record.ts';
+import { currentEvent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
-import type { LogRecord } from './log-record.ts';
+import { firstPositionKeyOf, isOfPage, type LogRecord } from './log-record.ts';
 
-/** Offsets repeat after a restore, so the time belongs to it. */
-export const idOf = ({ client }: FollowedPartition, { offset, timestampMs }: LogRecord): string =>
-  `${client.topic}/${client.partition}/${offset}@${Math.floor(timestampMs)}`;
+const ID_BYTES = 16;
+
+/** A record without a seal is of a Kafka program or an earlier version, whose handlers knew it by its position. */
+export function idOf({ client }: FollowedPartition, record: LogRecord): string {
+  const { room, key, writer, sequence, offset, timestampMs } = record;
+  const place = `${client.topic}/${client.partition}`;
+  if (!record.isSealed || writer === undefined || !isOfPage(writer))
+    return `${place}/${offset}@${Math.floor(timestampMs)}`;
+  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, key || null])));
+  return `${place}/${bytesToHex(digest.subarray(0, ID_BYTES))}`;
+}
+
+/** The event that has this position, or had it before a restore. */
+export async function eventAt(
+  partition: FollowedPartition,
+  room: string,
+  position: Position,
+): Promise<LogRecord | undefined> {
+  const { offset, timestampMs } = position;
+  // First, because a page can claim any position for a lost event.
+  if (await partition.ask((index) => index.hasEvent(room, offset, timestampMs)))
+    return currentEvent(partition, room, offset);
+  const resent = await partition.ask((index) => index.write(room, firstPositionKeyOf(position), 0));
+  return typeof resent === 'object' ? currentEvent(partition, room, resent.offset) : undefined;
+}

@@ -3,6 +3,8 @@ import type { HeaderInput, RecordInput, RecordWithTexts } from '@odradek/protoco
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import {
   AUTHOR_HEADER,
+  FIRST_OFFSET_HEADER,
+  PROOF_HEADER,
   MARK_HEADER,
   MORE_HEADER,
   PRODUCER_HEADER,
@@ -17,6 +19,9 @@ import {
 } from '../../records/keys.ts';
 import type { Position, RoomRecord } from '../../records/room-record.ts';
 import { encodeRecord } from '../../wire/records.ts';
+import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
+import { REPLACES_HEADER } from '../../records/changes.ts';
+import { headersThatCount, sealScopeOf } from '../../records/passed-headers.ts';
 
 /** Of an encoded record's offset, timestamp and lengths. */
 const FIELDS_BYTES = 16;
@@ -42,6 +47,36 @@ export const sourceWriterOf = (id: string): string => `${SERVER_WRITER}|@${id}`;
 /** Under these keys the index has the last state of a stream, and a producer's last request. No page's writer has one. */
 export const STREAM_STATE_KEY = '\n';
 export const producerKeyOf = (author: string | null, id: string): string => `${author}\n${id}\n`;
+
+/** Under these keys it has an event by its position before a restore, and the changes that wait for a writer's events. */
+export const firstPositionKeyOf = ({ offset, timestampMs }: Position): string =>
+  `\n${offset}@${timestampMs}`;
+export const earlyChangesKeyOf = (writerKey: string): string => `${writerKey}\t`;
+
+/** In `REPLACES_HEADER` it stands for the record in front, whose offset was not known yet. */
+export const PRECEDING_EVENT = '^';
+
+export interface WriteName {
+  /** A result of `writerKeyOf`. */
+  readonly writer: string;
+  readonly sequence: number;
+}
+
+/** Does not check the signature. */
+export function parseProof(text: string): WriteName | undefined {
+  const parts = /^\w+:(\d{1,15}):(.+\|[\w-]+)$/s.exec(text);
+  return parts ? { writer: parts[2]!, sequence: Number(parts[1]) } : undefined;
+}
+
+/** What the writes that concern one event take turns by, as those of a row do by its key. */
+export const claimOfEvent = (event: WriteName | Position): string =>
+  'writer' in event ? `${event.writer}:${event.sequence}` : `${event.offset}@${event.timestampMs}`;
+
+/** What it takes to read the records of a topic. */
+export interface TopicFormat {
+  readonly hasRows: boolean;
+  readonly seals: TopicSeals;
+}
 
 export interface StreamProducer {
   readonly id: string;
@@ -91,6 +126,8 @@ interface PlainRecord extends RecordWithTexts {
 
 export const NO_HEADERS: readonly HeaderInput[] = [];
 
+const NO_TOPIC: TopicFormat = { hasRows: false, seals: new TopicSeals('') };
+
 export class LogRecord implements RoomRecord {
   /** Empty if the record has no key. */
   readonly room: string;
@@ -112,9 +149,14 @@ export class LogRecord implements RoomRecord {
   readonly producer: StreamProducer | undefined;
   /** Undefined unless it is of a mutation or a bridge. */
   readonly group: GroupNotes | undefined;
+  /** Whether it has a seal that fits. */
+  readonly isSealed: boolean = true;
+  /** The values of `FIRST_OFFSET_HEADER` and `PROOF_HEADER`. Few records have them. */
+  declare readonly firstOffset?: number;
+  declare readonly proof?: string;
   #encoded: Uint8Array | undefined;
 
-  constructor(record: KafkaRecord | OwnRecord, hasRows: boolean) {
+  constructor(record: KafkaRecord | OwnRecord, { hasRows, seals }: TopicFormat = NO_TOPIC) {
     const { room, key } =
       'origin' in record
         ? record.origin
@@ -136,10 +178,13 @@ export class LogRecord implements RoomRecord {
     }
     let write = '';
     let others: HeaderInput[] | undefined;
-    for (const header of record.headers) {
+    const scope = sealScopeOf(seals, record, room, key);
+    this.isSealed = scope === 'record';
+    for (const header of headersThatCount(record.headers, scope)) {
       const { key: name, value } = header;
       if (name === AUTHOR_HEADER) this.author = value && utf8Decode(value);
       else if (name === WRITE_HEADER) write = value === null ? '' : utf8Decode(value);
+      else if (name === SEAL_HEADER) continue;
       else if (name === MARK_HEADER) this.mark = value === null ? '' : utf8Decode(value);
       else if (name === STREAM_HEADER) this.stream = value ?? undefined;
       else if (name === RESTORED_HEADER)
@@ -150,6 +195,10 @@ export class LogRecord implements RoomRecord {
       else if (name === RESULT_HEADER && value) (this.group ??= {}).result = utf8Decode(value);
       else if (name === SOURCE_HEADER && value)
         (this.group ??= {}).source = parseSource(utf8Decode(value));
+      else if (name === FIRST_OFFSET_HEADER && value) this.firstOffset = Number(utf8Decode(value));
+      else if (name === PROOF_HEADER && value) this.proof = utf8Decode(value);
+      else if (name === REPLACES_HEADER && value && utf8Decode(value) === PRECEDING_EVENT)
+        (others ??= []).push(textHeader(name, `${this.offset - 1}@${this.timestampMs}`));
       else (others ??= []).push(header);
     }
     this.headers = others ?? NO_HEADERS;
@@ -162,7 +211,7 @@ export class LogRecord implements RoomRecord {
   /** What its mutation has returned. */
   get result(): unknown {
     try {
-      return this.group?.result === undefined ? undefined : JSON.parse(this.group.result);
+      return this.group?.result ? JSON.parse(this.group.result) : undefined;
     } catch {
       // Only a Kafka program can have written that.
       return undefined;
@@ -179,7 +228,7 @@ export class LogRecord implements RoomRecord {
   /** A copy with other content. */
   with(content: Partial<RoomRecord>): LogRecord {
     const empty = { offset: 0, timestampMs: 0, key: null, value: null, headers: NO_HEADERS };
-    return Object.assign(new LogRecord(empty, false), this, content);
+    return Object.assign(new LogRecord(empty), this, content);
   }
 
   /** As pages get it. */

@@ -8,9 +8,10 @@ const READ_BYTES = 256 * 1024;
 
 /** Returns some records from `from` on, which is below `partition.nextOffset`. The index has them all. */
 export async function readOnward(
-  { client, hasRows, nextOffset: end }: FollowedPartition,
+  partition: FollowedPartition,
   from: number,
 ): Promise<{ readonly records: readonly LogRecord[]; readonly next: number }> {
+  const { client, nextOffset: end } = partition;
   const data = await client.read(from, READ_BYTES);
   const records: LogRecord[] = [];
   let next = data === undefined ? await client.offsetAt('start') : from;
@@ -19,7 +20,7 @@ export async function readOnward(
     const read = fetched.read(client.cluster.host, client.topic, client.partition, next);
     next = read.nextOffset;
     for (const each of read.records) {
-      const record = new LogRecord(each, hasRows);
+      const record = new LogRecord(each, partition);
       if (record.offset < end) records.push(record);
       bytes += record.sizeBytes;
     }

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import type { PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
 import { CACHED_BYTES_MAX, STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';
+import { TopicSeals } from '@odradek/protocol/seal';
 
 const RECORDS = 2100;
 /** Compaction has removed these. */
@@ -32,7 +33,10 @@ function start(batchOffsets: number) {
       return { records: joined(rest.slice(0, count)).slice() };
     },
   };
-  const reader = new RecordReader(client as unknown as PartitionClient, false);
+  const reader = new RecordReader(client as unknown as PartitionClient, {
+    hasRows: false,
+    seals: new TopicSeals('t'),
+  });
   const roomsAt = async (...offsets: number[]): Promise<string[]> =>
     (await reader.readAll(offsets)).map(({ room }) => room);
   return { clock, log, reader, roomsAt };

@@ -1,7 +1,7 @@
 /** Reads single records of a partition by their offsets. The latest records, and those in demand, come from memory. */
 import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
 import type { RoomBudgets } from '../api.ts';
-import { LogRecord, type KafkaRecord } from './log-record.ts';
+import { LogRecord, type KafkaRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 import { STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';
 
@@ -44,7 +44,7 @@ const copyOf = ({ offset, timestampMs, key, value, headers }: KafkaRecord): Kafk
 
 export class RecordReader {
   readonly #client: PartitionClient;
-  readonly #hasRows: boolean;
+  readonly #format: TopicFormat;
   readonly #recent = new Map<number, LogRecord>();
   /** The fetches whose bytes the recent records refer to, oldest first. */
   #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
@@ -53,9 +53,9 @@ export class RecordReader {
   #recentBytes = 0;
   #usualRecordBytes = 256;
 
-  constructor(client: PartitionClient, hasRows: boolean, budgets: RoomBudgets = {}) {
+  constructor(client: PartitionClient, format: TopicFormat, budgets: RoomBudgets = {}) {
     this.#client = client;
-    this.#hasRows = hasRows;
+    this.#format = format;
     const { clock } = client.cluster.host;
     this.#stretches = new StretchCache(
       clock,
@@ -139,7 +139,7 @@ export class RecordReader {
         const at = offsets[count]! - stretch.start;
         const found = stretch.records[at];
         if (found === undefined) continue;
-        const record = found instanceof LogRecord ? found : new LogRecord(found, this.#hasRows);
+        const record = found instanceof LogRecord ? found : new LogRecord(found, this.#format);
         records.push((stretch.records[at] = record));
         bytes += record.sizeBytes;
       }
@@ -201,7 +201,7 @@ export class RecordReader {
       );
       for (const view of views) {
         if (wanted.has(view.offset)) {
-          const record = new LogRecord(batch.compression ? copyOf(view) : view, this.#hasRows);
+          const record = new LogRecord(batch.compression ? copyOf(view) : view, this.#format);
           records.push(record);
           bytes += record.sizeBytes;
         }

@@ -4,7 +4,15 @@ import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { changeIn } from './change-marks.ts';
 import type { Place } from './log-port.ts';
-import { STREAM_STATE_KEY, isOfPage, producerKeyOf, type LogRecord } from './log-record.ts';
+import {
+  STREAM_STATE_KEY,
+  earlyChangesKeyOf,
+  firstPositionKeyOf,
+  parseProof,
+  isOfPage,
+  producerKeyOf,
+  type LogRecord,
+} from './log-record.ts';
 import { addSizes } from './sizes.ts';
 
 export interface RoomListener {
@@ -59,7 +67,7 @@ export class RecordRouter {
   /** Returns whether it is a record of a room that somebody here has written or listens to. */
   route(record: LogRecord): boolean {
     const { room, offset, mark } = record;
-    if (mark === 'sequence' || mark === 'progress') return false;
+    if (mark === 'sequence' || mark === 'progress' || mark === 'gap') return false;
     const { topic, partition } = this.#place;
     if (room === '' || partitionOfRoom(room, this.#options.partitionCount) !== partition) {
       const message =
@@ -90,6 +98,13 @@ export class RecordRouter {
     if (record.stream !== undefined) index.addWrite(room, STREAM_STATE_KEY, 0, offset, false);
     if (record.producer !== undefined)
       index.addWrite(room, producerKeyOf(record.author, record.producer.id), 0, offset, false);
+    if (record.firstOffset !== undefined) {
+      const first = { offset: record.firstOffset, timestampMs: record.acceptedMs };
+      index.addWrite(room, firstPositionKeyOf(first), 0, offset, false);
+    }
+    const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
+    if (awaited !== undefined)
+      index.addWrite(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset, false);
     if (mark === 'deleted') index.deleteRoom(room, offset);
     else if (mark !== undefined) {
       this.#indexChange(record);

@@ -7,6 +7,7 @@ import type { ServerWriter } from './writes/server-writer.ts';
 import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
+import { noteLineage, type Lineage } from './lineage.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
 const PARTITION_COUNTS = '\u0000partitions';
@@ -34,6 +35,7 @@ export class RoomLogs {
   /** The topics of other versions that are followed. */
   readonly #others = new Set<string>();
   #writer: ServerWriter | undefined;
+  #lineage: Lineage | undefined;
   #stateTopic = '';
   #isClosed = false;
 
@@ -46,6 +48,11 @@ export class RoomLogs {
     return this.#topics.get(this.#stateTopic)![0]!;
   }
 
+  /** All servers of the app have the same, also after a restore or a move. */
+  get secret(): string {
+    return this.#lineage!.secret;
+  }
+
   /** Resolves when all partitions are read to their end. */
   async open(
     state: TopicFacts,
@@ -54,8 +61,9 @@ export class RoomLogs {
   ): Promise<void> {
     this.#stateTopic = state.name;
     this.#writer = writer;
-    await this.#follow(state, 1, () => Promise.resolve());
+    await this.#follow(state, state.id, 1, (id) => Promise.resolve(id));
     await this.state.partition.whenCurrent();
+    this.#lineage = await noteLineage(writer, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
     await this.#options.indexes.removeOthers();
     await Promise.all(
@@ -113,7 +121,7 @@ export class RoomLogs {
     return logs[partitionOfRoom(room, logs.length)]!;
   }
 
-  /** When the servers first saw the topic under its present id. Undefined if the state topic has lost that. */
+  /** When the servers first saw the topic since it was last created. Undefined if the state topic has lost that. */
   async createdMs({ client, topicId }: FollowedPartition): Promise<number | undefined> {
     const { partition } = this.state;
     return (await partition.row(PARTITION_COUNTS, `${client.topic}/${topicId}`))?.timestampMs;
@@ -132,14 +140,25 @@ export class RoomLogs {
   }
 
   async #followRooms(topic: TopicFacts): Promise<void> {
-    const count = await this.#partitionCount(topic);
-    await this.#follow(topic, count, async (id, partitionCount) => {
+    const firstId = await this.#firstId(topic);
+    const count = await this.#partitionCount({ ...topic, id: firstId });
+    await this.#follow(topic, firstId, count, async (newId, partitionCount) => {
+      const id = await this.#firstId({ ...topic, id: newId });
       const now = await this.#partitionCount({ ...topic, id, partitionCount });
       if (now !== count)
         throw new RoomsConfigError(
           `${topic.name} was created again with ${now} partitions instead of ${count}: restart this server`,
         );
+      return id;
     });
+  }
+
+  async #firstId(topic: TopicFacts): Promise<string> {
+    const isIt = ({ name, id }: Lineage['topics'][number]): boolean =>
+      name === topic.name && id === topic.id;
+    if (!this.#lineage!.topics.some(isIt))
+      this.#lineage = await noteLineage(this.#writer!, this.state, [topic]);
+    return this.#lineage!.topics.find(isIt)!.firstId;
   }
 
   /** Added partitions would move rooms away from their records. So all servers keep the number that the first has seen. */
@@ -163,6 +182,7 @@ export class RoomLogs {
 
   async #follow(
     { name, id, hasRows, tombstonesMs }: TopicFacts,
+    firstId: string,
     partitionCount: number,
     checkPartitions: FollowOptions['checkPartitions'],
   ): Promise<void> {
@@ -178,6 +198,7 @@ export class RoomLogs {
       const partition = new FollowedPartition({
         ...options,
         topicId: id,
+        firstId,
         checkPartitions,
         onSized,
       });

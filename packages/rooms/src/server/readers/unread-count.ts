@@ -1,20 +1,20 @@
-/** Tells a page how many events of a room its user has not read. The user's read marker is a row of the state topic. */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+/** Tells a page how many events of a room its user has not read.  */
+import type { Position } from '../../records/room-record.ts';
 import { UNREAD_MAX } from '../../wire/messages.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { SavedRequest, Unread } from '../connections/saved-page.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
+import { ReadMarker } from './read-marker.ts';
 
 /** A count is sent, and a marker is stored, at most this often. */
 const COUNT_INTERVAL_MS = 100;
 const MARKER_INTERVAL_MS = 500;
 
-const offsetIn = (value: Uint8Array | null | undefined): number =>
-  value == null ? -1 : Number(utf8Decode(value));
-
 export class UnreadCount extends RoomRead {
-  readonly #markerKey: string;
+  readonly #marker: ReadMarker;
+  /** The marker that the device has brought along, until the state topic has it. */
+  #ofDevice: Position | undefined;
   readonly #unlisten: readonly (() => void)[];
   #state: Unread = { count: 0, readOffset: -1, lastOffset: -1 };
   /** Whether `#state` has to be computed from the index. */
@@ -25,10 +25,11 @@ export class UnreadCount extends RoomRead {
   #isStoring = false;
 
   /** `known` is what the page was last told, if nothing has been written since. */
-  constructor(parts: ReadParts, known?: Unread) {
+  constructor(parts: ReadParts, known?: Unread, ofDevice?: Position) {
     super(parts);
     const { room, page } = parts.membership;
-    this.#markerKey = `${parts.partition.client.topic}|${page.publicUser.id}`;
+    this.#marker = new ReadMarker(page.services, parts.partition, room, page.publicUser.id);
+    this.#ofDevice = ofDevice;
     const onDeleted = (): void => this.#changed(true);
     this.#unlisten = [
       parts.partition.listen(room, {
@@ -37,7 +38,7 @@ export class UnreadCount extends RoomRead {
         onDeleted,
       }),
       page.services.logs.state.partition.listen(room, {
-        onRecord: ({ key }) => key === this.#markerKey && this.#changed(true),
+        onRecord: ({ key }) => this.#marker.hasKey(key) && this.#changed(true),
         onDeleted,
       }),
     ];
@@ -76,7 +77,7 @@ export class UnreadCount extends RoomRead {
 
   async #storeMarker(): Promise<void> {
     const { membership, partition } = this.parts;
-    const { changes, services, allowance } = membership.page;
+    const { changes } = membership.page;
     for (let stored = -1; stored < this.#wantedMarker; await changes.pause(MARKER_INTERVAL_MS)) {
       await changes.until(() => membership.state !== 'checking');
       // The page may have left just after it has marked the room, but not without ever having had the right.
@@ -84,26 +85,37 @@ export class UnreadCount extends RoomRead {
       stored = this.#wantedMarker;
       await partition.reach(stored);
       // A marker beyond the log would hide future events for ever.
-      const offset = Math.min(stored, partition.nextOffset - 1);
-      const all = { after: -1, before: partition.nextOffset };
-      const events = await partition.ask((index) =>
-        index.events(membership.room, all, 1, 'newest'),
-      );
-      // A reader could leave a row for each name of a room.
-      if (events.length === 0) return;
-      const waitMs = allowance.waitMs('recordsPerSecond');
-      allowance.take('recordsPerSecond');
-      if (waitMs > 0) await changes.pause(waitMs);
-      await services.serverWriter.change(
-        services.logs.state,
-        membership.room,
-        this.#markerKey,
-        (value) => (offsetIn(value) >= offset ? undefined : utf8Encode(String(offset))),
-      );
+      await this.#advance('offset', Math.min(stored, partition.nextOffset - 1));
     }
   }
 
-  #onEvent({ author, offset }: LogRecord): void {
+  async #advance(field: keyof Position, to: number): Promise<void> {
+    const { membership, partition } = this.parts;
+    const { changes, allowance } = membership.page;
+    const all = { after: -1, before: partition.nextOffset };
+    const events = await partition.ask((index) => index.events(membership.room, all, 1, 'newest'));
+    // A reader could leave a row for each name of a room.
+    if (events.length === 0) return;
+    const waitMs = allowance.waitMs('recordsPerSecond');
+    allowance.take('recordsPerSecond');
+    if (waitMs > 0) await changes.pause(waitMs);
+    await this.#marker.advance(field, to);
+  }
+
+  /** The marker, after that of the device is stored, which was set offline or lost in a restore. */
+  async #readMarker(): Promise<Position> {
+    const [stored, own] = [await this.#marker.read(), this.#ofDevice];
+    if (own === undefined || own.offset <= stored.offset || own.timestampMs <= stored.timestampMs) {
+      this.#ofDevice = undefined;
+      return stored;
+    }
+    if (await this.#marker.isInLog(own)) await this.#advance('offset', own.offset);
+    else if (own.timestampMs <= this.parts.partition.latestMs)
+      await this.#advance('timestampMs', own.timestampMs);
+    return this.#marker.read();
+  }
+
+  #onEvent({ author, offset, acceptedMs, timestampMs }: LogRecord): void {
     const { count, readOffset } = this.#state;
     const isUnread = author !== this.parts.membership.page.publicUser.id && offset > readOffset;
     this.#state = {
@@ -111,7 +123,8 @@ export class UnreadCount extends RoomRead {
       readOffset,
       lastOffset: offset,
     };
-    this.#changed(false);
+    // An event that was sent again may have been read before the restore.
+    this.#changed(acceptedMs < timestampMs);
   }
 
   #changed(isUnknown: boolean): void {
@@ -129,7 +142,7 @@ export class UnreadCount extends RoomRead {
       await attempt.step(() => (this.#isUnknown ? this.#compute() : Promise.resolve()));
       await attempt.whenAllowed(() => {
         this.#hasChanged = this.#isUnknown;
-        output.send({ type: 'unread', id, ...this.#state });
+        output.send({ type: 'unread', id, ...this.#state, atMs: this.parts.partition.latestMs });
       });
       await changes.pause(COUNT_INTERVAL_MS);
     }
@@ -141,9 +154,8 @@ export class UnreadCount extends RoomRead {
     const { room, page } = membership;
     this.#isUnknown = false;
     try {
-      const readOffset = offsetIn(
-        (await page.services.logs.state.partition.row(room, this.#markerKey))?.value,
-      );
+      const marker = await this.#readMarker();
+      const readOffset = marker.offset;
       // Events that arrive during the queries are counted from here on, and added.
       this.#state = { count: 0, readOffset, lastOffset: -1 };
       const all = { after: -1, before: partition.nextOffset };
@@ -153,9 +165,10 @@ export class UnreadCount extends RoomRead {
           index.events(room, all, 1, 'newest'),
         ]),
       );
+      const readCount = await this.#marker.countReadByTime(marker, all.before);
       const since = this.#state;
       this.#state = {
-        count: Math.min(UNREAD_MAX, count + since.count),
+        count: Math.min(UNREAD_MAX, Math.max(0, count - readCount) + since.count),
         readOffset,
         lastOffset: Math.max(last, since.lastOffset),
       };

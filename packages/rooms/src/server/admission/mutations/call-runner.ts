@@ -20,9 +20,12 @@ import {
 } from '../../log/writes/write.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
+import { rowsOfLostCall } from '../lost-writes.ts';
 
 export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'author'> {
   readonly user: User;
+  /** Set if a restored cluster has lost the call. */
+  readonly acceptedMs?: number | undefined;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
@@ -56,7 +59,7 @@ export class CallRunner {
   async #decideHere(calling: Calling): Promise<CallVerdict> {
     const { app, clock } = this.#services;
     const { mutation } = this;
-    const { room, user, author } = calling;
+    const { room, user, author, acceptedMs } = calling;
     const read = (this.read = new ReadRows(this.#partition, mutation.topic, room));
     const params = app.rulesOf(room)?.params ?? {};
     const context = { user, room, params, isServer: true, timestampMs: clock.wallTimeMs() };
@@ -65,10 +68,17 @@ export class CallRunner {
     const stored = storedResult(drafted.result);
     if ('reason' in stored) return stored;
     const { changes } = drafted;
+    // The quotas read rows, too.
+    const unread = new Set(
+      acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
+    );
     const refusal = this.#problemOf(changes) ?? (await calling.admit?.(changes, read));
     if (refusal !== undefined) return refusal;
     const { version = 1 } = mutation.topic;
-    const rows = Array.from(changes, ([key, value]) => ({ key, value, version, author }));
+    const all = Array.from(changes, ([key, value]) => ({ key, value, version, author }));
+    const rows = acceptedMs
+      ? await rowsOfLostCall(this.#partition, { room, acceptedMs }, all, (key) => !unread.has(key))
+      : all;
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result)) };
   }
 

@@ -13,7 +13,8 @@ import { messageOf } from '@odradek/ports/errors';
 import { assert } from '../../invariants.ts';
 import type { FollowedPartition } from '../followed-partition.ts';
 import { isTooLarge } from '../log-port.ts';
-import type { LogRecord } from '../log-record.ts';
+import { changeIn } from '../change-marks.ts';
+import { claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
 import type { RightOfWay, Traffic } from '../../peers/right-of-way.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
 import { SmallMap } from '../../small-map.ts';
@@ -21,7 +22,7 @@ import { Later, retryPauseMs } from '../../waiting.ts';
 import { BatchSender, READ_BACK_MS } from './batch-sender.ts';
 import { DecidedLanes, type Batch } from './decided-lanes.ts';
 import { Lane, claimOf, type LaneOptions } from './lane.ts';
-import type { Submitted } from './pending.ts';
+import type { Pending, Submitted } from './pending.ts';
 import { Pipeline } from './pipeline.ts';
 import { RowQueues } from './row-queues.ts';
 import type { Write, Writer } from './write.ts';
@@ -113,13 +114,10 @@ export class Appender {
   /** Returns whether the record has ended a write of this server. */
   #applied(record: LogRecord): boolean {
     // Before the write itself ends, because that gives the next write of the row its turn.
-    const deciding =
-      record.mark === undefined && this.#partition.hasRows
-        ? this.#laneOptions.rows.holder(record.room, record.key)
-        : undefined;
+    const deciding = this.#holderOf(record);
     const isItself =
       deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
-    if (deciding?.write.needsPrevious && !isItself)
+    if ((deciding?.write.needsPrevious || deciding?.write.claim) && !isItself)
       if (deciding.write.dependsOn?.(record.key!) ?? true) deciding.decideAgain();
     let isOwn = record.writer !== undefined && this.#landed(record, record.writer);
     const source = record.group?.source;
@@ -133,6 +131,18 @@ export class Appender {
       for (const lane of this.#lanes.values())
         if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
     return (this.#isOwnBatch = isOwn);
+  }
+
+  /** The write that has the turn of the record's row or event. */
+  #holderOf(record: LogRecord): Pending | undefined {
+    const { rows } = this.#laneOptions;
+    const { room, mark, writer = '', sequence, proof } = record;
+    if (!rows.has(room)) return undefined;
+    if (this.#partition.hasRows)
+      return mark === undefined ? rows.holder(room, record.key) : undefined;
+    if (mark === undefined) return rows.holder(room, claimOfEvent({ writer, sequence }));
+    const event = parseProof(proof ?? '') ?? changeIn(record);
+    return event && !('author' in event) ? rows.holder(room, claimOfEvent(event)) : undefined;
   }
 
   #landed(record: LogRecord, writerKey: string): boolean {
@@ -205,7 +215,11 @@ export class Appender {
   }
 
   #nextBatch(pipeline?: Pipeline): Batch | undefined {
-    const batch = this.#decided.nextBatch(this.#clock.wallTimeMs(), pipeline);
+    const batch = this.#decided.nextBatch(
+      this.#clock.wallTimeMs(),
+      this.#partition.seals,
+      pipeline,
+    );
     if (batch !== undefined && this.#partition.hasRows)
       for (const pending of batch.writes)
         assert(

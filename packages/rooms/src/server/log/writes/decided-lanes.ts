@@ -2,6 +2,7 @@
 import type { OwnRecord } from '../log-record.ts';
 import type { Lane } from './lane.ts';
 import type { Pending } from './pending.ts';
+import type { TopicSeals } from '@odradek/protocol/seal';
 
 const BATCH_BYTES_MAX = 512 * 1024;
 const RECORD_OVERHEAD_BYTES = 32;
@@ -36,7 +37,7 @@ export class DecidedLanes {
   }
 
   /** Leaves out the writes that are in `pipeline`. Undefined if there are no others. */
-  nextBatch(timestampMs: number, pipeline?: object): Batch | undefined {
+  nextBatch(timestampMs: number, seals: TopicSeals, pipeline?: object): Batch | undefined {
     const lanes = this.current();
     let batch: { readonly writes: Pending[]; readonly records: OwnRecord[] } | undefined;
     let bytes = 0;
@@ -44,7 +45,7 @@ export class DecidedLanes {
       for (const pending of lanes[at]!.writes) {
         if (pending.content === undefined) break;
         if (pipeline !== undefined && pending.pipeline === pipeline) continue;
-        const records = pending.recordsAt(timestampMs);
+        const records = pending.recordsAt(timestampMs, seals);
         for (const record of records) bytes += sizeOf(record);
         const isTooMuch = bytes > this.batchBytesMax && batch !== undefined;
         if (batch === undefined) batch = { writes: [pending], records };

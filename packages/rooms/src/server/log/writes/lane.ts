@@ -42,7 +42,8 @@ export interface LaneOptions {
 type Verdict = Accepted | Prepared | Outcome | undefined;
 type Decision = Verdict | { readonly marks: Refused };
 
-export const claimOf = ({ scope, key }: Write): Claim => (scope === undefined ? key : undefined);
+export const claimOf = ({ scope, key, claim }: Write): Claim =>
+  scope === undefined ? (claim ?? key) : undefined;
 
 export class Lane {
   readonly name: string;
@@ -94,14 +95,14 @@ export class Lane {
 
   /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
   landed(sequence: number, record: LogRecord): boolean {
-    const { offset, acceptedMs, mark, result: value } = record;
+    const { offset, acceptedMs, mark, proof, result: value } = record;
     let at = 0;
     while (at < this.writes.length && this.writes[at]!.write.sequence !== sequence) at++;
     const pending = this.writes[at];
     if (pending === undefined) return false;
     pending.pipeline = undefined;
     const refusal = mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : undefined;
-    this.end(pending, refusal ?? { offset, acceptedMs, value });
+    this.end(pending, refusal ?? { offset, acceptedMs, value, proof });
     return at === 0;
   }
 
@@ -126,7 +127,7 @@ export class Lane {
   }
 
   #leaveRow(pending: Pending): void {
-    if (!this.#options.partition.hasRows) return;
+    if (!this.#options.partition.hasRows && pending.write.claim === undefined) return;
     this.#options.rows.leave(pending.write.room, claimOf(pending.write), pending);
   }
 
@@ -213,7 +214,12 @@ export class Lane {
     const earlier = await partition.ask((index) => index.write(room, writer.key, sequence));
     if (typeof earlier === 'object') {
       const [record] = (await partition.read(room, [earlier.offset])).records;
-      return { offset: earlier.offset, acceptedMs: record?.acceptedMs, value: record?.result };
+      return {
+        offset: earlier.offset,
+        acceptedMs: record?.acceptedMs,
+        value: record?.result,
+        proof: record?.proof,
+      };
     }
     if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
     const verdict = await this.#judge(pending, version);
@@ -236,7 +242,7 @@ export class Lane {
   ): MaybePromise<Verdict> {
     if (forbidden !== undefined) return forbidden;
     const { hasRows } = this.#options.partition;
-    return hasRows && pending.write.scope !== 'outside'
+    return (hasRows && pending.write.scope !== 'outside') || pending.write.claim !== undefined
       ? this.#judgeRow(pending, version)
       : pending.write.decide(undefined);
   }

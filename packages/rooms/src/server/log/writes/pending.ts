@@ -6,10 +6,12 @@ import {
   RESERVED_HEADERS,
   WRITE_HEADER,
   keyTextOf,
+  parseRecordKey,
   recordKeyOf,
 } from '../../../records/keys.ts';
 import { NO_HEADERS, markHeader, textHeader, type OwnRecord } from '../log-record.ts';
 import type { Accepted, NewRecord, Outcome, Prepared, Refused, Write } from './write.ts';
+import { SEAL_HEADER, type TopicSeals } from '@odradek/protocol/seal';
 
 /** A write that was handed to an appender. */
 export interface Submitted {
@@ -62,14 +64,14 @@ export class Pending implements Submitted {
   }
 
   /** Its records, for a batch. */
-  recordsAt(timestampMs: number): OwnRecord[] {
+  recordsAt(timestampMs: number, seals: TopicSeals): OwnRecord[] {
     const { write } = this;
     const content = this.content!;
-    if ('records' in content) return withTimestamp(content.records, timestampMs);
+    if ('records' in content) return sealed(content.records, timestampMs, seals);
     const { value, headers, mark } = content;
     if (mark !== undefined || headers.some(isNote))
-      return withTimestamp([noteOf(write, content)], timestampMs);
-    const added = headersOf(write);
+      return sealed([noteOf(write, content)], timestampMs, seals);
+    const added = headersOf(write, seals.sealOf(write.room, write.key, value));
     return [
       {
         key: keyTextOf(write.room, write.key),
@@ -87,27 +89,41 @@ export class Pending implements Submitted {
 const isNote = ({ key }: HeaderInput): boolean =>
   key.startsWith(RESERVED_HEADERS) && key !== VERSION_HEADER;
 
-function headersOf({ writer, sequence, author }: Write): { key: string; value: string }[] {
+/** What a record tells of its write. */
+export interface NamedWrite extends Pick<Write, 'room' | 'key' | 'author' | 'sequence'> {
+  readonly writer: { readonly id: string };
+}
+
+function headersOf(
+  { writer, sequence, author }: NamedWrite,
+  seal: string,
+): { key: string; value: string }[] {
   const ofWrite = { key: WRITE_HEADER, value: `${writer.id}:${sequence}` };
-  return author === null ? [ofWrite] : [{ key: AUTHOR_HEADER, value: author }, ofWrite];
+  const ofSeal = { key: SEAL_HEADER, value: seal };
+  return author === null
+    ? [ofWrite, ofSeal]
+    : [{ key: AUTHOR_HEADER, value: author }, ofWrite, ofSeal];
 }
 
 /** A record that tells the servers something. They decode it like any other. */
-const noteOf = (write: Write, { value, headers, mark }: Accepted): NewRecord => ({
+export const noteOf = (write: NamedWrite, { value, headers, mark }: Accepted): NewRecord => ({
   key: recordKeyOf(write.room, mark === undefined ? write.key : ''),
   value,
   headers: [
     ...headers,
     ...(mark === undefined ? [] : [markHeader(mark)]),
-    ...headersOf(write).map((header) => textHeader(header.key, header.value)),
+    ...(write.author === null ? [] : [textHeader(AUTHOR_HEADER, write.author)]),
+    textHeader(WRITE_HEADER, `${write.writer.id}:${write.sequence}`),
   ],
 });
 
-const withTimestamp = (records: readonly NewRecord[], timestampMs: number): OwnRecord[] =>
-  records.map(({ key = null, value = null, headers = NO_HEADERS }) => ({
-    key,
-    value,
-    headers,
-    offset: -1,
-    timestampMs,
-  }));
+const sealed = (
+  records: readonly NewRecord[],
+  timestampMs: number,
+  seals: TopicSeals,
+): OwnRecord[] =>
+  records.map(({ key = null, value = null, headers = NO_HEADERS }) => {
+    const names = parseRecordKey(key!);
+    const seal = textHeader(SEAL_HEADER, seals.sealOf(names.room, names.key, value));
+    return { key, value, headers: [...headers, seal], offset: -1, timestampMs };
+  });

@@ -4,6 +4,7 @@ import type { HeaderInput } from '@odradek/protocol';
 import {
   AUTHOR_HEADER,
   MORE_HEADER,
+  RESTORED_HEADER,
   RESULT_HEADER,
   WRITE_HEADER,
   recordKeyOf,
@@ -16,6 +17,8 @@ export interface GroupMember {
   readonly value: Uint8Array | null;
   readonly version: number;
   readonly author: string | null;
+  /** Set if its call was lost in a restore. */
+  readonly acceptedMs?: number;
 }
 
 /** The call that has made the changes. */
@@ -37,7 +40,8 @@ export function recordsOfGroup(
   last: readonly HeaderInput[] = [],
 ): NewRecord[] {
   const ofCall = call ? [textHeader(WRITE_HEADER, `${call.writer}:${call.sequence}`)] : [];
-  const ofResult = call?.result === undefined ? [] : [textHeader(RESULT_HEADER, call.result)];
+  // An empty one still tells an erasure that a mutation has written the rows.
+  const ofResult = call ? [textHeader(RESULT_HEADER, call.result ?? '')] : [];
   const headersOf = (author: string | null, isLast: boolean): HeaderInput[] => [
     ...(author === null ? [] : [textHeader(AUTHOR_HEADER, author)]),
     ...ofCall,
@@ -47,8 +51,9 @@ export function recordsOfGroup(
     const headers = [markHeader('called'), ...headersOf(call!.author, true)];
     return [{ key: recordKeyOf(room, ''), value: null, headers }];
   }
-  return members.map(({ key, value, version, author }, at) => {
+  return members.map(({ key, value, version, author, acceptedMs }, at) => {
     const headers = headersOf(call ? call.author : author, at === members.length - 1);
+    if (acceptedMs !== undefined) headers.push(textHeader(RESTORED_HEADER, String(acceptedMs)));
     return {
       key: recordKeyOf(room, key),
       value,

@@ -33,6 +33,10 @@ export class RowQueues<Waiter> {
     return this.holder(room, undefined) === waiter;
   }
 
+  has(room: string): boolean {
+    return this.#rooms.get(room) !== undefined;
+  }
+
   /** Who has the turn for a row, or for its whole room. */
   holder(room: string, claim: Claim): Waiter | undefined {
     const queues = this.#rooms.get(room);

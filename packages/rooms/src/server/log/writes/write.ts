@@ -25,7 +25,12 @@ export interface Refused {
 }
 
 export type Outcome =
-  | { readonly offset: number; readonly acceptedMs?: number | undefined; readonly value?: unknown }
+  | {
+      readonly offset: number;
+      readonly acceptedMs?: number | undefined;
+      readonly value?: unknown;
+      readonly proof?: string | undefined;
+    }
   | Refused;
 
 export interface Accepted extends Omit<Content, 'key'> {
@@ -54,6 +59,8 @@ export interface Write {
    * 'outside': `decide` has effects in a database, and the write's rows come through a bridge.
    */
   readonly scope?: 'room' | 'outside' | undefined;
+  /** In a topic of events: the writes with this result of `claimOfEvent` are decided and appended in turn. */
+  readonly claim?: string | undefined;
   /** With the scope 'room': whether a change of this row voids the decision. */
   dependsOn?(key: string): boolean;
   /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */

@@ -1,0 +1,62 @@
+/** Finds the event that an edit or a removal names. */
+import { editOf } from '../../records/changes.ts';
+import { currentEvent } from '../log/current-events.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { eventAt } from '../log/identity.ts';
+import { parseProof, writerKeyOf, type LogRecord, type WriteName } from '../log/log-record.ts';
+import type { PageWrite } from './validate-form.ts';
+
+/** The lane cannot decide an earlier write again while this one waits, so the wait has to end. */
+const EARLIER_WRITE_MS = 1000;
+
+export interface Changer {
+  readonly author: string;
+  /** Whether an earlier write of this page still waits here. */
+  isUnanswered(writer: string, sequence: number): boolean;
+}
+
+/** The write that has made the event, if the page knows it. */
+export function targetWriteOf(
+  author: string,
+  { target, origin }: PageWrite,
+): WriteName | undefined {
+  const own = target?.own;
+  if (own !== undefined) return { writer: writerKeyOf(author, own.writer), sequence: own.sequence };
+  return typeof origin === 'string' ? parseProof(origin) : undefined;
+}
+
+/** For a write with a `target`. */
+export async function eventOfPage(
+  changer: Changer,
+  partition: FollowedPartition,
+  write: PageWrite,
+): Promise<LogRecord | undefined> {
+  const { room } = write;
+  const { position, own } = write.target!;
+  const isAnswered = (): boolean => !own || !changer.isUnanswered(own.writer, own.sequence);
+  if (!(await partition.changes.until(isAnswered, EARLIER_WRITE_MS)))
+    throw new Error('the event is not stored yet');
+  // The page may know the event, or its removal, from a server that is ahead of this one.
+  await partition.sync();
+  const name = targetWriteOf(changer.author, write);
+  const written = name && (await partition.ask((it) => it.write(room, name.writer, name.sequence)));
+  return typeof written === 'object'
+    ? currentEvent(partition, room, written.offset)
+    : eventAt(partition, room, position);
+}
+
+/** Only with `timestampMs` can an event be told from one that has got its offset after a restore. */
+export async function eventOfServer(
+  partition: FollowedPartition,
+  room: string,
+  { offset, timestampMs }: { readonly offset: number; readonly timestampMs?: unknown },
+): Promise<LogRecord | undefined> {
+  await partition.sync();
+  if (typeof timestampMs !== 'number') return currentEvent(partition, room, offset);
+  const named = await eventAt(partition, room, { offset, timestampMs });
+  if (named !== undefined) return named;
+  // A handler gets an edit with the offset of its event, but with its own time.
+  const event = await currentEvent(partition, room, offset);
+  if (event === undefined || event.timestampMs <= timestampMs) return event;
+  return Number.parseInt(editOf(event) ?? '') === timestampMs ? event : undefined;
+}

@@ -1,0 +1,125 @@
+/**
+ * Decides about the writes that pages send again because a restored cluster has lost them. Pages return in any order, so
+ * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it.
+ */
+import type { HeaderInput } from '@odradek/protocol';
+import { editOf } from '../../records/changes.ts';
+import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
+import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { deletedMs } from '../log/history.ts';
+import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
+import type { GroupMember } from '../log/writes/record-group.ts';
+import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
+import type { MaybePromise } from '../waiting.ts';
+import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
+import { provenTarget, type Prover } from './proofs.ts';
+import type { PageWrite } from './validate-form.ts';
+
+type Verdict = Accepted | Prepared | Outcome;
+
+/** A write that may have been in the log before. */
+export interface Resent {
+  readonly sender: Changer & Prover;
+  readonly partition: FollowedPartition;
+  readonly write: PageWrite;
+  readonly row: LogRecord | undefined;
+  /** Decides about it as about a new write. */
+  authorize(): MaybePromise<Verdict>;
+}
+
+const NO_RECORD: Outcome = { offset: -1 };
+
+const superseded = (since: string): Refused => ({
+  errorName: 'Superseded',
+  reason: `the server has lost this write, and ${since} since`,
+});
+
+/** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
+export function claimOfResent(sender: Changer & Prover, write: PageWrite): string | undefined {
+  const { target, sequence, isRepeated, acceptedMs } = write;
+  if (target === undefined)
+    return isRepeated ? claimOfEvent({ writer: sender.writer.key, sequence }) : undefined;
+  if (acceptedMs === undefined) return undefined;
+  return claimOfEvent(targetWriteOf(sender.author, write) ?? target.position);
+}
+
+export async function decideResent(it: Resent): Promise<Verdict> {
+  const { sender, partition, write } = it;
+  const { room, acceptedMs, origin } = write;
+  // The page has not heard that its event was accepted, but others may have changed it all the same.
+  if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
+  if (acceptedMs <= ((await deletedMs(partition, room, sender.author)) ?? -1))
+    return superseded('the room or your records were deleted');
+  // It runs again, on the rows as they are now. See `rowsOfLostCall`.
+  if (write.call !== undefined) return it.authorize();
+  const notes = [textHeader(RESTORED_HEADER, String(acceptedMs))];
+  if (write.target !== undefined) return noted(await decideChange(it, acceptedMs), notes);
+  if (partition.hasRows) return noted(await decideRow(it, acceptedMs), notes);
+  if (typeof origin === 'number') notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
+  return withItsChange(it, noted(await it.authorize(), notes));
+}
+
+/**
+ * Leaves out the rows that a later write has deleted, or has set while the call has not read them. That write had
+ * replaced them before the restore, too.
+ */
+export async function rowsOfLostCall(
+  partition: FollowedPartition,
+  { room, acceptedMs }: { readonly room: string; readonly acceptedMs: number },
+  rows: readonly GroupMember[],
+  wasRead: (key: string) => boolean,
+): Promise<GroupMember[]> {
+  const kept: GroupMember[] = [];
+  for (const row of rows) {
+    const last = await partition.row(room, row.key!, true);
+    if (last === undefined || last.acceptedMs <= acceptedMs) kept.push({ ...row, acceptedMs });
+    else if (last.value !== null && wasRead(row.key!))
+      kept.push({ ...row, acceptedMs: last.acceptedMs });
+  }
+  return kept;
+}
+
+const noted = (verdict: Verdict, notes: readonly HeaderInput[]): Verdict =>
+  'headers' in verdict ? { ...verdict, headers: [...verdict.headers, ...notes] } : verdict;
+
+async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
+  const { room, topic, key, removed = [] } = it.write;
+  // What has replaced the removed fields of a set may be lost for good, and they do no harm.
+  if (it.sender.services.app.topics.get(topic)!.hasSets)
+    return removed.length > 0 ? NO_RECORD : it.authorize();
+  const last = it.row ?? (await it.partition.row(room, key!, true));
+  return last && last.acceptedMs > acceptedMs ? superseded('the row has changed') : it.authorize();
+}
+
+async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
+  const { sender, partition, write } = it;
+  const { room, value } = write;
+  const isReplacedBy = (change: LogRecord | undefined): boolean =>
+    value !== null && !!change && (change.value === null || change.acceptedMs > acceptedMs);
+  const event = await eventOfPage(sender, partition, write);
+  if (event !== undefined) {
+    const editedAt = editOf(event)?.split('@')[1];
+    const [edit] = editedAt ? (await partition.read(room, [Number(editedAt)])).records : [];
+    return isReplacedBy(edit) ? superseded('the event has changed') : it.authorize();
+  }
+  const name = provenTarget(sender, write);
+  if (name === undefined) return it.authorize();
+  const written = await partition.ask((index) => index.write(room, name.writer, name.sequence));
+  // The event was removed, or can never come back.
+  if (written !== undefined) return it.authorize();
+  if (isReplacedBy(await earlyChangeOf(partition, room, name)))
+    return superseded('the event has changed');
+  return noted(earlyMark(name, write), [textHeader(PROOF_HEADER, String(write.origin))]);
+}
+
+async function withItsChange(
+  { sender, partition, write }: Resent,
+  event: Verdict,
+): Promise<Verdict> {
+  if (!('headers' in event)) return event;
+  const { room, key, sequence } = write;
+  const { writer, author } = sender;
+  const change = await earlyChangeOf(partition, room, { writer: writer.key, sequence });
+  return change ? withEarlyChange({ room, key, sequence, writer, author }, event, change) : event;
+}

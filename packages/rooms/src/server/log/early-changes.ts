@@ -1,0 +1,46 @@
+/**
+ * After a restore, an edit or a removal can return before its event. It waits in the log as the mark `early`, which no
+ * reader gets, and is appended again directly behind the event.
+ */
+import { REPLACES_HEADER } from '../../records/changes.ts';
+import { PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
+import type { Content } from '../../records/room-record.ts';
+import { changeMark } from './change-marks.ts';
+import type { FollowedPartition } from './followed-partition.ts';
+import { PRECEDING_EVENT, earlyChangesKeyOf, textHeader } from './log-record.ts';
+import type { LogRecord, WriteName } from './log-record.ts';
+import { noteOf, type NamedWrite } from './writes/pending.ts';
+import type { Accepted, Prepared } from './writes/write.ts';
+
+export function earlyMark({ writer }: WriteName, change: Omit<Content, 'key'>): Accepted {
+  const author = writer.slice(0, writer.lastIndexOf('|'));
+  const { value, headers } = changeMark({ offset: -1, timestampMs: -1, author }, change);
+  return { mark: 'early', value, headers: headers.slice(1) };
+}
+
+/** The latest one that waits for the event. */
+export async function earlyChangeOf(
+  partition: FollowedPartition,
+  room: string,
+  { writer, sequence }: WriteName,
+): Promise<LogRecord | undefined> {
+  const found = await partition.ask((it) => it.write(room, earlyChangesKeyOf(writer), sequence));
+  if (typeof found !== 'object') return undefined;
+  return (await partition.read(room, [found.offset])).records[0];
+}
+
+/** The change keeps its writer, and so its id. */
+export function withEarlyChange(write: NamedWrite, event: Accepted, early: LogRecord): Prepared {
+  const { room, author, sequence, value } = early;
+  const writer = { id: early.writer!.slice(early.writer!.lastIndexOf('|') + 1) };
+  const headers = [
+    textHeader(REPLACES_HEADER, PRECEDING_EVENT),
+    ...early.headers,
+    textHeader(RESTORED_HEADER, String(early.acceptedMs)),
+    textHeader(PROOF_HEADER, early.proof!),
+  ];
+  const change = { mark: value === null ? 'removed' : 'edited', value, headers } as const;
+  return {
+    records: [noteOf(write, event), noteOf({ room, key: null, author, writer, sequence }, change)],
+  };
+}

@@ -1,0 +1,56 @@
+/**
+ * Tells a topic that has moved from one that was created again. Both have a new id, but a move or a link also gives the
+ * state topic a new one. So a row there notes the ids of both.
+ */
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import type { RoomLog } from './writes/appender.ts';
+import type { ServerWriter } from './writes/server-writer.ts';
+
+/** A room of the state topic that no page can name. */
+const ROOM = '\u0000lineage';
+const KEY = 'topics';
+const SECRET_BYTES = 32;
+
+interface NamedId {
+  readonly name: string;
+  readonly id: string;
+}
+
+interface TopicLineage extends NamedId {
+  /** Its id in the cluster in which it was created. */
+  readonly firstId: string;
+  readonly stateId: string;
+}
+
+export interface Lineage {
+  /** Signs the proofs that pages keep. It is made at the app's first start, so each later backup has it. */
+  readonly secret: string;
+  readonly topics: readonly TopicLineage[];
+}
+
+/** The result has an entry for each of `topics`. */
+export async function noteLineage(
+  writer: ServerWriter,
+  state: RoomLog,
+  topics: readonly NamedId[],
+): Promise<Lineage> {
+  const { random } = state.partition.client.cluster.host;
+  let lineage: Lineage | undefined;
+  await writer.change(state, ROOM, KEY, (stored) => {
+    const stateId = state.partition.topicId;
+    const before: Lineage = stored
+      ? (JSON.parse(utf8Decode(stored)) as Lineage)
+      : { secret: bytesToHex(random.bytes(SECRET_BYTES)), topics: [] };
+    const known = new Map(before.topics.map((it) => [it.name, it]));
+    for (const { name, id } of topics) {
+      const last = known.get(name);
+      const isSame = last !== undefined && (last.id === id || last.stateId !== stateId);
+      known.set(name, { name, id, firstId: isSame ? last.firstId : id, stateId });
+    }
+    lineage = { ...before, topics: [...known.values()] };
+    const text = JSON.stringify(lineage);
+    return stored && utf8Decode(stored) === text ? undefined : utf8Encode(text);
+  });
+  return lineage!;
+}

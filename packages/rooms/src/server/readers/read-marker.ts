@@ -1,0 +1,79 @@
+/**
+ * How far a user has read a topic in a room: an offset, in a row of the state topic. If a restore has lost the event at
+ * that offset, a second row has its time. What was first accepted by then is read, at whichever offset it returns.
+ */
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import type { Position } from '../../records/room-record.ts';
+import { UNREAD_MAX } from '../../wire/messages.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { Services } from '../services.ts';
+
+const OFFSETS_PER_READ = 500;
+
+const numberIn = (value: Uint8Array | null | undefined): number =>
+  value == null ? -1 : Number(utf8Decode(value));
+
+export class ReadMarker {
+  readonly #services: Services;
+  readonly #partition: FollowedPartition;
+  readonly #room: string;
+  readonly #user: string;
+
+  constructor(services: Services, partition: FollowedPartition, room: string, user: string) {
+    this.#services = services;
+    this.#partition = partition;
+    this.#room = room;
+    this.#user = user;
+  }
+
+  hasKey(key: string | null): boolean {
+    return key === this.#keyOf('offset') || key === this.#keyOf('timestampMs');
+  }
+
+  /** Each is -1 if there is none. The time counts until the user reads on. */
+  async read(): Promise<Position> {
+    const { partition } = this.#services.logs.state;
+    const byOffset = await partition.row(this.#room, this.#keyOf('offset'));
+    const byTime = await partition.row(this.#room, this.#keyOf('timestampMs'));
+    const counts = byTime !== undefined && byTime.offset > (byOffset?.offset ?? -1);
+    return { offset: numberIn(byOffset?.value), timestampMs: counts ? numberIn(byTime.value) : -1 };
+  }
+
+  advance(field: keyof Position, to: number): Promise<void> {
+    const { serverWriter, logs } = this.#services;
+    return serverWriter.change(logs.state, this.#room, this.#keyOf(field), (value) =>
+      numberIn(value) >= to ? undefined : utf8Encode(String(to)),
+    );
+  }
+
+  /** Whether the offset of a device's marker still means what it did. */
+  async isInLog({ offset, timestampMs }: Position): Promise<boolean> {
+    if (!(await this.#partition.reach(offset))) return false;
+    const [record] = await this.#partition.readAll([offset]);
+    return record === undefined || record.timestampMs <= timestampMs;
+  }
+
+  /** The events of others between the marker's offset and `before` that are read because of its time. */
+  async countReadByTime({ offset: after, timestampMs }: Position, before: number): Promise<number> {
+    if (timestampMs < 0) return 0;
+    const [partition, room] = [this.#partition, this.#room];
+    const offsets = await partition.ask((index) =>
+      index.events(room, { after, before }, UNREAD_MAX, 'oldest'),
+    );
+    let readCount = 0;
+    for (let at = 0; at < offsets.length;) {
+      const { records, count } = await partition.read(
+        room,
+        offsets.slice(at, at + OFFSETS_PER_READ),
+      );
+      for (const { author, acceptedMs } of records)
+        if (author !== this.#user && acceptedMs <= timestampMs) readCount++;
+      at += count;
+    }
+    return readCount;
+  }
+
+  #keyOf(field: keyof Position): string {
+    return `${this.#partition.client.topic}${field === 'offset' ? '' : '@'}|${this.#user}`;
+  }
+}
