@@ -54,7 +54,18 @@ export interface RoomWrite {
   readonly id: string;
   /** Waits for the server. */
   settled(options?: WaitOptions): Promise<WriteOutcome>;
+  /**
+   * Withdraws the write, and takes it out of the views at once. Resolves with true if it is not in the room and never will
+   * be, and with false if the server has accepted it. If the write may have been sent, this waits for the server.
+   */
+  cancel(options?: WaitOptions): Promise<boolean>;
 }
+
+/** A write that waits for the server, perhaps from another tab or from before a reload. */
+export interface PendingWrite<V = unknown>
+  extends
+    RoomWrite,
+    Pick<RefusedWrite<V>, 'room' | 'topic' | 'key' | 'mutation' | 'value' | 'record'> {}
 
 /** The call of a mutation that is stored in the outbox. */
 export interface RoomCall<Result> extends RoomWrite {
@@ -248,6 +259,8 @@ export interface Room extends Store<RoomStatus> {
   onSignal(name: string, listener: (data: unknown, from: PublicUser) => void): () => void;
   /** The optimistic change is already rolled back when the listener is called. It also gets the earlier refused writes. */
   onRefused(listener: (write: RefusedWrite) => void): () => void;
+  /** This browser's writes to the room that wait for the server, oldest first. */
+  pendingWrites(): Promise<PendingWrite[]>;
   /** Ends the room's listeners, loops and presence in this tab. Pending writes are still sent. A new listener joins again. */
   leave(): void;
 }

@@ -107,7 +107,7 @@ export type ToSession =
   /** Also replaces the want with this id, by one of the same kind, room and topic. */
   | { readonly type: 'want'; readonly id: number; readonly want: Want }
   | { readonly type: 'release'; readonly id: number }
-  /** The front has added writes to the storage, or has removed a refused one. */
+  /** The front has added writes to the storage, or has removed a refused one, or has cancelled a pending one. */
   | { readonly type: 'stored'; readonly removed?: number }
   | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
   | { readonly type: 'resume' };
@@ -120,6 +120,8 @@ export interface WritesChange {
   readonly sequence: number;
   readonly set: readonly StoredWrite[];
   readonly removed: readonly number[];
+  /** As in `Head`. Only with `isFirst`. */
+  readonly cancelled?: readonly number[] | undefined;
 }
 
 export type ToFront =

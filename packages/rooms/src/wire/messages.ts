@@ -32,6 +32,8 @@ export type RefusalName =
   | 'QuotaExceeded'
   | 'Superseded'
   | 'MutationFailed'
+  | 'RuleFailed'
+  | 'Cancelled'
   | 'ConstraintViolated';
 
 /** A write of the page, as `written` has confirmed it. */
@@ -115,11 +117,18 @@ export type FromPage =
       room: string;
       topic: string;
       isRepeated?: boolean;
+      /** As a `withdraw` that arrives together with the write. */
+      isCancelled?: boolean;
       removed?: readonly string[];
       acceptedMs?: number;
       /** Of a lost write: its `proof`, or else the offset that it had at first. */
       origin?: string | number;
     }
+  /**
+   * Asks the server to refuse an unanswered write with `Cancelled`, if it still can. The write's usual answer tells. Only
+   * for a server whose `welcome` has `withdraws`.
+   */
+  | { type: 'withdraw'; sequence: number }
   /** Subscribes to the members and signals of a joined room, or ends that. */
   | { type: 'watch'; room: string; isOn: boolean }
   /** Appears in a joined room with a state in JSON, changes the state, or disappears (null). */
@@ -161,6 +170,7 @@ export type FromServer =
       heartbeatMs: number;
       limits: PageLimits;
       verifies?: boolean;
+      withdraws?: boolean;
       /** All topics of the app. */
       topics?: readonly string[];
     }

@@ -47,6 +47,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const mirror = new OutboxMirror({
       onChange: () => this.#changed(),
       onRefused: (write, isFresh) => refusals.add(write, isFresh),
+      onCancelled: (removed) => wants.send({ type: 'stored', removed }),
       onCleared(unsent) {
         const reason = `the storage of rooms was cleared, with ${unsent} unsent writes`;
         report(new RoomError({ errorName: 'StorageCleared', reason }));

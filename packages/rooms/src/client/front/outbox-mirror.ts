@@ -3,7 +3,7 @@ import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
-import { laneKeyOf } from '../storage/format.ts';
+import { CANCELLED, laneKeyOf } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Waiting } from './waiting.ts';
 
@@ -18,6 +18,8 @@ export interface MirrorListener {
   onChange(): void;
   onRefused(write: StoredWrite, isFresh: boolean): void;
   onCleared(unsent: number): void;
+  /** The session does not know that this front has cancelled a write. */
+  onCancelled(sequence: number): void;
 }
 
 type Lane = Pick<StoredWrite, 'room' | 'topic'>;
@@ -84,12 +86,17 @@ export class OutboxMirror {
     await Promise.all(Array.from(this.#watchers.get(laneKeyOf(lane)) ?? [], (it) => it.rendered()));
   }
 
-  apply({ writer, isFirst, sequence, set, removed }: WritesChange): void {
+  apply({ writer, isFirst, sequence, set, removed, cancelled }: WritesChange): void {
     if (!this.#adopt(writer)) return;
     const kept = new Set(isFirst ? set.map((write) => write.sequence) : []);
-    for (const write of set) this.#set(write, this.#pending);
+    for (const write of set)
+      // To set it again would change the order of the pending writes.
+      if (!isFirst && write.isCancelled && !write.outcome && this.#pending.has(write.sequence))
+        this.#hide(write);
+      else this.#set(write, this.#pending);
     const missing = isFirst ? [...this.#writes.keys()].filter((it) => !kept.has(it)) : removed;
-    for (const gone of missing) if (gone <= sequence) this.#remove(gone, 'unknown');
+    for (const gone of missing)
+      if (gone <= sequence) this.#remove(gone, cancelled?.includes(gone) ? CANCELLED : 'unknown');
     this.#sequence = sequence;
     this.#changed();
   }
@@ -103,6 +110,14 @@ export class OutboxMirror {
     for (const write of writes) if (write.sequence > this.#sequence) this.#set(write, this.#ahead);
     this.#changed();
     return writes.map((write) => this.#settledOf(write));
+  }
+
+  /** This front has marked a pending write in the storage. */
+  cancelled(sequence: number): void {
+    const write = this.#writes.get(sequence);
+    if (write === undefined || write.outcome) return;
+    this.#hide(write);
+    this.#listener.onCancelled(sequence);
   }
 
   /** This front has removed a refused write. */
@@ -129,7 +144,10 @@ export class OutboxMirror {
 
   #settledOf(write: StoredWrite): (options?: WaitOptions) => Promise<WriteOutcome> {
     const known = this.#writes.get(write.sequence);
-    const fate: Fate = { outcome: known ? known.outcome : 'unknown', waiting: new Waiting() };
+    const fate: Fate = this.#fates.get(write.sequence) ?? {
+      outcome: known ? known.outcome : 'unknown',
+      waiting: new Waiting(),
+    };
     if (fate.outcome === undefined) this.#fates.set(write.sequence, fate);
     const lane = { room: write.room, topic: write.topic };
     return async (options) => {
@@ -177,7 +195,15 @@ export class OutboxMirror {
       const lane = this.#lanes.get(laneKeyOf(write)) ?? new Map<number, StoredWrite>();
       this.#lanes.set(laneKeyOf(write), lane.set(sequence, write));
       this.#invalidate(write);
+      if (write.isCancelled && !outcome) this.#hide(write);
+      else if (before?.isCancelled && !before.outcome) this.cancelled(sequence);
     }
+  }
+
+  #hide(write: StoredWrite): void {
+    this.#writes.set(write.sequence, { ...write, isCancelled: true });
+    this.#lanes.get(laneKeyOf(write))?.delete(write.sequence);
+    this.#invalidate(write);
   }
 
   #remove(sequence: number, outcome: Fate['outcome']): void {

@@ -104,6 +104,19 @@ export class Publisher {
     return added && Promise.all(this.#announce(writer, added));
   }
 
+  /** Reads the storage, so the result includes what any tab has stored so far. */
+  async pending(room: string): Promise<(readonly [StoredWrite, RoomWrite])[]> {
+    await this.#last;
+    const [writer, all] = await this.#transact(
+      async (transaction, head) => [head.writer, await transaction.list(WRITES)] as const,
+    );
+    const writes = (all as StoredWrite[]).filter((it) => it.room === room && !it.outcome);
+    // An empty storage has no writer yet.
+    if (writes.length === 0) return [];
+    writes.sort((one, other) => one.sequence - other.sequence);
+    return (await Promise.all(this.#announce(writer, writes))).map((it, at) => [writes[at]!, it]);
+  }
+
   /** Counts in the storage, so the result includes what any tab has stored so far. */
   async unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
     await this.#last;
@@ -160,7 +173,11 @@ export class Publisher {
       });
       this.#wants.send({ type: 'stored' });
       for (const { queued } of valid.slice(0, valid.length - own.length))
-        queued.resolve({ id: idOf(id!, queued.number), settled: adoptedElsewhere });
+        queued.resolve({
+          id: idOf(id!, queued.number),
+          settled: adoptedElsewhere,
+          cancel: adoptedElsewhere,
+        });
       const stored = own.filter((_, index) => writes[index] !== undefined);
       const results = this.#announce(
         writer,
@@ -181,8 +198,28 @@ export class Publisher {
   #announce(writer: string, writes: readonly StoredWrite[]): Promise<RoomWrite>[] {
     return this.#mirror.stored(writer, writes).map(async (settled, index) => {
       await this.#mirror.rendered(writes[index]!);
-      return { id: idOf(writer, writes[index]!.sequence), settled };
+      return this.#handleOf(writer, writes[index]!.sequence, settled);
     });
+  }
+
+  #handleOf(writer: string, sequence: number, settled: RoomWrite['settled']): RoomWrite {
+    const cancel: RoomWrite['cancel'] = async (options) => {
+      if (this.#isClosed) throw new ClientClosed('the client is closed');
+      const marking = this.#transact(async (transaction, head) => {
+        const write = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
+        // A write that is sent again after a restore has been accepted.
+        if (head.writer !== writer || !write || write.outcome || write.acceptedMs) return false;
+        transaction.put(WRITES, sequence, { ...write, isCancelled: true });
+        return true;
+      });
+      this.#last = Promise.allSettled([this.#last, marking]).then(() => {});
+      if (await marking) this.#mirror.cancelled(sequence);
+      const outcome = await settled(options);
+      if (outcome.state === 'sent') return false;
+      if (outcome.errorName === 'StorageCleared') throw new OutcomeUnknown(outcome.reason);
+      return true;
+    };
+    return { id: idOf(writer, sequence), settled, cancel };
   }
 
   #transact<T>(work: (transaction: StorageTransaction, head: Head) => Promise<T>): Promise<T> {

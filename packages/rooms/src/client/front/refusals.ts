@@ -3,7 +3,7 @@ import { lifted } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/utf8';
 import { MUTATION_HEADER } from '../../records/keys.ts';
-import type { RefusedWrite } from '../api.ts';
+import type { PendingWrite, RefusedWrite, RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { Failure } from '../errors.ts';
 import type { StoredWrite } from '../storage/format.ts';
@@ -80,6 +80,19 @@ export class Refusals {
     this.#timer.clear();
   }
 
+  /** What the app is shown of a write. */
+  async detailsOf(write: StoredWrite): Promise<Omit<PendingWrite, keyof RoomWrite>> {
+    const { room, topic, key, timestampMs, removed } = write;
+    const [header] = contentOf(write).headers;
+    const mutation = header?.key === MUTATION_HEADER && utf8Decode(header.value!).split(':')[0];
+    return {
+      ...{ room, topic, key },
+      ...(mutation && { mutation }),
+      value: await this.#valueOf(write, !mutation && removed === undefined),
+      record: { ...contentOf(write), timestampMs, removed },
+    };
+  }
+
   #isKept(write: StoredWrite): boolean {
     return !this.#isClosed && this.#options.mirror.refused.get(write.sequence) === write;
   }
@@ -100,16 +113,12 @@ export class Refusals {
 
   async #describe(write: StoredWrite): Promise<RefusedWrite> {
     const { mirror, publisher, clock } = this.#options;
-    const { room, topic, key, sequence } = write;
+    const { sequence } = write;
     const { errorName, reason } = write.outcome as Failure;
     const writer = mirror.writer!;
-    const [header] = contentOf(write).headers;
-    const mutation = header?.key === MUTATION_HEADER && utf8Decode(header.value!).split(':')[0];
     return {
-      ...{ id: idOf(writer, sequence), room, topic, key, errorName, reason },
-      ...(mutation && { mutation }),
-      value: await this.#valueOf(write, !mutation && write.removed === undefined),
-      record: { ...contentOf(write), timestampMs: write.timestampMs, removed: write.removed },
+      ...{ id: idOf(writer, sequence), errorName, reason },
+      ...(await this.detailsOf(write)),
       isKept: () => this.#isKept(write),
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {

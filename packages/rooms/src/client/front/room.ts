@@ -178,6 +178,14 @@ export class FrontRoom implements api.Room {
     return this.#front.refusals.listen(this.name, listener, id);
   }
 
+  async pendingWrites(): Promise<api.PendingWrite[]> {
+    const { publisher, refusals } = this.#front;
+    const all = await publisher.pending(this.name);
+    return Promise.all(
+      all.map(async ([stored, it]) => ({ ...it, ...(await refusals.detailsOf(stored)) })),
+    );
+  }
+
   leave(): void {
     const activities = [...this.#activities.keys()];
     this.#status.status = LEFT;

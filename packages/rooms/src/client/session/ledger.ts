@@ -15,6 +15,7 @@ import type { ChoreHost } from './chore.ts';
 export interface LedgerOptions extends ChoreHost {
   readonly onChange: (change: WritesChange) => void;
   readonly onAdded: (writes: readonly StoredWrite[]) => void;
+  readonly onCancelled: (write: StoredWrite) => void;
   readonly onSent: () => void;
   /** Writes that the server has lost are pending again. */
   readonly onRevived: (writes: readonly StoredWrite[]) => void;
@@ -34,6 +35,10 @@ export interface Revision {
 
 /** So many sent writes are remembered, for fronts that have missed the outcome. */
 const RECEIPTS_MAX = 1_000;
+const CANCELLED_MAX = 100;
+
+const isWithdrawn = ({ isCancelled, outcome }: StoredWrite): boolean | undefined =>
+  isCancelled && outcome!.state === 'refused';
 
 export const bySequence = (one: StoredWrite, other: StoredWrite): number =>
   one.sequence - other.sequence;
@@ -55,8 +60,9 @@ export class Ledger {
   readonly #decided = new Map<number, StoredWrite>();
   /** Receipts that have changed or have gone, and are not stored yet. */
   readonly #edited = new Set<number>();
-  /** Refused writes that a front may have removed. */
+  /** Writes that a front may have removed or cancelled. */
   readonly #doubted = new Set<number>();
+  #cancelled: readonly number[] | undefined;
   #sequence: number;
 
   constructor({ storage, head, writes, lanes }: Opened, options: LedgerOptions) {
@@ -64,6 +70,7 @@ export class Ledger {
     this.#options = options;
     this.#storage = storage;
     this.#sequence = head.sequence;
+    this.#cancelled = head.cancelled;
     this.#kept = new KeptWrites(lanes, options.keptBytes);
     this.#reading = new Chore(options, () => this.#read());
     this.#saving = new Chore(options, () => this.#save());
@@ -118,10 +125,10 @@ export class Ledger {
       ...writes.values(),
     ]);
     set.sort(bySequence);
-    return { ...this.#change(set, []), isFirst: true };
+    return { ...this.#change(set, []), isFirst: true, cancelled: this.#cancelled };
   }
 
-  /** Looks for new writes, and whether a refused one, or any, was removed. */
+  /** Looks for new writes, and whether one was removed or cancelled. 'any' stands for all refused ones. */
   refresh(removed?: number | 'any'): void {
     for (const sequence of removed === 'any' ? this.#refused.keys() : [removed])
       if (sequence !== undefined) this.#doubted.add(sequence);
@@ -180,10 +187,13 @@ export class Ledger {
     });
     const removed = doubted.filter((_, index) => kept[index] === undefined);
     for (const sequence of removed) this.#refused.delete(sequence);
-    for (const write of added) this.pending.set(write.sequence, write);
+    const cancelled = kept.filter((it) => it?.isCancelled && this.pending.has(it.sequence));
+    const set = [...cancelled, ...added];
+    for (const write of set) this.pending.set(write.sequence, write);
     this.#sequence += added.length;
-    if (added.length + removed.length === 0) return;
-    this.#options.onChange(this.#change(added, removed));
+    if (set.length + removed.length === 0) return;
+    this.#options.onChange(this.#change(set, removed));
+    for (const write of cancelled) this.#options.onCancelled(write);
     this.#options.onAdded(added);
   }
 
@@ -241,13 +251,14 @@ export class Ledger {
       throw error;
     }
     const settled = sequences.map((sequence) => this.#decided.get(sequence)!);
+    const forgotten: number[] = [];
     for (const write of settled) {
       this.#decided.delete(write.sequence);
-      this.#placeOf(write).set(write.sequence, write);
+      if (isWithdrawn(write)) forgotten.push(write.sequence);
+      else this.#placeOf(write).set(write.sequence, write);
       // It may have been stripped during the transaction.
       if (write.body === undefined) this.#edited.add(write.sequence);
     }
-    const forgotten: number[] = [];
     for (const sequence of this.receipts.keys()) {
       if (this.receipts.size <= RECEIPTS_MAX) break;
       this.receipts.delete(sequence);
@@ -275,14 +286,17 @@ export class Ledger {
         return { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
       });
       const onDone = await this.#kept.add(transaction, accepted);
-      let { pending, refused, bytes } = head;
+      let { pending, refused, bytes, cancelled } = head;
       for (const [index, write] of decided.entries()) {
         const before = stored[index];
         // A transaction that was reported as failed may have taken effect.
         if (before === undefined || before.outcome !== undefined) continue;
-        transaction.put(WRITES, write.sequence, write);
+        if (isWithdrawn(write)) {
+          transaction.delete(WRITES, write.sequence);
+          cancelled = [...(cancelled ?? []), write.sequence].slice(-CANCELLED_MAX);
+        } else transaction.put(WRITES, write.sequence, write);
         pending -= 1;
-        if (write.outcome!.state === 'refused') refused += 1;
+        if (write.outcome!.state === 'refused' && !write.isCancelled) refused += 1;
         else bytes -= before.body!.length;
       }
       for (const sequence of edited) {
@@ -290,7 +304,8 @@ export class Ledger {
         if (receipt === undefined) transaction.delete(WRITES, sequence);
         else transaction.put(WRITES, sequence, receipt);
       }
-      writeHead(transaction, { ...head, pending, refused, bytes });
+      writeHead(transaction, { ...head, pending, refused, bytes, cancelled });
+      this.#cancelled = cancelled;
       return onDone;
     });
     done();

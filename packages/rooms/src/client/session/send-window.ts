@@ -13,6 +13,8 @@ interface RoomQueue extends Load {
 }
 
 const ROOM_SHARE = 1 / 8;
+/** The rest is for the first unanswered write of each room, so that rooms whose writes wait leave space for the others. */
+const BACKLOG_SHARE = 1 / 2;
 
 /** Decides which writes one connection sends next: each room's in order, the rooms in turn, within the server's limits. */
 export class SendWindow {
@@ -41,6 +43,12 @@ export class SendWindow {
     this.#turns.add(queue);
   }
 
+  /** For a write that has not been sent. */
+  remove({ room, sequence }: StoredWrite): void {
+    const unsent = this.#queues.get(room)?.unsent;
+    for (const it of unsent ?? []) if (it.sequence === sequence) return void unsent!.delete(it);
+  }
+
   /** For writes that were added behind later ones. */
   sort(room: string): void {
     const queue = this.#queues.get(room);
@@ -58,7 +66,10 @@ export class SendWindow {
     for (const queue of this.#turns) {
       const [write] = queue.unsent;
       const maySend =
-        write !== undefined && this.#fits(queue, write, ROOM_SHARE) && !this.#isHeld(queue.room);
+        write !== undefined &&
+        this.#fits(queue, write, ROOM_SHARE) &&
+        (queue.writes === 0 || this.#fits(this.#load, write, BACKLOG_SHARE)) &&
+        !this.#isHeld(queue.room);
       if (maySend && !this.#fits(this.#load, write, 1)) return undefined;
       this.#turns.delete(queue);
       if (!maySend) continue;

@@ -1,7 +1,7 @@
 /** Sends the pending writes of the ledger, and gives it the server's answers. */
 import type { Clock } from '@odradek/ports';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
-import type { StoredWrite } from '../storage/format.ts';
+import { CANCELLED, type StoredWrite } from '../storage/format.ts';
 import type { Ledger } from './ledger.ts';
 import { SendWindow } from './send-window.ts';
 import type { ServerLink } from './server-link.ts';
@@ -62,7 +62,18 @@ export class Sender {
   added(writes: readonly StoredWrite[]): void {
     this.confirm();
     for (const { sequence } of writes) this.#neverSent.add(sequence);
-    if (this.#window !== undefined) this.#enqueue(writes);
+    for (const write of writes) if (write.isCancelled) this.cancelled(write);
+    if (this.#window !== undefined) this.#enqueue(writes.filter((it) => !it.isCancelled));
+  }
+
+  /** If another session has sent it meanwhile, this one cannot store the outcome any more, and so never tells it. */
+  cancelled(write: StoredWrite): void {
+    const { sequence } = write;
+    if (this.#neverSent.delete(sequence)) {
+      this.#ledger.settle(sequence, CANCELLED);
+      this.#window?.remove(write);
+    } else if (this.#window && this.#server.welcome!.withdraws)
+      this.#server.send({ type: 'withdraw', sequence });
   }
 
   /** Takes lost writes of one room, which is being verified and so sends nothing. */
@@ -134,7 +145,8 @@ export class Sender {
     for (let write; (write = this.#window?.next());) {
       const { sequence, room, topic, removed, body, acceptedMs, origin } = write;
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
-      const flags = isNew ? {} : { isRepeated: true, acceptedMs, origin };
+      const { isCancelled } = this.#ledger.pending.get(sequence) ?? write;
+      const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs, origin };
       this.#server.send({ type: 'write', sequence, room, topic, removed, ...flags }, body);
     }
   }

@@ -94,6 +94,7 @@ export class RoomSession {
       ...host,
       onChange: (change) => this.#broadcast(change),
       onAdded: (writes) => sender.added(writes),
+      onCancelled: (write) => sender.cancelled(write),
       onRevived: (writes) => sender.revived(writes),
       onSent: () => {
         if (this.#closing === undefined) this.#rooms.sweepSoon();

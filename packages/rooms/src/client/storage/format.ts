@@ -32,6 +32,8 @@ export interface Head {
   readonly user?: PublicUser;
   /** The fronts that have stored writes last, each with the number of its latest one (`Unstored`). */
   readonly fronts?: readonly (readonly [front: string, number: number])[];
+  /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */
+  readonly cancelled?: readonly number[] | undefined;
 }
 
 export interface NewWrite {
@@ -49,11 +51,19 @@ export interface NewWrite {
 
 export interface StoredWrite extends NewWrite {
   readonly sequence: number;
+  /** Set by a front. If the write is refused, it is not kept. A session of an earlier version ignores it. */
+  readonly isCancelled?: boolean;
   /** Undefined while the write is pending. */
   readonly outcome?: WriteOutcome | undefined;
   /** When the server has accepted it. A pending write that has this was lost by the server, and is sent again. */
   readonly acceptedMs?: number | undefined;
 }
+
+export const CANCELLED: WriteOutcome = {
+  state: 'refused',
+  errorName: 'Cancelled',
+  reason: 'the write was cancelled',
+};
 
 /** The writes of a front that have not reached the storage, with their numbers in ascending order. */
 export interface Unstored {

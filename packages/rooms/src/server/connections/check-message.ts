@@ -73,10 +73,12 @@ const FIELDS: {
     room: name,
     topic: name,
     isRepeated: optional(boolean),
+    isCancelled: optional(boolean),
     removed: optional(
       (value) => Array.isArray(value) && value.length <= REMOVED_FIELDS_MAX && value.every(name),
     ),
   },
+  withdraw: { sequence: number },
   watch: { room: name, isOn: boolean },
   presence: { room: name, state: (value) => value === null || anyText(value) },
   signal: { room: name, name: text(255), data: anyText },

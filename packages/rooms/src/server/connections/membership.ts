@@ -29,6 +29,30 @@ export interface MembershipOwner {
   onDecided(membership: Membership): void;
 }
 
+/** In place of the error, whose stack a waiting loop would keep in memory. */
+interface NoAnswer {
+  readonly reason: string;
+  readonly isLate: boolean;
+}
+
+function noAnswer(error: unknown): NoAnswer {
+  if (!(error instanceof RuleFailed)) throw error;
+  return { reason: error.message, isLate: error instanceof RuleLate };
+}
+
+function answerOf(
+  asker: Asker,
+  page: Page,
+  room: string,
+): MaybePromise<string | undefined | NoAnswer> {
+  try {
+    const answer = asker.whyUnreadable(page, room);
+    return answer instanceof Promise ? answer.catch(noAnswer) : answer;
+  } catch (error) {
+    return noAnswer(error);
+  }
+}
+
 export class Membership {
   readonly page: Page;
   readonly room: string;
@@ -132,27 +156,18 @@ export class Membership {
     const asker = (this.#asker = new Asker(page.services, page.account.id, () => {}));
     for (let failures = 0; this.state === 'checking';) {
       const version = this.#version;
-      try {
-        const reason = await asker.whyUnreadable(page, room);
-        if (version === this.#version) return this.#decide(reason);
-      } catch (error) {
-        if (!(error instanceof RuleFailed)) throw error;
-        if (version !== this.#version) continue;
-        if (failures++ === 0)
-          page.output.send({
-            type: 'delayed',
-            room,
-            errorName: 'RuleFailed',
-            reason: error.message,
-          });
-        // The page must hear that the waiting is over.
-        if (this.#told === 'granted') this.#told = undefined;
-        if (error instanceof RuleLate) continue;
-        await page.changes.until(
-          () => version !== this.#version,
-          retryPauseMs(page.services.random, failures, RETRY_MS_MAX),
-        );
-      }
+      const answer = await answerOf(asker, page, room);
+      if (version !== this.#version) continue;
+      if (typeof answer !== 'object') return this.#decide(answer);
+      if (failures++ === 0)
+        page.output.send({ type: 'delayed', room, errorName: 'RuleFailed', reason: answer.reason });
+      // The page must hear that the waiting is over.
+      if (this.#told === 'granted') this.#told = undefined;
+      if (answer.isLate) continue;
+      await page.changes.until(
+        () => version !== this.#version,
+        retryPauseMs(page.services.random, failures, RETRY_MS_MAX),
+      );
     }
   }
 

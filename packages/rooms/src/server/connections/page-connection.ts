@@ -337,6 +337,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       heartbeatMs: HEARTBEAT_MS,
       limits: pageLimits,
       verifies: true,
+      withdraws: true,
       topics: [...app.topics.keys()],
     });
   }

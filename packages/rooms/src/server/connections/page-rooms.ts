@@ -73,6 +73,8 @@ export class PageRooms implements MembershipOwner {
       case 'write':
         this.#writes ??= new PageWrites(this.#page, this.#writer, this.#memberships);
         return this.#writes.add(message, body);
+      case 'withdraw':
+        return this.#writes?.withdraw(message.sequence);
       case 'watch':
         return this.#usedWatches().watch(message, membership);
       case 'presence':

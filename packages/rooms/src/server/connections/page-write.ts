@@ -1,4 +1,4 @@
-/** One write of a page on its way into the log. The lane may ask for its judgement several times before it ends. */
+/** One write of a page on its way into the log. The lane may ask for its decision several times before it ends. */
 import type { User } from '../../app/rules.ts';
 import type { DelayName } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -6,7 +6,7 @@ import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import type { Allowance } from '../users/allowance.ts';
-import { Asker } from '../users/asker.ts';
+import { Asker, RuleBroken } from '../users/asker.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import type { Submitted } from '../log/writes/pending.ts';
 import {
@@ -26,6 +26,12 @@ import type { PageWrite } from '../admission/validate-form.ts';
 
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
+
+export const CANCELLED: Refused = { errorName: 'Cancelled', reason: 'the write was cancelled' };
+const RULE_BROKEN: Refused = {
+  errorName: 'RuleFailed',
+  reason: "a rule of the app keeps failing on this write: the server's log has the cause",
+};
 
 /** Those who have the writes of a page. */
 export interface WriteOwner {
@@ -51,6 +57,7 @@ export class PageAdmission implements ChangeSender, Write {
   readonly scope: Write['scope'];
   readonly claim: string | undefined;
   readonly submitted: Submitted;
+  refusal: Refused | undefined;
   /** Set for the call of a mutation that the app has. */
   readonly #runner: CallRunner | undefined;
   readonly #owner: WriteOwner;
@@ -58,9 +65,10 @@ export class PageAdmission implements ChangeSender, Write {
   readonly #partition: FollowedPartition;
   #release: (() => void) | undefined;
   #isEnded = false;
+  #wasAsked = false;
 
   /** Hands the write to the appender of its room. */
-  constructor(owner: WriteOwner, write: PageWrite) {
+  constructor(owner: WriteOwner, write: PageWrite, isCancelled: boolean) {
     const { services, allowance, account } = owner.page;
     const { partition, appender } = services.logs.of(write.topic, write.room);
     this.services = services;
@@ -85,7 +93,12 @@ export class PageAdmission implements ChangeSender, Write {
     this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
     this.scope = call && (this.#runner?.scope ?? 'room');
     this.claim = partition.hasRows ? undefined : claimOfResent(this, write);
+    if (isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
     this.submitted = appender.submit(this);
+  }
+
+  withdraw(): void {
+    if (!this.#mayBeInDatabase) this.#refuse(CANCELLED);
   }
 
   dependsOn(key: string): boolean {
@@ -116,13 +129,16 @@ export class PageAdmission implements ChangeSender, Write {
 
   inTurn<T>(work: () => Promise<T>): Promise<T> {
     const { page } = this.#owner;
-    return page.account.judgedRows.run(page, () => (this.#checkRate(), work()));
+    const rule =
+      this.#runner?.mutation ?? this.services.app.rulesOf(this.room)?.write.get(this.#write.topic);
+    return page.account.rowTurnsOf(rule).run(page, () => (this.#checkRate(), work()));
   }
 
   /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     const write = this.#write;
     this.#checkRate();
+    this.#wasAsked = true;
     this.#release?.();
     if (write.acceptedMs === undefined && this.claim === undefined) return this.#authorize(row);
     const authorize = (): MaybePromise<Accepted | CallVerdict> => (
@@ -141,8 +157,9 @@ export class PageAdmission implements ChangeSender, Write {
     this.allowance.take('recordsPerSecond', MARK_COST);
   }
 
-  onDelay(errorName: DelayName): void {
-    this.#owner.delayed(this.sequence, errorName);
+  onDelay(errorName: DelayName, error: unknown): void {
+    if (error instanceof RuleBroken) this.#refuse(RULE_BROKEN);
+    else this.#owner.delayed(this.sequence, errorName);
   }
 
   onOutcome(outcome: Outcome): void {
@@ -164,6 +181,23 @@ export class PageAdmission implements ChangeSender, Write {
     const write = this.#write;
     if (write.call !== undefined) return authorizeCall(this, write, this.#runner);
     return write.target ? authorizeChange(this, write) : authorizeWrite(this, write, row);
+  }
+
+  /** No mark in the log can take back what the app's database has committed. */
+  get #mayBeInDatabase(): boolean {
+    if (this.#write.call === undefined || !(this.isRepeated || this.#wasAsked)) return false;
+    if (this.#runner !== undefined) return this.scope === 'outside';
+    // A server of another version may have run it.
+    const known = [...(this.services.app.mutations?.values() ?? [])];
+    return (
+      this.isRepeated && known.some((it) => it.runOutside && it.topic.name === this.#write.topic)
+    );
+  }
+
+  #refuse(refusal: Refused): void {
+    this.refusal = refusal;
+    this.submitted.decideAgain();
+    this.asker.forget();
   }
 
   #checkRate(): void {

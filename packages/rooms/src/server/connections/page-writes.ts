@@ -13,7 +13,7 @@ import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Asker } from '../users/asker.ts';
 import type { MaybePromise } from '../waiting.ts';
 import type { Outcome, Writer } from '../log/writes/write.ts';
-import { PageAdmission, type WriteOwner } from './page-write.ts';
+import { CANCELLED, PageAdmission, type WriteOwner } from './page-write.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import { RoomOrder } from './room-order.ts';
@@ -56,6 +56,7 @@ interface Unanswered {
   readonly arrival: number;
   /** False while it waits for the rate, or for a server that has its topic. */
   isAdmitted: boolean;
+  isCancelled: boolean;
   /** Undefined until it is admitted and has its turn in its room. */
   admission: PageAdmission | undefined;
   toldDelay: DelayName | undefined;
@@ -153,6 +154,7 @@ export class PageWrites implements WriteOwner {
       heldBytes,
       arrival: this.page.services.counters.stamp,
       isAdmitted: false,
+      isCancelled: message.isCancelled === true,
       admission: undefined,
       toldDelay: undefined,
     };
@@ -179,6 +181,19 @@ export class PageWrites implements WriteOwner {
     rechecks.expectRecord();
     if (this.#overRate !== undefined) this.#overRate.push(entry);
     else this.#admit([entry]);
+  }
+
+  withdraw(sequence: number): void {
+    const entry = this.#unanswered.get(sequence);
+    if (entry === undefined || entry.isCancelled) return;
+    entry.isCancelled = true;
+    if (entry.admission !== undefined) return entry.admission.withdraw();
+    // Only its lane can find out what has become of an earlier attempt.
+    if (entry.write.isRepeated) return;
+    const at = this.#overRate?.indexOf(entry) ?? -1;
+    if (at >= 0) this.#overRate!.splice(at, 1);
+    this.page.allowance.take('requestsPerSecond', Math.floor(entry.bytes / BYTES_PER_RECORD));
+    this.answer(sequence, CANCELLED);
   }
 
   /** The rules are asked again for the writes that are not appended yet. */
@@ -261,7 +276,8 @@ export class PageWrites implements WriteOwner {
       counters.writeDurations.add(counters.msSince(arrival));
     } else {
       counters.countWrite(topic, outcome.errorName);
-      refusals.note(this.page.account.id, { action: 'write', room, topic, ...outcome });
+      if (outcome !== CANCELLED)
+        refusals.note(this.page.account.id, { action: 'write', room, topic, ...outcome });
     }
   }
 
@@ -279,8 +295,8 @@ export class PageWrites implements WriteOwner {
   }
 
   #judge(entry: Unanswered): void {
-    if (entry.isAdmitted && !this.#order?.isWaiting(entry))
-      entry.admission = new PageAdmission(this, entry.write);
+    if (!entry.isAdmitted || this.#order?.isWaiting(entry)) return;
+    entry.admission = new PageAdmission(this, entry.write, entry.isCancelled);
   }
 
   #admitAfter(waitMs: number, waiting: Unanswered[]): void {

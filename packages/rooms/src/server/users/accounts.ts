@@ -1,6 +1,7 @@
 /** What each user has used of the limits on this server, through pages and over HTTP together. */
 import type { Clock } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
+import { SmallMap } from '../small-map.ts';
 import { Changes } from '../waiting.ts';
 import { Allowance, type Debts } from './allowance.ts';
 import { Turns } from './turns.ts';
@@ -23,8 +24,8 @@ const PASSING_SHARE = 1 / 4;
 /** How many reads of a user may use the index and the log at the same time, and how many of one page. */
 const READS = 8;
 const READS_OF_PAGE = 4;
-/** How many rows may be in memory because a user's writes to them are being judged. */
-const JUDGED_ROWS = 16;
+/** How many rows may be in memory because one rule or mutation decides about a user's writes to them. */
+const ROWS_OF_RULE = 16;
 const TIDY_SIZE_MIN = 1024;
 /** Smaller debts are not worth storing. */
 const SAVED_OWED_MS_MIN = 1000;
@@ -47,7 +48,7 @@ export class Account {
   /** Most users never need these. */
   #freed: Changes | undefined;
   #reads: Turns | undefined;
-  #judgedRows: Turns | undefined;
+  #rowTurns: SmallMap<object, Turns> | undefined;
 
   constructor(id: string, limits: Limits, clock: Clock) {
     this.id = id;
@@ -60,8 +61,12 @@ export class Account {
     return (this.#reads ??= new Turns(READS, READS_OF_PAGE));
   }
 
-  get judgedRows(): Turns {
-    return (this.#judgedRows ??= new Turns(JUDGED_ROWS));
+  /** Each rule and mutation has its own, so one that hangs holds up no other. */
+  rowTurnsOf(rule: object = this): Turns {
+    const all = (this.#rowTurns ??= new SmallMap());
+    let turns = all.get(rule);
+    if (turns === undefined) all.set(rule, (turns = new Turns(ROWS_OF_RULE)));
+    return turns;
   }
 
   get hasTooManyWrites(): boolean {

@@ -1,9 +1,10 @@
 /** Asks the app's code about one thing, such as a page's room or a write, for as long as that needs an answer. */
 import type { Clock } from '@odradek/ports';
 import type { App, User, Verdict } from '../../app/rules.ts';
+import { RuleFailures } from '../failure-policy.ts';
 import type { Counters, RuleKind } from '../monitoring/counters.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
-import { Late, andThen, inTime, type MaybePromise } from '../waiting.ts';
+import { Late, andThen, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import { Call, Withdrawn, type RuleCalls } from './rule-calls.ts';
 
@@ -37,6 +38,9 @@ export interface Asking {
 /** The call is still open. Whoever asks again waits for the same one. */
 export class RuleLate extends RuleFailed {}
 
+/** The rule's error belongs to this write, so to ask again is in vain. */
+export class RuleBroken extends RuleFailed {}
+
 export class Asker {
   readonly #services: AskerServices;
   readonly #who: unknown;
@@ -44,6 +48,7 @@ export class Asker {
   /** By rule. */
   #open: Map<object, { readonly about: unknown; readonly call: Call<unknown> }> | undefined;
   #waiterCount = 0;
+  #failed: { readonly rule: object; readonly failures: RuleFailures } | undefined;
 
   /**
    * @param who - whose turns the calls take
@@ -60,10 +65,10 @@ export class Asker {
     try {
       const answer = this.call(kind, question.rule, question.invoke, question.about);
       return answer instanceof Promise
-        ? this.#reasonLater(question, answer)
+        ? this.#reasonLater(kind, question, answer)
         : this.#reasonOf(question, answer);
     } catch (cause) {
-      throw this.#failureOf(question, cause);
+      throw this.#failureOf(kind, question, cause);
     }
   }
 
@@ -99,7 +104,7 @@ export class Asker {
     const call = this.#services.ruleCalls.start(kind, rule, this.#who, invoke);
     if (!(call instanceof Call)) return call;
     (this.#open ??= new Map()).set(rule, { about, call });
-    return this.#await(kind, rule, call, this.#onLateAnswer);
+    return this.#await(kind, rule, call, true);
   }
 
   /** No call that is open answers a later question. Those that wait for their turn are never made. */
@@ -109,11 +114,15 @@ export class Asker {
     for (const { call } of open?.values() ?? []) call.withdraw();
   }
 
-  async #reasonLater(question: Question, answer: Promise<unknown>): Promise<string | undefined> {
+  async #reasonLater(
+    kind: RuleKind,
+    question: Question,
+    answer: Promise<unknown>,
+  ): Promise<string | undefined> {
     try {
       return this.#reasonOf(question, await answer);
     } catch (cause) {
-      throw this.#failureOf(question, cause);
+      throw this.#failureOf(kind, question, cause);
     }
   }
 
@@ -129,42 +138,53 @@ export class Asker {
     return usualReason;
   }
 
-  #failureOf({ room }: Question, cause: unknown): RuleFailed {
+  #failureOf(kind: RuleKind, { rule, room }: Question, cause: unknown): RuleFailed {
     const { warnings } = this.#services;
     if (cause instanceof Late) {
       warnings.warn('a rule is slow, or waits for its turn', { room, error: cause });
       return new RuleLate('a rule of the app has not answered yet', { cause });
+    }
+    if (kind === 'write' && !(cause instanceof Withdrawn) && this.#belongsToWrite(rule, cause)) {
+      warnings.warn('a rule keeps failing on one write, which is refused', { room, error: cause });
+      return new RuleBroken('a rule of the app keeps failing', { cause });
     }
     if (!(cause instanceof Withdrawn))
       warnings.warn('a rule has failed, and will be asked again', { room, error: cause });
     return new RuleFailed('a rule of the app has failed: the server tries again', { cause });
   }
 
-  async #await<T>(
-    kind: RuleKind,
-    rule: object,
-    call: Call<T>,
-    onLateAnswer?: () => void,
-  ): Promise<T> {
+  #belongsToWrite(rule: object, error: unknown): boolean {
+    const { clock, ruleCalls } = this.#services;
+    if (this.#failed?.rule !== rule) this.#failed = { rule, failures: new RuleFailures() };
+    return this.#failed.failures.add(error, ruleCalls.healthOf(rule), clock.monotonicMs());
+  }
+
+  /** Whoever waits already gets the answer, and would throw it away if they began anew. */
+  #tellLateAnswer(rule: object, call: Call<unknown>): void {
+    if (this.#open?.get(rule)?.call === call && this.#waiterCount === 0) this.#onLateAnswer!();
+  }
+
+  async #await<T>(kind: RuleKind, rule: object, call: Call<T>, isFirstWait = false): Promise<T> {
     const { app, clock, ruleCalls, counters } = this.#services;
-    const isOpen = (): boolean => this.#open?.get(rule)?.call === call;
     let isKept = false;
     this.#waiterCount++;
     try {
-      return await inTime(clock, app.limits.ruleTimeoutMs, call.answer);
+      return await call.within(clock, app.limits.ruleTimeoutMs);
     } catch (error) {
       if (!(error instanceof Late)) throw error;
       counters.rules[kind].failures.add('Timeout');
       isKept = this.#onLateAnswer !== undefined;
       if (!isKept) call.withdraw();
-      // Whoever waits already gets the answer, and would throw it away if they began anew.
-      const tell = (): void => (isOpen() && this.#waiterCount === 0 ? onLateAnswer?.() : undefined);
-      if (onLateAnswer !== undefined) call.answer.then(tell, tell);
+      else if (isFirstWait) {
+        const tell = this.#tellLateAnswer.bind(this, rule, call);
+        call.answer.then(tell, tell);
+      }
       ruleCalls.giveUpOld();
       throw error;
     } finally {
       this.#waiterCount--;
-      if (!isKept && isOpen() && this.#open!.delete(rule) && this.#open!.size === 0)
+      const isOpen = this.#open?.get(rule)?.call === call;
+      if (!isKept && isOpen && this.#open!.delete(rule) && this.#open!.size === 0)
         this.#open = undefined;
     }
   }

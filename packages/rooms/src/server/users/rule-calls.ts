@@ -4,13 +4,17 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
+import type { RuleHealth } from '../failure-policy.ts';
+import { LateInLine } from '../log/writes/write.ts';
 import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
-import { isThenable } from '../waiting.ts';
+import { Late, isThenable } from '../waiting.ts';
 import { Turns } from './turns.ts';
 
 const USER_SHARE = 1 / 4;
 /** After so many timeouts a call is taken never to answer, and gives up its turn. */
 const TIMEOUTS_MAX = 12;
+/** A call that is still open after so many microtasks waits for something outside the process. */
+const IMMEDIATE_TICKS = 16;
 
 /** The call has left the line before it was made. */
 export class Withdrawn extends Error {}
@@ -20,22 +24,55 @@ export class Call<T> {
   readonly answer: Promise<T>;
   /** Has no effect once the call runs. */
   readonly withdraw: () => void;
+  /** Undefined once it has settled. A reaction on `answer` for each wait could not be removed after a timeout. */
+  #waiters: readonly (() => void)[] | undefined = [];
+  readonly #wasInLine: boolean;
 
-  constructor(answer: Promise<T>, withdraw: () => void) {
+  constructor(answer: Promise<T>, withdraw: () => void, wasInLine: boolean) {
+    this.#wasInLine = wasInLine;
     this.answer = answer;
     this.withdraw = withdraw;
-    // It may fail while nobody waits for it.
-    answer.catch(() => {});
+    const settle = this.#settle.bind(this);
+    answer.then(settle, settle);
   }
+
+  /** Rejects with `Late` after `timeoutMs`. */
+  within(clock: Clock, timeoutMs: number): Promise<T> {
+    if (this.#waiters === undefined) return this.answer;
+    return new Promise((resolve, reject) => {
+      const wake = (): void => (clock.clearTimeout(timer), resolve(this.answer));
+      const timer = clock.setTimeout(() => {
+        this.#waiters = this.#waiters?.filter((it) => it !== wake);
+        reject(new (this.#wasInLine ? LateInLine : Late)(`no answer within ${timeoutMs} ms`));
+      }, timeoutMs);
+      this.#waiters = this.#waiters!.concat(wake);
+    });
+  }
+
+  #settle(): void {
+    for (const wake of this.#waiters!) wake();
+    this.#waiters = undefined;
+  }
+}
+
+interface RuleState extends RuleHealth {
+  /** Undefined until the rule has returned a promise. */
+  turns: Turns | undefined;
+}
+
+interface Running {
+  readonly startMs: number;
+  hasWaited: boolean;
+  fail(error: Error): void;
 }
 
 export class RuleCalls {
   readonly #limits: Limits;
   readonly #clock: Clock;
   readonly #counters: Counters;
-  readonly #turns = new Map<object, Turns>();
+  readonly #rules = new Map<object, RuleState>();
   /** Oldest first. */
-  readonly #running = new Set<{ readonly startMs: number; fail(error: Error): void }>();
+  readonly #running = new Set<Running>();
 
   constructor(limits: Limits, clock: Clock, counters: Counters) {
     this.#counters = counters;
@@ -44,7 +81,12 @@ export class RuleCalls {
   }
 
   waitingFor(rule: object): number {
-    return this.#turns.get(rule)?.waitingCount ?? 0;
+    return this.#rules.get(rule)?.turns?.waitingCount ?? 0;
+  }
+
+  /** Only for a rule about writes that has been called. */
+  healthOf(rule: object): RuleHealth {
+    return this.#rules.get(rule)!;
   }
 
   /** `invoke` calls `rule`. Returns its result if that is no promise, and throws if it throws at once. */
@@ -55,14 +97,18 @@ export class RuleCalls {
     invoke: () => T | PromiseLike<T>,
   ): T | Call<T> {
     const counters = this.#counters.rules[kind];
-    let turns = this.#turns.get(rule);
-    if (turns !== undefined && !turns.isFreeFor(who))
-      return this.#call(turns, who, invoke, counters);
+    let state = this.#rules.get(rule);
+    if (state === undefined)
+      this.#rules.set(rule, (state = { turns: undefined, hasWaited: false, answerCount: 0 }));
+    if (state.turns?.isFreeFor(who) === false) return this.#call(state, who, invoke, counters);
     const result = this.#invoke(invoke, counters);
-    if (!isThenable(result)) return result;
+    if (!isThenable(result)) {
+      if (!state.hasWaited) state.answerCount++;
+      return result;
+    }
     const count = Math.floor(this.#limits.ruleCalls);
-    this.#turns.set(rule, (turns ??= new Turns(count, Math.ceil(USER_SHARE * count))));
-    return this.#call(turns, who, () => result, counters);
+    state.turns ??= new Turns(count, Math.ceil(USER_SHARE * count));
+    return this.#call(state, who, () => result, counters);
   }
 
   /** Whoever has waited in vain calls this, so it needs no timer. */
@@ -71,7 +117,7 @@ export class RuleCalls {
     const nowMs = this.#clock.monotonicMs();
     for (const { startMs, fail } of this.#running) {
       if (nowMs - startMs < ageMsMax) return;
-      fail(new Error(`no answer within ${ageMsMax} ms`));
+      fail(Object.assign(new Error(`no answer within ${ageMsMax} ms`), { retriable: true }));
     }
   }
 
@@ -91,12 +137,22 @@ export class RuleCalls {
     }
   }
 
+  async #noteWaiting(state: RuleState, running: Running): Promise<void> {
+    for (let tick = 0; tick < IMMEDIATE_TICKS; tick++) {
+      await undefined;
+      if (!this.#running.has(running)) return;
+    }
+    state.hasWaited = running.hasWaited = true;
+  }
+
   #call<T>(
-    turns: Turns,
+    state: RuleState,
     who: unknown,
     invoke: () => T | PromiseLike<T>,
     counters: RuleCounters,
   ): Call<T> {
+    const turns = state.turns!;
+    const wasInLine = !turns.isFreeFor(who);
     const askedMs = this.#clock.monotonicMs();
     let withdraw!: () => void;
     const answer = new Promise<T>((resolve, reject) => {
@@ -105,18 +161,20 @@ export class RuleCalls {
           if (!this.#running.delete(running)) return;
           counters.durations.add(this.#clock.monotonicMs() - askedMs);
           if (hasFailed) counters.failures.add('Error');
+          else if (running.hasWaited || !state.hasWaited) state.answerCount++;
           turns.give(who);
         };
         const fail = (error: unknown): void => (reject(error), end(true));
-        const running = { startMs: this.#clock.monotonicMs(), fail };
+        const running = { startMs: this.#clock.monotonicMs(), hasWaited: false, fail };
         this.#running.add(running);
         new Promise<T>((done) => done(invoke())).then(
           (value) => (resolve(value), end(false)),
           fail,
         );
+        if (counters === this.#counters.rules.write) void this.#noteWaiting(state, running);
       });
       withdraw = () => (leave() ? reject(new Withdrawn()) : undefined);
     });
-    return new Call(answer, withdraw);
+    return new Call(answer, withdraw, wasInLine);
   }
 }

@@ -9,6 +9,7 @@ import type { LogRecord } from '../log-record.ts';
 import { andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
 import { Pending } from './pending.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
+import { noteAnswer, noteFailure, watchTurns } from './turn-limit.ts';
 import {
   OverRate,
   RuleFailed,
@@ -54,6 +55,9 @@ export class Lane {
   /** How many of the writes have content. */
   #decidedCount = 0;
   #state: 'idle' | 'due' | 'waiting' = 'idle';
+  /** What the state 'waiting' waits for, if that is a decision. */
+  #awaited: Promise<Decision> | undefined;
+  #awaitedWrite: Pending | undefined;
 
   constructor(name: string, first: Write, options: LaneOptions) {
     this.name = name;
@@ -85,6 +89,7 @@ export class Lane {
   decideAgain(from = this.writes[0]): void {
     const at = this.writes.indexOf(from!);
     if (at < 0) return;
+    if (from!.write.refusal !== undefined && this.#refuse(from!)) return;
     this.#decidedCount = Math.min(this.#decidedCount, at);
     for (const pending of this.writes.slice(at)) {
       pending.undecide();
@@ -126,6 +131,21 @@ export class Lane {
     this.#state = 'idle';
   }
 
+  /** Stops waiting for the write's rule. Returns true if it has ended, because no attempt can be on its way to the log. */
+  #refuse(pending: Pending): boolean {
+    const { write, wasSent } = pending;
+    if (pending === this.#awaitedWrite) {
+      this.#awaited = this.#awaitedWrite = undefined;
+      this.#state = 'idle';
+    }
+    pending.undecide();
+    const isFinal = !wasSent && !write.isRepeated;
+    if (isFinal) this.end(pending, write.refusal);
+    // The lane may be in the pause after its failure. The follower may be in the middle of a batch.
+    void Promise.resolve().then(() => this.#options.partition.changes.notify());
+    return isFinal;
+  }
+
   #leaveRow(pending: Pending): void {
     if (!this.#options.partition.hasRows && pending.write.claim === undefined) return;
     this.#options.rows.leave(pending.write.room, claimOf(pending.write), pending);
@@ -139,11 +159,24 @@ export class Lane {
   }
 
   #await(pending: Pending, version: number, decided: Promise<Decision>): void {
+    this.#awaited = decided;
+    this.#awaitedWrite = pending;
     const take = (decision: Decision): void => {
+      if (!this.#endWait(decided)) return;
       if (this.#take(pending, version, decision)) this.decideAll();
       else this.#state = 'idle';
     };
-    this.#guard(decided.then(take, (error: unknown) => this.#failed(pending, version, error)));
+    const fail = (error: unknown): void => {
+      if (this.#endWait(decided)) this.#failed(pending, version, error);
+    };
+    this.#guard(decided.then(take, fail));
+  }
+
+  /** Returns false if the lane has gone on without this decision. */
+  #endWait(decided: Promise<Decision>): boolean {
+    if (this.#awaited !== decided) return false;
+    this.#awaited = this.#awaitedWrite = undefined;
+    return true;
   }
 
   #goOnAfter(waiting: Promise<unknown>): void {
@@ -168,6 +201,7 @@ export class Lane {
     const isVoid = (): boolean => version !== pending.version;
     if (isVoid()) return this.#goOnAfter(Promise.resolve());
     this.#leaveRow(pending);
+    noteFailure(pending);
     pending.write.onDelay(delayOf(error), error);
     const pauseMs = retryPauseMs(client.cluster.host.random, ++pending.failures, RETRY_MS_MAX);
     this.#goOnAfter(
@@ -180,6 +214,7 @@ export class Lane {
     if (version !== pending.version) return true;
     if (decision === undefined) return this.#hasTurn(pending, version);
     pending.failures = 0;
+    if (noteAnswer(pending)) return true;
     if ('offset' in decision || 'reason' in decision) {
       this.end(pending, decision);
       return true;
@@ -195,10 +230,16 @@ export class Lane {
   }
 
   #hasTurn(pending: Pending, version: number): boolean {
+    if (version !== pending.version) return false;
+    const { rows, partition } = this.#options;
     const { write } = pending;
-    return (
-      version === pending.version && this.#options.rows.enter(write.room, claimOf(write), pending)
-    );
+    // Of the read rule. No row has been read yet, so a lost turn voids nothing.
+    noteAnswer(pending);
+    if (rows.enter(write.room, claimOf(write), pending)) return true;
+    const blockers = rows.watch(write.room);
+    if (blockers !== undefined)
+      this.#guard(watchTurns(partition.changes, blockers, (slow) => this.#leaveRow(slow)));
+    return false;
   }
 
   #decide(pending: Pending, version: number): MaybePromise<Decision> {
@@ -229,7 +270,7 @@ export class Lane {
   }
 
   #judge(pending: Pending, version: number): MaybePromise<Verdict> {
-    const forbidden = pending.write.whyForbidden?.();
+    const forbidden = pending.write.refusal ?? pending.write.whyForbidden?.();
     return forbidden instanceof Promise
       ? forbidden.then(this.#judgeUnless.bind(this, pending, version))
       : this.#judgeUnless(pending, version, forbidden);

@@ -15,6 +15,7 @@ interface RoomQueues<Waiter> {
  */
 export class RowQueues<Waiter> {
   readonly #rooms = new SmallMap<string, RoomQueues<Waiter>>();
+  readonly #watched = new Set<string>();
   readonly #onTurn: (waiter: Waiter) => void;
 
   /** `onTurn` gets those who have had to wait. */
@@ -56,6 +57,29 @@ export class RowQueues<Waiter> {
     if (queues.rows.size === 0 && queues.line === undefined) this.#rooms.delete(room);
     const next = hadTurn ? this.holder(room, claim) : undefined;
     if (next !== undefined) this.#onTurn(next);
+  }
+
+  /**
+   * Returns a function that tells who has a turn for which others wait. The watch ends when that finds nobody. Undefined
+   * if the room is watched already.
+   */
+  watch(room: string): (() => Waiter[]) | undefined {
+    if (this.#watched.has(room)) return undefined;
+    this.#watched.add(room);
+    return () => {
+      const blockers = this.#blockers(room);
+      if (blockers.length === 0) this.#watched.delete(room);
+      return blockers;
+    };
+  }
+
+  #blockers(room: string): Waiter[] {
+    const queues = this.#rooms.get(room);
+    if (queues === undefined) return [];
+    const { rows, line } = queues;
+    if (rows.size === 0) return line!.size > 1 ? [this.holder(room, undefined)!] : [];
+    const wanted = rows.values().filter((queue) => line !== undefined || queue.size > 1);
+    return wanted.map((queue) => queue.values().next().value!);
   }
 
   #advanceLine(queues: RoomQueues<Waiter>): void {

@@ -6,11 +6,17 @@ import { RoomError } from '../../../client/errors.ts';
 import { problemOfKey } from '../../../records/keys.ts';
 import { SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log-record.ts';
 import type { RoomLog } from './appender.ts';
-import type { Accepted, Write, Writer } from './write.ts';
+import type { Pending } from './pending.ts';
+import { LateInLine, type Accepted, type Refused, type Write, type Writer } from './write.ts';
 
 const WAITING_MAX = 100_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const TIMEOUT_MS = 120_000;
+const APP_FAILED: Refused = {
+  errorName: 'RuleFailed',
+  reason:
+    'a mutation or a schema is too slow, or has met an outage: nothing is written, so try again',
+};
 
 export interface ServerWrite extends Pick<Write, 'room' | 'key' | 'author'> {
   /** Of all writes with this key to the room and topic, on any server, only the first takes effect. */
@@ -34,6 +40,13 @@ export interface Written {
   /** What a mutation has returned. */
   readonly value?: unknown;
 }
+
+/** The server's code has one lane in a room, whomever it serves. So a write may wait for the app's code only alone. */
+const blocksOthers = ({ partition }: RoomLog, { lane, write }: Pending, error: unknown): boolean =>
+  lane.writes.at(-1)!.write !== write &&
+  write.scope !== 'outside' &&
+  partition.isCurrent &&
+  !((error as Error).cause instanceof LateInLine);
 
 export class ServerWriter {
   readonly #clock: Clock;
@@ -155,7 +168,7 @@ export class ServerWriter {
       this.#waiting.add(giveUp);
       this.#waitingBytes += bytes;
       const own = { writer, sequence, hasEnded: () => !this.#waiting.has(giveUp) };
-      const submitted = log.appender.submit({
+      const submission: Write = {
         ...write,
         writer,
         sequence,
@@ -166,6 +179,10 @@ export class ServerWriter {
           // This server will not become newer, and its later writes would wait behind this one.
           if (errorName === 'ServerOutdated')
             giveUp(new RoomError({ errorName, reason: messageOf(error) }, write.room));
+          else if (errorName === 'RuleFailed' && blocksOthers(log, submitted as Pending, error)) {
+            submission.refusal = APP_FAILED;
+            submitted.decideAgain();
+          }
         },
         onOutcome(outcome) {
           end();
@@ -174,7 +191,8 @@ export class ServerWriter {
             reject(new RecordTooLarge(outcome.reason));
           else reject(new RoomError(outcome, write.room));
         },
-      });
+      };
+      const submitted = log.appender.submit(submission);
     });
   }
 }

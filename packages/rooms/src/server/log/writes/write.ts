@@ -4,7 +4,7 @@ import type { Content } from '../../../records/room-record.ts';
 import type { Mark } from '../../../records/keys.ts';
 import type { DelayName, RefusalName } from '../../../wire/messages.ts';
 import type { LogRecord } from '../log-record.ts';
-import type { MaybePromise } from '../../waiting.ts';
+import { Late, type MaybePromise } from '../../waiting.ts';
 
 /** The source of writes: a page's outbox on one connection, or the server's own code. */
 export interface Writer {
@@ -61,7 +61,12 @@ export interface Write {
   readonly scope?: 'room' | 'outside' | undefined;
   /** In a topic of events: the writes with this result of `claimOfEvent` are decided and appended in turn. */
   readonly claim?: string | undefined;
-  /** With the scope 'room': whether a change of this row voids the decision. */
+  /** Takes the place of its decision, unless the log has the write already. `decideAgain` must follow a change. */
+  refusal?: Refused | undefined;
+  /**
+   * With the scope 'room': whether a change of this row voids the decision. The writes that have it are those that the
+   * app's code decides.
+   */
   dependsOn?(key: string): boolean;
   /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
   whyForbidden?(): MaybePromise<Refused | undefined>;
@@ -83,6 +88,9 @@ export interface Write {
 export class RuleFailed extends Error {
   override readonly name = 'RuleFailed';
 }
+
+/** A call of the app's code has had to wait for its turn, so it may be late through no fault of its own. */
+export class LateInLine extends Late {}
 
 /** The writer has used up its rate, so the write cannot be decided now. */
 export class OverRate extends Error {
