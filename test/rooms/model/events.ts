@@ -11,7 +11,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     run({ model, site, user, room, say }) {
       say(`${user} in ${room}`);
       const [seat, browser] = [model.seat(user, room), site.browser(user)];
-      seat.marked = [...seat.copy.events.keys()];
+      seat.marked .push(...seat.copy.events.keys());
       browser.room(room).unread(browser.topics.messages).markRead();
     },
   },

@@ -20,7 +20,7 @@ export interface Seat {
   outbox: Write[];
   /** The accepted writes, which the page sends again if a restore loses them. */
   kept: Write[];
-  /** The events that it has marked as read, until the server knows. */
+  /** The events that it has marked as read. It tells the server again after a restore. */
   marked: number[];
 }
 
@@ -118,7 +118,7 @@ export class Model {
       if (seat.hasRight && this.mustWait(write)) break;
       if (this.admit(write, seat.hasRight)) seat.kept.push(write);
     }
-    markRead(this.room(seat.room), seat.user, seat.marked.splice(0));
+    markRead(this.room(seat.room), seat.user, seat.marked);
   }
 
   erase(user: string): void {

@@ -134,7 +134,8 @@ export function versionNeeded(room: Room, { change, version }: Write): number {
     'to' in change && change.to,
   ];
   const changed = [...eventsOf(room), ...rowsOf(room)].filter(({ name }) => names.includes(name));
-  return Math.max(version, ...changed.map((item) => item.version));
+  const hasValue = 'value' in change || 'fields' in change;
+return Math.max(hasValue ? version : 1, ...changed.map((item) => item.version));
 }
 
 /** Takes the user's events, and the rows that the user has written last. Edits of others' events stay. */
