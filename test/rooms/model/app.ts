@@ -69,7 +69,7 @@ export const SLIPS = {
 export function mutationOf({ tasks }: Topics, version: Version): Mutation<Call> {
   async function run(tx: Transaction, { id, change, slip }: Call): Promise<unknown> {
     const { key } = change;
-    const row = await tx.get(key);
+    const row = change.type === 'set' ? change.value : await tx.get(key);
     if (change.type === 'set') await tx.set(key, inVersion(change.value, version));
     else if (change.type === 'update') await tx.update(key, inVersion(change.fields, version));
     else if (change.type === 'delete') await tx.delete(key);

@@ -86,8 +86,10 @@ export async function compact(site: Site, id: number): Promise<boolean> {
   const before = await count();
   await configure({ 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '1000' });
   // A segment is closed, and can be cleaned, only when a record follows.
-await world.result(site.server.room('elsewhere').publish('tasks', { key: `${id}`, value: valueOf(id) }));
-await world.wait(6000);
+  await world.result(
+    site.server.room('elsewhere').publish('tasks', { key: `${id}`, value: valueOf(id) }),
+  );
+  await world.wait(6000);
   const week = String(7 * 86_400_000);
   await configure({ 'min.compaction.lag.ms': week, 'max.compaction.lag.ms': week });
   return (await count()) <= before;

@@ -11,8 +11,34 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     run({ model, site, user, room, say }) {
       say(`${user} in ${room}`);
       const [seat, browser] = [model.seat(user, room), site.browser(user)];
-      seat.marked .push(...seat.copy.events.keys());
+      seat.marked.push(...seat.copy.events.keys());
       browser.room(room).unread(browser.topics.messages).markRead();
+    },
+  },
+  cancel: {
+    weight: 2,
+    run({ model, site, random, say }) {
+      const ids = random.shuffled([...site.pageWrites.keys()]);
+      const id = ids.find((each) => model.outcomes.get(each) === 'pending') ?? ids[0];
+      if (id === undefined) return;
+      say(`#${id}`);
+      const expected = model.cancel(id);
+      site.pageWrites
+        .get(id)!
+        .cancel()
+        .then((isInTime) => {
+          if (isInTime !== expected) site.fail(`cancel() of #${id} has answered ${isInTime}`);
+        }, site.fail);
+    },
+  },
+  'cancel in a race': {
+    weight: 2,
+    async run(step) {
+      const { model, site, id, user, room } = step;
+      if (!model.pages.get(user)!.isOnline || model.seat(user, room).outbox.length > 0) return;
+      await beginWrite(step);
+      // Both answers are right, if the room agrees.
+      if (await site.world.result(site.pageWrites.get(id)!.cancel())) model.cancel(id);
     },
   },
   erasure: {
@@ -62,11 +88,8 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
       const { site, random, say } = step;
       const { world, index } = site;
       const node = random.pick([...world.brokers, ...world.gateways]);
-      const [events, writer] = [random.below(30), random.pick(['page', 'mutation'] as const)];
-      say(`${node.machine}, ${events} simulated events after this ${writer}:`);
-      await writeWith(WRITERS[writer], step);
-      const end = world.scheduler.eventCount + events;
-      await world.until(() => world.scheduler.eventCount >= end);
+      say(`${node.machine},`);
+      await beginWrite(step);
       index.mayRepeat = true;
       node.kill();
       node.start();
@@ -123,6 +146,23 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
 
 /** By then another server has taken over a handler, and the pause before a handler's next attempt is over. */
 const TAKEOVER_MS = 10_000;
+
+/** Stops the simulation while a page's write is on its way. */
+async function beginWrite(step: Step): Promise<void> {
+  const {
+    site: { world },
+    random,
+    say,
+  } = step;
+  const [events, writer] = [
+    random.below(random.pick([6, 30])),
+    random.pick(['page', 'mutation'] as const),
+  ];
+  say(`${events} simulated events after this ${writer}:`);
+  await writeWith(WRITERS[writer], step);
+  const end = world.scheduler.eventCount + events;
+  await world.until(() => world.scheduler.eventCount >= end);
+}
 
 function setOnline({ model, site }: Pair, user: string, isOnline: boolean): void {
   model.pages.get(user)!.isOnline = isOnline;

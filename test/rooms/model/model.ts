@@ -8,7 +8,7 @@ import type { Room, Version, Write } from './room.ts';
 export const ROOMS = ['red', 'blue'] as const;
 export const USERS = ['ann', 'bob'] as const;
 
-export type Outcome = 'pending' | 'accepted' | 'refused' | 'cancelled';
+export type Outcome = 'pending' | 'accepted' | 'refused';
 
 /** A user's page in one room. Nothing in it affects another room or another user. */
 export interface Seat {
@@ -18,6 +18,8 @@ export interface Seat {
   /** The room when the page was last online. */
   copy: Room;
   outbox: Write[];
+  /** Cancelled writes. If one was sent, the page knows its outcome only when it has asked the server. */
+  cancelled: number[];
   /** The accepted writes, which the page sends again if a restore loses them. */
   kept: Write[];
   /** The events that it has marked as read. It tells the server again after a restore. */
@@ -40,6 +42,7 @@ export class Model {
       hasRight: true,
       copy: emptyRoom(),
       outbox: [],
+      cancelled: [],
       kept: [],
       marked: [],
     })),
@@ -91,9 +94,12 @@ export class Model {
 
   /** Returns whether it has come in time. */
   cancel(id: number): boolean {
-    if (this.outcomes.get(id) !== 'pending') return false;
-    for (const seat of this.seats) seat.outbox = seat.outbox.filter((write) => write.id !== id);
-    this.outcomes.set(id, 'cancelled');
+    const seat = this.seats.find(({ outbox }) => outbox.some((write) => write.id === id));
+    if (this.outcomes.get(id) === 'accepted') return false;
+    if (seat === undefined) return true;
+    seat.outbox = seat.outbox.filter((write) => write.id !== id);
+    seat.cancelled.push(id);
+    this.outcomes.set(id, 'refused');
     return true;
   }
 
@@ -118,6 +124,7 @@ export class Model {
       if (seat.hasRight && this.mustWait(write)) break;
       if (this.admit(write, seat.hasRight)) seat.kept.push(write);
     }
+    if (seat.outbox.length === 0) seat.cancelled = [];
     markRead(this.room(seat.room), seat.user, seat.marked);
   }
 

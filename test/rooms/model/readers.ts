@@ -117,9 +117,11 @@ export const READERS: Readonly<Record<string, Reader>> = {
   *outcome({ model, site }) {
     for (const [id, expected] of model.outcomes) {
       const { outcome, detail = '' } = site.outcomes.get(id)!;
+      if (outcome === 'pending' && model.seats.some((it) => it.cancelled.includes(id))) continue;
       yield { of: `#${id} ${detail}`, product: [outcome], model: [expected] };
     }
     for (const user of USERS) {
+      if (model.seats.some((seat) => seat.user === user && seat.cancelled.length > 0)) continue;
       const { pending } = site.browser(user).front.getSnapshot();
       yield {
         of: `the outbox of ${user}`,

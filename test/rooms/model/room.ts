@@ -91,10 +91,12 @@ export function apply(room: Room, write: Write, at: number, isResent: boolean): 
   }
   const rows = changedRows(room, id, change);
   if (rows === undefined) return false;
-  // Of two changes of a row the later one wins. But a lost call runs again, on the rows as they are then.
+  // Of two changes of a row the later one wins.
   if (!write.isCall && at < (room.rows.get(change.key)?.at ?? 0)) return false;
   for (const [key, value] of rows) {
     const before = room.rows.get(key);
+    // But a lost call runs again, so it may change a later row that it has read.
+    if (before && at < before.at && (change.type === 'set' || !before.value)) continue;
     const isNewer = change.type === 'update' && before!.version > version;
     room.rows.set(key, {
       value,
@@ -135,7 +137,7 @@ export function versionNeeded(room: Room, { change, version }: Write): number {
   ];
   const changed = [...eventsOf(room), ...rowsOf(room)].filter(({ name }) => names.includes(name));
   const hasValue = 'value' in change || 'fields' in change;
-return Math.max(hasValue ? version : 1, ...changed.map((item) => item.version));
+  return Math.max(hasValue ? version : 1, ...changed.map((item) => item.version));
 }
 
 /** Takes the user's events, and the rows that the user has written last. Edits of others' events stay. */

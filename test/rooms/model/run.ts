@@ -69,8 +69,8 @@ export async function runSeed(options: RunOptions): Promise<string | undefined> 
       await settle(run);
       await fc.asyncModelRun(() => ({ model, real: run }), commands);
       await expectAgreement(run);
-for (const name of REPAIRS) await perform({ ...run, count() {} }, name, 0, seed);
-await expectAgreement(run);
+      for (const name of REPAIRS) await perform({ ...run, count() {} }, name, 0, seed);
+      await expectAgreement(run);
       count(layout);
       if (USERS.some((user) => site.browser(user).cuts > 0)) count('lost frame');
     } catch (error) {
@@ -123,13 +123,13 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   };
   const [user, room] = [random.pick(USERS), ROOMS[random.happens(0.8) ? 0 : 1]];
   const isCompared = id > 0 && random.happens(COMPARED_SHARE);
-if (id > 0) ids.push(id);
+  if (id > 0) ids.push(id);
   await OPERATIONS[name]!.run({ ...run, id, user, room, random, say });
   if (lines.length === at) return;
   run.count(name);
   run.count('operations');
   await settle(run);
-if (isCompared) await expectAgreement(run);
+  if (isCompared) await expectAgreement(run);
 }
 
 class Difference extends Error {}

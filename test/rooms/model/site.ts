@@ -31,7 +31,11 @@ export interface SiteOptions {
 export const GUEST = 'guest';
 const SETTINGS = { 'log.cleaner.backoff.ms': '2000' };
 /** Only a super user may create a link from another machine. */
-const TARGET_SETTINGS = { ...SETTINGS, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS' };
+const TARGET_SETTINGS = {
+  ...SETTINGS,
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS',
+};
 const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => SILENT };
 
 export class Site {
@@ -48,6 +52,8 @@ export class Site {
   /** These two are by the id of the write. */
   readonly outcomes = new Map<number, { readonly outcome: Outcome; readonly detail?: string }>();
   readonly pageWrites = new Map<number, RoomWrite>();
+  /** The ids of the writes with the headers of others. */
+  readonly derived = new Set<number>();
   restore: (() => Promise<void>) | undefined;
   readonly #options: SiteOptions;
   #machines = 0;

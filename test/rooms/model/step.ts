@@ -51,5 +51,6 @@ export async function settle({ model, site }: Pair): Promise<void> {
   }
 }
 
+/** At most so many writes of the user are pending. */
 export const pendingOf = ({ seats }: Model, user: string): number =>
-  seats.flatMap((seat) => (seat.user === user ? seat.outbox : [])).length;
+  seats.flatMap((seat) => (seat.user === user ? [...seat.outbox, ...seat.cancelled] : [])).length;

@@ -1,6 +1,6 @@
 /** The tables of who writes, what a write changes, and what can be wrong with it. Every fitting combination is generated. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { keyOfRoom, type RoomWrite } from '@odradek/rooms';
+import { AUTHOR_HEADER, MARK_HEADER, keyOfRoom, type RoomWrite } from '@odradek/rooms';
 import { BACKEND_KEY, BURST, POISON, RECORD_BYTES, inVersion } from './app.ts';
 import type { Call, TopicName } from './app.ts';
 import { recordsOf } from './cluster-work.ts';
@@ -205,7 +205,12 @@ export const WRITERS = {
     flaws: [],
     async prepare(step, write) {
       const source = await sourceOf(step);
-      return source && { ...write, version: 1, author: source.author };
+      if (source === undefined) return undefined;
+      step.site.derived.add(step.id);
+      step.say(`those of #${source.write} in ${source.topic},`);
+      // A value that goes back into its own topic keeps its shape, and so its version.
+      const version = source.topic === contentOf(write, {}).topic ? source.version : 1;
+      return { ...write, version, author: source.author };
     },
     send: async (step, write) => produce(step, write, (await sourceOf(step))!.headers),
   },
@@ -285,8 +290,10 @@ function watch({ site, id }: Step, write: RoomWrite): void {
   site.outcomes.set(id, { outcome: 'pending' });
   write.settled().then((result) => {
     if (result.state === 'sent') return site.outcomes.set(id, { outcome: 'accepted' });
-    const outcome = result.errorName === 'Cancelled' ? 'cancelled' : 'refused';
-    return site.outcomes.set(id, { outcome, detail: `${result.errorName}: ${result.reason}` });
+    return site.outcomes.set(id, {
+      outcome: 'refused',
+      detail: `${result.errorName}: ${result.reason}`,
+    });
   }, site.fail);
 }
 
@@ -346,15 +353,24 @@ function produce({ site }: Step, write: Write, headers: Headers): Promise<unknow
   });
 }
 
-/** One of the last records that a server has written for a user, in any room. */
-async function sourceOf({
-  site,
-  id,
-}: Step): Promise<{ readonly author: string; readonly headers: Headers } | undefined> {
-  const records = await recordsOf(site, id % 3 === 0 ? 'messages' : 'tasks');
-  const sources = records.flatMap(({ value, headers }) => {
-    const author = headers.find(({ key }) => key === 'odradek.author')?.value;
-    return value && author ? { author: utf8Decode(author), headers } : [];
+interface Source {
+  readonly topic: TopicName;
+  readonly write: number;
+  readonly author: string;
+  readonly version: Version;
+  readonly headers: Headers;
+}
+
+/** One of the last records that a server has written for a user, in any room. As the manual demands, marks are skipped. */
+async function sourceOf({ site, id }: Step): Promise<Source | undefined> {
+  const topic = id % 3 === 0 ? 'messages' : 'tasks';
+  const sources = (await recordsOf(site, topic)).flatMap(({ value, headers }): Source | [] => {
+    const texts = new Map(headers.map((it) => [it.key, it.value && utf8Decode(it.value)]));
+    const author = texts.get(AUTHOR_HEADER);
+    if (!value || !author || texts.has(MARK_HEADER)) return [];
+    const { write } = JSON.parse(utf8Decode(value)) as Value;
+    const version = texts.get('odradek.version') === '2' ? 2 : 1;
+    return site.derived.has(write) ? [] : { topic, write, author, version, headers };
   });
   return sources.at(-1 - (id % 2)) ?? sources[0];
 }
