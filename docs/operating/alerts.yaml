@@ -60,6 +60,15 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'records reach pages late' }
+      - alert: OdradekHandlerBehind
+        expr: max by (job, handler) (odradek_rooms_handler_lag_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'a handler fails, is slow, or waits for a newer version' }
+      - alert: OdradekWritesUnhandled
+        expr: max by (job, handler) (odradek_rooms_handler_failures) > 0 or max by (job) (odradek_rooms_handler_abandoned_records) > 0
+        labels: { severity: warning }
+        annotations: { summary: 'a handler has given up writes, or left a backlog' }
       - alert: OdradekGroupStalled
         expr: max by (job, topic, partition) (kafka_log_high_watermark) - on (job, topic, partition) group_right max by (job, group, topic, partition) (kafka_group_committed_offset and changes(kafka_group_committed_offset[10m]) == 0) > 100
         for: 5m

@@ -26,7 +26,7 @@ let ofGroup = '';
 // Queues and quotas have samples only after they were used.
 beforeAll(async () => {
   const broker = await startBroker({
-    app: teamApp(),
+    app: teamApp({ handlers: { mail: { topic: 'messages', handle() {} } } }),
     httpPort: 0,
     logger: quietLogger('the broker'),
     config: {

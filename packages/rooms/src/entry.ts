@@ -9,6 +9,7 @@ export type {
   AppOptions,
   AppRequest,
   Edit,
+  HandledErasure,
   HandledWrite,
   Handler,
   HandlerContext,
@@ -47,6 +48,7 @@ export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';
 export type {
+  AuthoredRow,
   AuthorErasure,
   EraseOptions,
   FailedWrite,
@@ -56,6 +58,7 @@ export type {
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
+  RowErasure,
   ServerMessage,
   ServerRecord,
   RoomReadOptions,
@@ -64,4 +67,5 @@ export type {
   ServerWriteOptions,
   UpdateOptions,
 } from './server/api.ts';
+export { UnclearOwnership } from './app/unclear-ownership.ts';
 export type { PublicUser } from './wire/messages.ts';

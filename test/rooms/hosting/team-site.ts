@@ -10,7 +10,10 @@ export const messages = topic('messages', { keep: 'forever' });
 export const tasks = topic('tasks', { keep: 'latest', merge: 'fields' });
 
 type Changes = Partial<
-  Pick<AppOptions<User, Topics, string>, 'authenticate' | 'origins' | 'limits' | 'backendKeys'>
+  Pick<
+    AppOptions<User, Topics, string>,
+    'authenticate' | 'origins' | 'limits' | 'backendKeys' | 'handlers'
+  >
 >;
 
 /** Only its owner may change or delete a task, and nobody may create one for somebody else. */

@@ -21,7 +21,7 @@ import { largestTimestampMsOf } from '../segment.ts';
 import type { Segment } from '../segment.ts';
 import { abortedOf } from '../transactions.ts';
 import { replaceGroup } from './clean-group.ts';
-import type { Marks } from './deletion-marks.ts';
+import { blankResult, type Marks } from './deletion-marks.ts';
 import { walkSegment } from './round.ts';
 import type { Throttle } from './throttle.ts';
 
@@ -105,7 +105,14 @@ async function groupOf(log: LogState, segment: Segment): Promise<readonly Segmen
 function remainder({ log, marks }: Pass, batch: BatchView, end: Offset): Uint8Array | undefined {
   const { decompress, compression, crc32c } = log.ports;
   return filterBatch(batch, {
-    keep: (record) => !marks.erase(record),
+    keep(record) {
+      if (!marks.erase(record)) return true;
+      if (record.value !== null) return false;
+      // Without a tombstone, an earlier value of its key would be back.
+      blankResult(record);
+      return true;
+    },
+    overwrites: true,
     whenEmpty: batch.nextOffset === end || isHeaderNeeded(log, batch) ? 'keepHeader' : 'drop',
     crc32c,
     decompress,

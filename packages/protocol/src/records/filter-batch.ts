@@ -14,6 +14,8 @@ import { varintBytes, varlongBytes, writeVarint, writeVarlong } from './varint.t
 
 export interface FilterOptions {
   readonly keep: (record: RecordView) => boolean;
+  /** `keep` gets views of a copy, and may overwrite the bytes of their values and headers. */
+  readonly overwrites?: boolean;
   /**
    * What happens when no record remains: 'keepHeader' keeps an empty batch. It is needed for the last batch of a
    * producer.
@@ -53,7 +55,8 @@ interface Kept {
  * base timestamp of the batch, so the timestamp delta of each remaining record is written again.
  */
 export function filterBatch(batch: BatchView, options: FilterOptions): FilteredBatch {
-  const payload = payloadOf(batch, options.decompress, options.limitBytes ?? 0x7fffffff);
+  const read = payloadOf(batch, options.decompress, options.limitBytes ?? 0x7fffffff);
+  const payload = options.overwrites ? copyOf(read) : read;
   const kept = select(batch, payload, options.keep);
   const counts = { recordsRead: kept.readCount, recordsKept: kept.count };
   if (kept.count === 0) {
@@ -66,7 +69,8 @@ export function filterBatch(batch: BatchView, options: FilterOptions): FilteredB
     options.deleteHorizonMs !== undefined &&
     !batch.hasDeleteHorizon &&
     (kept.hasTombstone || options.horizonNeeded === true);
-  if (kept.count === kept.readCount && !wantsHorizon) return { bytes: batch.slice(), ...counts };
+  if (kept.count === kept.readCount && !wantsHorizon && !options.overwrites)
+    return { bytes: batch.slice(), ...counts };
   const rebuilt = wantsHorizon
     ? rebased(batch, payload, kept, options.deleteHorizonMs!)
     : joined(payload, kept);
@@ -81,6 +85,12 @@ export function filterBatch(batch: BatchView, options: FilterOptions): FilteredB
     ...counts,
   };
 }
+
+const copyOf = ({ bytes, start, end }: Payload): Payload => ({
+  bytes: new Uint8Array(bytes.subarray(start, end)),
+  start: 0,
+  end: end - start,
+});
 
 function select(batch: BatchView, payload: Payload, keep: (record: RecordView) => boolean): Kept {
   const { baseOffset, baseTimestampMs, isLogAppendTime } = batch;

@@ -2,8 +2,24 @@
 import type { AnyTopic, CheckedHandler, Handler } from './rules.ts';
 
 const NAME = /^[\w.-]{1,64}$/;
-const OPTIONS = ['topic', 'handle', 'from', 'attempts', 'concurrency', 'timeoutMs'];
+const OPTIONS = [
+  'topic',
+  'handle',
+  'onErased',
+  'formerly',
+  'from',
+  'attempts',
+  'concurrency',
+  'timeoutMs',
+];
 const NUMBER_MAX = 2 ** 31 - 1;
+
+const isName = (name: unknown): boolean => typeof name === 'string' && NAME.test(name);
+
+export function checkedRetired(names: readonly string[]): readonly string[] {
+  if (Array.isArray(names) && names.every(isName)) return names;
+  throw new RangeError('`retiredHandlers` must be a list of names of handlers');
+}
 
 /** `topics` has them by their names in the rules. */
 export const checkedHandlers = (
@@ -16,17 +32,25 @@ export const checkedHandlers = (
     const { handle, from = 'latest', attempts = 10, concurrency = 16, timeoutMs = 30_000 } = given;
     const topic = topics.get(given.topic);
     const unknown = Object.keys(given).find((option) => !OPTIONS.includes(option));
-    if (!NAME.test(name)) throw invalid('a name has 1 to 64 letters, digits, dots or hyphens');
+    if (!isName(name)) throw invalid('a name has 1 to 64 letters, digits, dots or hyphens');
     if (unknown !== undefined)
       throw invalid(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
     if (topic === undefined)
       throw invalid(`\`topic\` must be one of ${[...topics.keys()].join(', ')}`);
     if (typeof handle !== 'function') throw invalid('`handle` must be a function');
+    const { onErased, formerly } = given;
+    if (onErased !== undefined && typeof onErased !== 'function')
+      throw invalid('`onErased` must be a function');
+    if (formerly !== undefined) {
+      const heirs = Object.values(handlers).filter((it) => Object(it).formerly === formerly);
+      if (!isName(formerly) || Object.hasOwn(handlers, formerly) || heirs.length > 1)
+        throw invalid('`formerly` must be a name that no other handler has or takes over');
+    }
     if (from !== 'latest' && from !== 'earliest')
       throw invalid("`from` must be 'latest' or 'earliest'");
     const numbers = { attempts, concurrency, timeoutMs };
     for (const [option, value] of Object.entries(numbers))
       if (!(Number.isInteger(value) && value >= 1 && value <= NUMBER_MAX))
         throw invalid(`\`${option}\` must be a whole number from 1 to ${NUMBER_MAX}`);
-    return { name, topic, handle, from, ...numbers };
+    return { name, topic, handle, onErased, formerly, from, ...numbers };
   });

@@ -2,7 +2,7 @@
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
-import { checkedHandlers } from './check-handlers.ts';
+import { checkedHandlers, checkedRetired } from './check-handlers.ts';
 import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
@@ -26,6 +26,7 @@ const OPTIONS = [
   'authenticate',
   'rooms',
   'handlers',
+  'retiredHandlers',
   'backendKeys',
   'origins',
   'limits',
@@ -87,6 +88,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     origins,
     limits: limitsOf(options.limits),
     handlers: checkedHandlers(options.handlers ?? {}, topics),
+    retiredHandlers: checkedRetired(options.retiredHandlers ?? []),
     backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
     rulesOf(room) {

@@ -192,8 +192,12 @@ export type HandledWrite<Value> = {
   readonly key: string | null;
   /** Who has written, edited or removed it. */
   readonly author: string | null;
+  /** The `id` with which the event was written, also in its edits and its removal. A row is known by its `key` instead. */
+  readonly eventId: string;
+  /** The author of the event or the row. It differs from `author` if somebody else edits or removes an event. */
+  readonly owner: string | null;
   readonly headers: Write<unknown, unknown>['headers'];
-  /** The offset of the record. That of an edit or a removal is its event's. */
+  /** The offset of the record. That of an edit or a removal is its event's. A restore can change it: prefer `eventId`. */
   readonly offset: number;
   readonly timestampMs: number;
 } & (
@@ -201,6 +205,20 @@ export type HandledWrite<Value> = {
   /** An event was removed, or a row was deleted. */
   | { readonly type: 'removed'; readonly value: null }
 );
+
+/** The deletion of a room, or the erasure of an author in a room, as a handler gets it. */
+export type HandledErasure = {
+  /** The same in each attempt, on any server. */
+  readonly id: string;
+  readonly room: string;
+  readonly timestampMs: number;
+} &
+  /** All earlier writes of the room are gone. */
+  (
+    | { readonly type: 'room'; readonly author: null }
+    /** Those whose `owner` is this author are gone. */
+    | { readonly type: 'author'; readonly author: string }
+  );
 
 /** What a handler gets besides the write. */
 export interface HandlerContext {
@@ -214,8 +232,12 @@ export interface HandlerContext {
 export interface Handler<Name, Value> {
   /** As in the rules. */
   readonly topic: Name;
-  /** If it throws, it is called again after a pause, and the room's later writes wait. */
+  /** If it throws, it is called again after a pause, with the present value, and the room's later writes wait. */
   readonly handle: (write: HandledWrite<Value>, context: HandlerContext) => unknown;
+  /** For a handler that keeps a copy, such as a search index. It is called in order with the room's writes, and retried as they are. */
+  readonly onErased?: ((erasure: HandledErasure, context: HandlerContext) => unknown) | undefined;
+  /** The handler's name before it was renamed. It takes over the backlog and the failures of that name. */
+  readonly formerly?: string | undefined;
   /**
    * Where a new handler begins.
    *
@@ -223,7 +245,7 @@ export interface Handler<Name, Value> {
    */
   readonly from?: 'latest' | 'earliest';
   /**
-   * After so many failed calls, the write is set aside among the handler's failures.
+   * After so many failed calls, the write is set aside among the handler's failures. For a day, outages do not count.
    *
    * @defaultValue 10
    */
@@ -252,7 +274,10 @@ type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
     }[keyof T];
 
 /** A handler with its defaults. */
-export interface CheckedHandler extends Required<Handler<AnyTopic, unknown>> {
+export interface CheckedHandler
+  extends
+    Required<Omit<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'>>,
+    Pick<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'> {
   readonly name: string;
 }
 
@@ -293,6 +318,8 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   };
   /** By their names, under which the servers remember how far each has come. */
   readonly handlers?: Readonly<Record<string, HandlerOf<NoInfer<T>>>>;
+  /** The names of handlers that the app has dropped. The servers forget their backlog and their failures. */
+  readonly retiredHandlers?: readonly string[];
   /** Secrets of at least 32 characters, with which backends in other languages write and call `recheck` over HTTP. */
   readonly backendKeys?: readonly string[];
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
@@ -329,6 +356,7 @@ export interface App {
   readonly origins: readonly string[];
   readonly limits: Limits;
   readonly handlers?: readonly CheckedHandler[];
+  readonly retiredHandlers?: readonly string[];
   readonly backendKeys?: readonly string[];
   /** Whether any pattern has `streams`. */
   readonly hasStreams?: boolean;

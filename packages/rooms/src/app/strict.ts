@@ -22,6 +22,7 @@ export { mutation } from '../mutations/mutation.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
+  AuthoredRow,
   AuthorErasure,
   EraseOptions,
   FailedWrite,
@@ -31,12 +32,14 @@ export type {
   OnlineMember,
   PreloadOptions,
   RecheckOptions,
+  RowErasure,
   ServerMessage,
   ServerRecord,
   ServerRoom,
   ServerWriteOptions,
   UpdateOptions,
 } from '../server/api.ts';
+export { UnclearOwnership } from '../app/unclear-ownership.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';
 export { refuse } from './rules.ts';
@@ -48,6 +51,7 @@ export type {
   AppOptions,
   AppRequest,
   Edit,
+  HandledErasure,
   HandledWrite,
   Handler,
   HandlerContext,

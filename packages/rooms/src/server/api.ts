@@ -1,15 +1,17 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
-import type { Cluster, Topic } from '@odradek/client';
+import type { Cluster } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App, User } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
 import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './connections/saved-page.ts';
+import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
 import type { ServerRoom } from './room-api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
 
+export type * from './erasure/api.ts';
 export type * from './room-api.ts';
 
 export interface RoomServerOptions {
@@ -69,27 +71,6 @@ export interface ListedRoom {
   readonly lastTimestampMs: number;
 }
 
-/** The options of `eraseAuthor`. */
-export interface EraseOptions {
-  /** Topics to leave alone, for example those with rows that several users share. */
-  readonly except?: readonly (Topic<never, never, unknown, unknown> | string)[];
-}
-
-/** What `eraseAuthor` has done. */
-export interface AuthorErasure {
-  /** Whether the cluster removes all the records from its files. */
-  readonly isErased: boolean;
-  /** How many records it has found, with replaced rows and edits. */
-  readonly records: number;
-  /** What no page gets any more, but stays in the cluster's files, where Kafka programs can read it. */
-  readonly remaining: readonly {
-    readonly topic: string;
-    readonly records: number;
-    /** In words, such as "compaction removes them". */
-    readonly until: string;
-  }[];
-}
-
 /** A write that a handler has given up. */
 export interface FailedWrite {
   /** The `id` that the handler has got. */
@@ -104,7 +85,10 @@ export interface FailedWrite {
 export interface HandlerFailures {
   /** Oldest first. */
   list(): Promise<FailedWrite[]>;
-  /** Calls the handler once more, on this server. If it throws, this rejects, and the failure stays. False if there is none. */
+  /**
+   * Calls the handler once more, on this server, with the present value. A write that is gone needs no call. If the handler
+   * throws, this rejects, and the failure stays. False if there is none.
+   */
   retry(id: string): Promise<boolean>;
   /** False if there is no such failure. */
   discard(id: string): Promise<boolean>;
@@ -162,8 +146,9 @@ export interface RoomServer {
     options?: { readonly after?: string | undefined; readonly count?: number },
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
   /**
-   * Erases a user's events, and the rows that the user has written last, in all rooms, browsers and files. It reads all of
-   * the app's topics. If it is interrupted, call it again.
+   * Erases a user's events and rows in all rooms, browsers and files. It reads all of the app's topics. If it is
+   * interrupted, call it again. Rejects with `UnclearOwnership`, before it changes anything, if a row may not be the
+   * user's alone and `rows` does not say what becomes of it.
    */
   eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
   /** Throws RangeError if the app has no such handler. */

@@ -5,7 +5,7 @@ import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgePortOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
-import { eraseAuthor } from './erase-author.ts';
+import { eraseAuthor } from './erasure/erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
 import { listRooms } from './readers/list-rooms.ts';
 import {
@@ -124,7 +124,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
     failures: (handler) => handlers.failuresOf(handler),
     bridgePort: () => bridgePortOf(services, logger, ready),
-    metrics: () => roomMetrics(pages),
+    metrics: () => [...roomMetrics(pages), ...handlers.metrics()],
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];
       return desk.isReady ? readiness.problems() : ['the rooms are starting'];

@@ -2,7 +2,7 @@
 import { Admin, BrokerError, Bus, topic } from '@odradek/client';
 import { seeds } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';
-import { preloadedTimeline } from '@odradek/rooms';
+import { preloadedTimeline, type EraseOptions } from '@odradek/rooms';
 import { defineApp, refuse, type App } from '@odradek/rooms/app';
 import type { RoomWrite } from '@odradek/rooms/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -19,6 +19,10 @@ const shouted = topic('notes', {
   ...{ keep: 'forever', partitions: 1, value: z.string() },
   ...{ version: 2, migrate: { 2: (text: string) => text.toUpperCase() } },
 } as const);
+
+const byLastAuthor: EraseOptions = {
+  rows: { cards: ({ author }) => (author === 'ann' ? 'erase' : 'keep') },
+};
 
 const appOf = (events: typeof notes): App =>
   defineApp({
@@ -298,7 +302,7 @@ describe('erasing an author', () => {
     await world.wait(60_000);
     for (const { page } of [away, left]) page.setOffline(true);
     expect(await stored(left.page)).toContain('secret');
-    expect(await run(server().eraseAuthor('ann'))).toEqual({
+    expect(await run(server().eraseAuthor('ann', byLastAuthor))).toEqual({
       isErased: true,
       records: 5,
       remaining: [],
@@ -329,11 +333,11 @@ describe('erasing an author', () => {
     async (delayMs) => {
       const { world, server, run, logged } = await filled();
       void server()
-        .eraseAuthor('ann')
+        .eraseAuthor('ann', byLastAuthor)
         .catch(() => {});
       await world.wait(delayMs);
       world.servers[0]!.kill();
-      expect((await run(server(1).eraseAuthor('ann'))).isErased).toBe(true);
+      expect((await run(server(1).eraseAuthor('ann', byLastAuthor))).isErased).toBe(true);
       await world.wait(5000);
       expect([await logged('notes'), await logged('cards')]).toEqual(['b', 'old,kept']);
       expect(await run(server(1).room(ROOM).read(cards))).toMatchObject([{ key: 'shared' }]);

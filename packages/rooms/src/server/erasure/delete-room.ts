@@ -1,13 +1,12 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
-import { Admin, type Cluster } from '@odradek/client';
-import { isForbiddenSetting } from '@odradek/client/internals';
+import type { Cluster } from '@odradek/client';
 import type { RoomLog } from '../log/writes/appender.ts';
 import { removeActor } from '../remove-actor.ts';
 import type { Services } from '../services.ts';
+import { erasesRows, requestErasure } from './files.ts';
+import { eraseErrors } from './stored-errors.ts';
 
 const ROWS_PER_STEP = 500;
-/** Asks an Odradek broker to remove the records in front of deletion marks from its files. */
-const ERASE_KEY = 'odradek.erase.request';
 
 export async function deleteRoom(
   services: Services,
@@ -19,10 +18,14 @@ export async function deleteRoom(
   await removeActor(services, topics, room);
   const all = [...topics.map((topic) => logs.of(topic, room)), logs.state];
   const erased = await Promise.all(all.map((log) => deleteIn(services, cluster, log, room)));
+  const errors = await eraseErrors(services, (failure) => failure.room === room);
+  const mayHaveResults = topics.some((topic) => logs.of(topic, room).partition.hasRows);
+  if (errors > 0 || mayHaveResults) erased.push(await erasesRows(cluster));
   return { isErased: erased.every(Boolean) };
 }
 
-async function deleteIn(
+/** Resolves with false if the cluster cannot erase records. */
+export async function deleteIn(
   services: Services,
   cluster: Cluster,
   log: RoomLog,
@@ -75,16 +78,4 @@ async function markDeleted(services: Services, log: RoomLog, room: string): Prom
     { room, key: '', author: null },
     { value: null, headers: [], mark: 'deleted' },
   );
-}
-
-/** Resolves with false if the cluster cannot erase records. */
-export async function requestErasure(cluster: Cluster, topic: string): Promise<boolean> {
-  try {
-    const request = String(Math.round(cluster.host.clock.wallTimeMs()));
-    await new Admin(cluster).alterConfig({ topic }, { [ERASE_KEY]: request });
-    return true;
-  } catch (error) {
-    if (isForbiddenSetting(error)) return false;
-    throw error;
-  }
 }

@@ -1,65 +1,101 @@
 /** The writes that a handler has given up. Each is a row of the state topic, without its content, which may be erased. */
 import { messageOf } from '@odradek/ports/errors';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { FailedWrite, HandlerFailures } from '../api.ts';
+import { requestErasure } from '../erasure/files.ts';
+import { eraseErrorsOf } from '../erasure/stored-errors.ts';
+import { ownerOf } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import {
+  ERASED_ERROR,
+  FAILURES_ROOM,
+  countRows,
+  encodeFailure,
+  parseFailure,
+  readRows,
+  topicOfFailure,
+  type StoredFailure,
+} from '../log/handler-rows.ts';
 import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { isWithdrawn, type HandlerCalls } from './handler-calls.ts';
+import type { Failure, HandlerCalls } from './handler-calls.ts';
+import { isWithdrawn } from './present-state.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
 
-interface Stored extends FailedWrite {
-  readonly offset: number;
-}
-
-const parse = ({ value }: LogRecord): Stored => JSON.parse(utf8Decode(value!)) as Stored;
-
 export class FailedWrites implements HandlerFailures {
+  /** It follows the state topic, with a small delay. */
+  count = 0;
   readonly #services: Services;
   readonly #calls: HandlerCalls;
   readonly #ready: () => Promise<void>;
   /** Of the state topic. No page can name it. */
   readonly #room: string;
+  #counting: 'idle' | 'running' | 'outdated' = 'idle';
 
   constructor(services: Services, calls: HandlerCalls, ready: () => Promise<void>) {
     this.#services = services;
     this.#calls = calls;
     this.#ready = ready;
-    this.#room = `\u0000failed/${calls.handler.name}`;
+    this.#room = FAILURES_ROOM + calls.handler.name;
+  }
+
+  open(): Promise<void> {
+    const recount = (): void => void this.#recount();
+    this.#services.logs.state.partition.listen(this.#room, {
+      onRecord: recount,
+      onDeleted: recount,
+    });
+    return this.#recount();
   }
 
   /** Rejects if there are too many. */
-  async add(partition: FollowedPartition, record: LogRecord, cause: unknown): Promise<void> {
-    const { logs, serverWriter, clock } = this.#services;
-    if ((await this.#offsets()).length >= FAILURES_MAX)
+  async add(
+    partition: FollowedPartition,
+    record: LogRecord,
+    { error: cause, shown }: Failure,
+  ): Promise<void> {
+    const {
+      logs: { state },
+      serverWriter,
+      clock,
+    } = this.#services;
+    if ((await countRows(state.partition, this.#room)) >= FAILURES_MAX)
       throw new Error(`the handler has ${FAILURES_MAX} failures: retry or discard some`, { cause });
     const { room, offset } = record;
+    const { topic, cluster } = partition.client;
     const id = idOf(partition, record);
-    const error = messageOf(cause).slice(0, ERROR_LENGTH_MAX);
-    const stored: Stored = { id, room, offset, error, failedMs: Math.floor(clock.wallTimeMs()) };
-    await serverWriter.change(logs.state, this.#room, id, () => utf8Encode(JSON.stringify(stored)));
+    const stored: StoredFailure = {
+      ...{ id, room, offset, topic },
+      key: partition.hasRows ? record.key : null,
+      authors: [...new Set([ownerOf(record), ownerOf(shown)])],
+      error: messageOf(cause).slice(0, ERROR_LENGTH_MAX),
+      failedMs: Math.floor(clock.wallTimeMs()),
+    };
+    await serverWriter.change(state, this.#room, id, () => encodeFailure(stored));
+    // An erasure during the call has not found this error.
+    await partition.sync();
+    if (!(await isWithdrawn(partition, shown))) return;
+    await eraseErrorsOf(this.#services, this.#room, [id]);
+    await requestErasure(cluster, state.partition.client.topic);
   }
 
   async list(): Promise<FailedWrite[]> {
-    const state = await this.#state();
-    const rows = await state.readAll(Array.from(await this.#offsets()));
-    return rows.map(parse).map(({ id, room, error, failedMs }) => ({ id, room, error, failedMs }));
+    return (await readRows(await this.#state(), this.#room))
+      .map(({ value }) => parseFailure(value!))
+      .map(({ id, room, error, failedMs }) => ({ id, room, error, failedMs }))
+      .toSorted((a, b) => a.failedMs - b.failedMs);
   }
 
   async retry(id: string): Promise<boolean> {
     const row = await (await this.#state()).row(this.#room, id);
     if (row === undefined) return false;
-    const { room, offset } = parse(row);
-    const { partition } = this.#services.logs.of(this.#calls.handler.topic.name, room);
-    const [record] = (await partition.reach(offset))
-      ? (await partition.read(room, [offset])).records
-      : [];
-    if (!record || idOf(partition, record) !== id || (await isWithdrawn(partition, record)))
-      throw new RangeError(`the log does not have the write ${id} any more: discard it`);
-    const failure = await this.#calls.call(partition, record, 1);
+    const stored = parseFailure(row.value!);
+    const { partition } = this.#services.logs.of(this.#calls.handler.topic.name, stored.room);
+    const record = await recordOf(partition, stored);
+    const attempt = { partition, number: 1, isPresent: true, overtakenUntil: Infinity };
+    const failure = record && (await this.#calls.deliver(record, attempt, id));
     if (failure !== undefined) throw failure.error;
     await this.discard(id);
     return true;
@@ -79,8 +115,40 @@ export class FailedWrites implements HandlerFailures {
     return partition;
   }
 
-  async #offsets(): Promise<ArrayLike<number>> {
-    const { partition } = this.#services.logs.state;
-    return (await partition.ask((index) => index.rows(this.#room, -1))).offsets;
+  async #recount(): Promise<void> {
+    if (this.#counting !== 'idle') return void (this.#counting = 'outdated');
+    const { logs, warnings } = this.#services;
+    const { partition } = logs.state;
+    try {
+      do {
+        this.#counting = 'running';
+        await partition.whenCurrent();
+        this.count = await countRows(partition, this.#room);
+      } while (this.#counting !== 'running');
+    } catch (error) {
+      if (!partition.changes.isClosed)
+        warnings.warn("a handler's failures cannot be counted", { error });
+    }
+    this.#counting = 'idle';
   }
+}
+
+/** Undefined if the write was erased. */
+async function recordOf(
+  partition: FollowedPartition,
+  failure: StoredFailure,
+): Promise<LogRecord | undefined> {
+  const { id, room, offset, key, error } = failure;
+  if (topicOfFailure(failure) === partition.client.topic) {
+    await partition.sync();
+    const [record] = (await partition.reach(offset))
+      ? (await partition.read(room, [offset])).records
+      : [];
+    if (record !== undefined && idOf(partition, record) === id) return record;
+    if (error === ERASED_ERROR) return undefined;
+    // Compaction has removed this version of the row.
+    const row = key ? await partition.row(room, key, true) : undefined;
+    if (row !== undefined) return row;
+  }
+  throw new RangeError(`the log does not have the write ${id} any more: discard it`);
 }

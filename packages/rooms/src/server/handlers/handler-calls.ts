@@ -1,96 +1,229 @@
 /** Turns a record into a call of an app's handler. */
-import { lifted } from '@odradek/client/versions';
-import type { CheckedHandler, HandledWrite, HandlerContext } from '../../app/rules.ts';
+import { lifted, versionOf } from '@odradek/client/versions';
+import { Tally } from '@odradek/ports/metrics';
+import type {
+  CheckedHandler,
+  HandledErasure,
+  HandledWrite,
+  HandlerContext,
+} from '../../app/rules.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
-import { changeIn, ownerOf } from '../log/change-marks.ts';
+import { isOutage } from '../failure-policy.ts';
+import { changeIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
 import type { Changes } from '../waiting.ts';
+import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
+
+/** How often a call out of order is repeated because its value has changed meanwhile. */
+const ROUNDS_MAX = 10;
 
 /** The handler has thrown or is late, or the record does not fit its topic. */
 export interface Failure {
   readonly error: unknown;
   /** Whether another attempt is in vain. */
   readonly isFinal: boolean;
+  /** The record whose value the error may quote. */
+  readonly shown: LogRecord;
+  /** Set if only a server with this version of the topic can read the value. */
+  readonly needsVersion?: number;
 }
 
-/** False for the servers' notes, and for a record without a room. */
-export const isWrite = (record: LogRecord): boolean =>
-  record.room !== '' &&
-  (record.mark === undefined || (changeIn(record)?.type ?? 'erased') !== 'erased');
-
-/** Whether the record's room was deleted or its author erased, although the log may still have it. */
-export async function isWithdrawn(
-  partition: FollowedPartition,
-  record: LogRecord,
-): Promise<boolean> {
-  const { room, offset, value } = record;
-  if (value === null) return false;
-  const [deletedAt, { erasedAt }] = await partition.ask((index) =>
-    Promise.all([index.deletedAt(room), index.lastChanges(room, ownerOf(record) ?? '')]),
-  );
-  if (offset < deletedAt) return true;
-  if (offset > erasedAt) return false;
-  // A row that was written during the erasure stays.
-  return !partition.hasRows || (await partition.ask((it) => it.row(room, record.key!))) !== offset;
+export interface Attempt {
+  readonly partition: FollowedPartition;
+  /** From 1. */
+  readonly number: number;
+  /** Whether the handler gets the present value instead of the record's. */
+  readonly isPresent: boolean;
+  /** The handler may have had later writes, below this offset. Infinity if it may get them at the same time. */
+  readonly overtakenUntil: number;
+  /** Resolves when a call may begin. */
+  whenAllowed?(): Promise<unknown>;
 }
 
 export class HandlerCalls {
   readonly handler: CheckedHandler;
+  readonly outcomes: Tally<'Returned' | 'Error' | 'Timeout'> = new Tally([
+    'Returned',
+    'Error',
+    'Timeout',
+  ]);
+  readonly #logs: RoomLogs;
   readonly #room: HandlerContext['room'];
   readonly #changes: Changes;
 
   /** Closing `changes` ends the wait for all calls. */
-  constructor(handler: CheckedHandler, room: HandlerContext['room'], changes: Changes) {
+  constructor(
+    handler: CheckedHandler,
+    logs: RoomLogs,
+    room: HandlerContext['room'],
+    changes: Changes,
+  ) {
     this.handler = handler;
+    this.#logs = logs;
     this.#room = room;
     this.#changes = changes;
   }
 
-  /** Resolves with undefined if the handler has returned. */
-  async call(
-    partition: FollowedPartition,
+  get version(): number {
+    return this.handler.topic.version ?? 1;
+  }
+
+  /** False for the servers' notes, and for a record without a room. */
+  wants(partition: FollowedPartition, record: LogRecord): boolean {
+    if (record.room === '') return false;
+    // A row that an erasure has kept has only lost its author. That is no news for a handler that sends mail.
+    if (isErasure(record) || rewriteIn(record)?.action === 'keep')
+      return this.handler.onErased !== undefined && this.#isIndexed(partition, record);
+    return record.mark === undefined || changeIn(record) !== undefined;
+  }
+
+  /** Resolves with undefined if the handler has returned, or needs no call. Rejects if the log cannot be read. */
+  async deliver(
     record: LogRecord,
-    attempt: number,
+    attempt: Attempt,
+    id: string = idOf(attempt.partition, record),
+  ): Promise<Failure | undefined> {
+    const { partition } = attempt;
+    if (isErasure(record)) return this.#deliverErasure(id, record, attempt);
+    if (await isWithdrawn(partition, record)) return undefined;
+    if (!attempt.isPresent || !this.#isIndexed(partition, record))
+      return this.#handle(id, record, record, attempt);
+    let latest = await latestOf(partition, record);
+    // The write that has removed the value, or brought a new one, has a call of its own.
+    if (((latest?.value ?? null) === null) !== (record.value === null)) return undefined;
+    for (let round = 1; round <= ROUNDS_MAX; round++) {
+      const failure = await this.#handle(
+        id,
+        record,
+        latest ?? record.with({ value: null }),
+        attempt,
+      );
+      if (failure !== undefined || attempt.overtakenUntil < Infinity) return failure;
+      // The call for a newer value may have ended before this one.
+      await partition.sync();
+      const shown = latest;
+      latest = await latestOf(partition, record);
+      if (latest?.offset === shown?.offset) return undefined;
+    }
+    return {
+      error: new Error('the value keeps changing: retry later'),
+      isFinal: false,
+      shown: record,
+    };
+  }
+
+  #isIndexed(partition: FollowedPartition, { room, offset }: LogRecord): boolean {
+    return (
+      offset >= partition.logStart &&
+      this.#logs.of(partition.client.topic, room).partition === partition
+    );
+  }
+
+  async #deliverErasure(
+    id: string,
+    mark: LogRecord,
+    attempt: Attempt,
+  ): Promise<Failure | undefined> {
+    const { onErased } = this.handler;
+    if (onErased === undefined) return undefined;
+    const { room, timestampMs, offset } = mark;
+    const { partition, overtakenUntil } = attempt;
+    const erasure: HandledErasure =
+      mark.mark === 'deleted'
+        ? { type: 'room', id, room, timestampMs, author: null }
+        : { type: 'author', id, room, timestampMs, author: mark.author! };
+    const failure = await this.#call(mark, attempt, () => erasure, onErased);
+    if (failure !== undefined) return failure;
+    if (overtakenUntil === Infinity) await partition.sync();
+    const end = Math.max(offset, Math.min(overtakenUntil, partition.nextOffset));
+    for await (const survivor of survivorsOf(partition, mark, end)) {
+      const failed = await this.deliver(survivor, { ...attempt, isPresent: true });
+      // A value that does not fit its topic has never reached the handler.
+      if (failed !== undefined && !failed.isFinal) return failed;
+    }
+    return undefined;
+  }
+
+  async #handle(
+    id: string,
+    record: LogRecord,
+    shown: LogRecord,
+    attempt: Attempt,
+  ): Promise<Failure | undefined> {
+    const { topic, handle } = this.handler;
+    const needsVersion = versionOf(shown);
+    if (shown.value !== null && needsVersion > this.version) {
+      const error = new Error(
+        `the write needs a server with version ${needsVersion} of ${topic.name}`,
+      );
+      return { error, isFinal: false, shown, needsVersion };
+    }
+    const { partition } = attempt;
+    const event = await eventOf(partition, record);
+    const { room, key, author, timestampMs } = partition.hasRows || event ? shown : record;
+    const common = {
+      ...{ id, room, author, timestampMs },
+      eventId: event ? idOf(partition, event) : id,
+      owner: event ? event.author : author,
+      key: key || null,
+      offset: eventOffsetOf(shown),
+      headers: shown.headers.filter((header) => !header.key.startsWith(RESERVED_HEADERS)),
+    };
+    const decode = async (): Promise<HandledWrite<unknown>> => {
+      const { value: bytes } = lifted(topic, shown);
+      if (bytes === null) return { ...common, type: 'removed', value: null };
+      const value = (await topic.value.decode(bytes)) as object;
+      return { ...common, type: event ? 'edited' : 'written', value };
+    };
+    return this.#call(shown, attempt, decode, handle);
+  }
+
+  async #call<T>(
+    shown: LogRecord,
+    attempt: Attempt,
+    prepare: () => T | Promise<T>,
+    callback: (argument: T, context: HandlerContext) => unknown,
   ): Promise<Failure | undefined> {
     const { timeoutMs } = this.handler;
-    let ended: { readonly failure: Failure | undefined } | undefined;
-    void this.#call(idOf(partition, record), record, attempt).then((failure) => {
-      ended = { failure };
+    await attempt.whenAllowed?.();
+    let argument: T | undefined;
+    let failure: Failure | undefined;
+    let hasEnded = false;
+    void (async () => {
+      try {
+        argument = await prepare();
+        await callback.call(this.handler, argument, { attempt: attempt.number, room: this.#room });
+      } catch (error) {
+        failure = { error, isFinal: argument === undefined && !isOutage(error), shown };
+      }
+      hasEnded = true;
       this.#changes.notify();
-    });
-    if (await this.#changes.until(() => ended !== undefined, timeoutMs)) return ended!.failure;
+    })();
+    if (await this.#changes.until(() => hasEnded, timeoutMs)) {
+      this.outcomes.add(failure === undefined ? 'Returned' : 'Error');
+      return failure;
+    }
+    this.outcomes.add('Timeout');
     return {
       error: new Error(`the handler has not returned within ${timeoutMs} ms`),
       isFinal: false,
+      shown,
     };
   }
+}
 
-  async #call(id: string, record: LogRecord, attempt: number): Promise<Failure | undefined> {
-    let write: HandledWrite<unknown> | undefined;
-    try {
-      write = await this.#writeOf(id, record);
-      await this.handler.handle(write, { attempt, room: this.#room });
-      return undefined;
-    } catch (error) {
-      return { error, isFinal: write === undefined };
-    }
-  }
-
-  async #writeOf(id: string, record: LogRecord): Promise<HandledWrite<unknown>> {
-    const { topic } = this.handler;
-    const { room, author, timestampMs } = record;
-    const change = changeIn(record);
-    const common = {
-      ...{ id, room, author, timestampMs },
-      key: record.key || null,
-      offset: change !== undefined && change.type !== 'erased' ? change.offset : record.offset,
-      headers: record.headers.filter(({ key }) => !key.startsWith(RESERVED_HEADERS)),
-    };
-    const { value: bytes } = lifted(topic, record);
-    if (bytes === null) return { ...common, type: 'removed', value: null };
-    const value = (await topic.value.decode(bytes)) as object;
-    return { ...common, type: change === undefined ? 'written' : 'edited', value };
-  }
+/** The event that the record edits or removes. If the log has lost it, this has what the mark knows of it. */
+async function eventOf(
+  partition: FollowedPartition,
+  record: LogRecord,
+): Promise<LogRecord | undefined> {
+  const change = changeIn(record);
+  if (change === undefined || change.type === 'erased') return undefined;
+  const { offset, timestampMs } = change;
+  const [event] = (await partition.read(record.room, [offset])).records;
+  const author = (change.type === 'edited' && ownerOf(record)) || null;
+  return event ?? record.with({ offset, timestampMs, author });
 }

@@ -1,11 +1,15 @@
 /** Starts and stops the handlers of an app. */
+import type { Logger } from '@odradek/ports';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { HandlerContext } from '../../app/rules.ts';
 import type { HandlerFailures, RoomServerOptions } from '../api.ts';
 import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
 import { FailedWrites } from './failed-writes.ts';
+import { settleFormerHandlers } from './former-handlers.ts';
 import { HandlerCalls } from './handler-calls.ts';
+import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
 
@@ -18,21 +22,26 @@ export interface HandlersHost extends Pick<HandlerContext, 'room'> {
 }
 
 export class Handlers {
+  readonly #services: Services;
+  readonly #logger: Logger;
   readonly #parts: readonly HandlerParts[];
   readonly #holder: string;
   readonly #changes: Changes;
   readonly #running = new Set<PartitionHandler>();
+  #abandoned = 0;
 
   constructor(
     { logger, localBroker, isAlone }: RoomServerOptions,
     services: Services,
     host: HandlersHost,
   ) {
+    this.#services = services;
+    this.#logger = logger;
     this.#changes = new Changes(services.clock);
     // A broker has the same name after a restart, and so knows that the former holder has gone.
     this.#holder = localBroker ? `broker ${localBroker.nodeId}` : isAlone ? 'alone' : host.serverId;
     this.#parts = (services.app.handlers ?? []).map((handler) => {
-      const calls = new HandlerCalls(handler, host.room, this.#changes);
+      const calls = new HandlerCalls(handler, services.logs, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);
       return { services, logger, calls, failures, turns: new Turns(handler.concurrency) };
     });
@@ -44,6 +53,8 @@ export class Handlers {
 
   /** The logs must be open. */
   async open(): Promise<void> {
+    this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
+    for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts)
       for (const { partition } of parts.services.logs.partitionsOf(
         parts.calls.handler.topic.name,
@@ -57,6 +68,10 @@ export class Handlers {
           this.#changes.notify();
         });
       }
+  }
+
+  metrics(): MetricFamily[] {
+    return handlerMetrics(this.#parts, [...this.#running], this.#abandoned);
   }
 
   failuresOf(name: string): HandlerFailures {

@@ -3,14 +3,13 @@
  * gives it back when all is done. So an idle handler has no holder, and costs nothing. A holder that falls silent is
  * replaced after `LEASE_MS`, or at once by its own next run.
  */
-import { versionOf } from '@odradek/client/versions';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
-import { isWrite } from './handler-calls.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
-import { ProgressRow, type Progress } from './progress.ts';
+import { isErasure } from './present-state.ts';
+import { ProgressRow, backlogOf, isHandled, type Progress } from './progress.ts';
 
 const LEASE_MS = 5000;
 /** How often a holder writes the progress if that has changed, and otherwise. */
@@ -22,29 +21,49 @@ const LINGER_MS = 1000;
 export const GRACE_MS = 2000;
 const RETRY_MS_MAX = 5000;
 
+export interface Lag {
+  readonly handler: string;
+  readonly records: number;
+  readonly ageMs: number;
+  readonly parkedRooms: number;
+}
+
 export class PartitionHandler {
   readonly #parts: HandlerParts;
   readonly #partition: FollowedPartition;
   readonly #row: ProgressRow;
   readonly #holder: string;
   readonly #stopping: Changes;
-  /** The offset of a record that only a newer version of the app can read. */
-  #tooNewAt = -1;
+  /** On the wall clock: when it has last woken, or seen the progress change. */
+  #movedMs: number;
   /** Set while it waits for a record or for a newer server. Tells whether it still does. */
   #rests: (() => boolean) | undefined;
 
   /** `holder` names this server. No two servers that run at the same time have the same. */
   constructor(parts: HandlerParts, partition: FollowedPartition, holder: string) {
-    const { topic, partition: number } = partition.client;
+    this.#movedMs = parts.services.clock.wallTimeMs();
     this.#parts = parts;
     this.#partition = partition;
-    this.#row = new ProgressRow(parts.services, `${parts.calls.handler.name}/${topic}/${number}`);
+    this.#row = new ProgressRow(parts.services, parts.calls.handler.name, partition.client);
     this.#holder = holder;
     this.#stopping = new Changes(parts.services.clock);
   }
 
   get isIdle(): boolean {
     return this.#rests?.() === true;
+  }
+
+  get lag(): Lag {
+    const { services, calls } = this.#parts;
+    const { latest } = this.#row;
+    const records = backlogOf(latest, this.#partition);
+    const ageMs = services.clock.wallTimeMs() - (latest?.oldestMs ?? this.#movedMs);
+    return {
+      handler: calls.handler.name,
+      records,
+      ageMs: records > 0 ? Math.max(0, ageMs) : 0,
+      parkedRooms: latest?.parked?.rooms ?? 0,
+    };
   }
 
   /** Fixes where a new handler begins. That must come before the server takes writes. */
@@ -54,7 +73,7 @@ export class PartitionHandler {
       const next = this.#parts.calls.handler.from === 'earliest' ? 0 : nextOffset;
       const progress =
         (await this.#row.read()) ??
-        (await this.#row.replace(undefined, { topicId, next, open: [] }));
+        (await this.#row.replace(undefined, { topicId, next, open: [], start: next }));
       if (progress !== undefined) return progress;
     }
   }
@@ -82,7 +101,6 @@ export class PartitionHandler {
   stop(): void {
     this.#stopping.close();
     this.#partition.changes.notify();
-    this.#parts.services.logs.state.partition.changes.notify();
   }
 
   get #nowMs(): number {
@@ -92,42 +110,61 @@ export class PartitionHandler {
   /** Waits for work that nobody else does. Undefined if another server is faster, or this one stops. */
   async #claim(): Promise<{ progress: Progress; sentMs: number } | undefined> {
     const partition = this.#partition;
-    const state = this.#parts.services.logs.state.partition;
+    const { services, calls } = this.#parts;
     let seen = { revision: -1, atMs: 0 };
-    while (!this.#stopping.isClosed) {
-      const [stateOffset, { restarts }] = [state.nextOffset, partition];
-      const stored = await this.open();
-      const { next, open } = await this.#placeOf(stored);
-      if (stored.revision !== seen.revision)
-        seen = { revision: stored.revision, atMs: this.#nowMs };
-      const isOfOther = (stored.holder ?? this.#holder) !== this.#holder;
-      const isDone = (): boolean => open.length === 0 && partition.nextOffset <= next;
-      if (isDone() && next === stored.next)
-        await this.#rest(partition, () => isDone() && partition.restarts === restarts);
-      else if (next <= this.#tooNewAt || open.includes(this.#tooNewAt)) {
-        await this.#stopping.pause(SAVE_MS);
-        await this.#rest(state, () => state.nextOffset === stateOffset);
-      } else if (isOfOther && this.#nowMs - seen.atMs < LEASE_MS)
-        await this.#stopping.pause(SAVE_MS);
-      else {
-        const sentMs = this.#nowMs;
-        const { topicId } = partition;
-        const progress = await this.#row.replace(stored, {
-          topicId,
-          next,
-          open,
-          holder: this.#holder,
-        });
-        return progress && { progress, sentMs };
+    let hasChanged = false;
+    const unlisten = this.#row.listen('changes', () => {
+      hasChanged = true;
+      partition.changes.notify();
+    });
+    try {
+      while (!this.#stopping.isClosed) {
+        const { restarts } = partition;
+        hasChanged = false;
+        const stored = await this.open();
+        const { next, open } = await this.#placeOf(stored);
+        const { parked, holder = this.#holder } = stored;
+        const isTooOld = parked !== undefined && parked.version > calls.version;
+        if (stored.revision !== seen.revision) {
+          seen = { revision: stored.revision, atMs: this.#nowMs };
+          this.#movedMs = services.clock.wallTimeMs();
+          if (parked && !isTooOld && holder !== this.#holder) await this.#row.requestClaim();
+        }
+        const isDone = (): boolean =>
+          open.length === (isTooOld ? parked.writes : 0) && partition.nextOffset <= next;
+        if (isDone() && next === stored.next)
+          await this.#rest(() => isDone() && !hasChanged && partition.restarts === restarts);
+        else if (holder !== this.#holder && this.#nowMs - seen.atMs < LEASE_MS)
+          await this.#stopping.pause(SAVE_MS);
+        // A newer server comes first.
+        else if (isTooOld && stored.isOffered && this.#nowMs - seen.atMs < RENEW_MS)
+          await this.#stopping.pause(SAVE_MS);
+        else {
+          const { topicId } = partition;
+          // The other fields mean nothing in a log that has lost records.
+          const isSameLog =
+            next === stored.next &&
+            topicId === stored.topicId &&
+            (await partition.reach((stored.handled?.until ?? 0) - 1));
+          const sentMs = this.#nowMs;
+          const progress = await this.#row.replace(stored, {
+            ...(isSameLog && stored),
+            ...{ topicId, next, open, holder: this.#holder, isOffered: undefined },
+          });
+          return progress && { progress, sentMs };
+        }
       }
+      return undefined;
+    } finally {
+      unlisten();
     }
-    return undefined;
   }
 
-  async #rest({ changes }: FollowedPartition, rests: () => boolean): Promise<void> {
+  async #rest(rests: () => boolean): Promise<void> {
     this.#rests = rests;
-    await changes.until(() => !rests() || this.#stopping.isClosed);
+    await this.#partition.changes.until(() => !rests() || this.#stopping.isClosed);
     this.#rests = undefined;
+    this.#movedMs = this.#parts.services.clock.wallTimeMs();
   }
 
   /** The topic may have been created again, or restored from a backup. */
@@ -136,7 +173,6 @@ export class PartitionHandler {
     await partition.whenCurrent();
     const end = partition.nextOffset;
     if (topicId === partition.topicId && (await partition.reach(next - 1))) return { next, open };
-    this.#tooNewAt = -1;
     if (topicId !== partition.topicId) return { next: 0, open: [] };
     return { next: end, open: open.filter((offset) => offset < end) };
   }
@@ -144,7 +180,8 @@ export class PartitionHandler {
   async #work(claimed: Progress, claimedMs: number): Promise<void> {
     const partition = this.#partition;
     const { restarts } = partition;
-    const writes = new OpenWrites(this.#parts, partition);
+    const { services, calls } = this.#parts;
+    const writes = new OpenWrites(this.#parts, partition, claimed);
     let [stored, savedMs, savedCount, busyMs] = [
       claimed as Progress | undefined,
       claimedMs,
@@ -153,52 +190,51 @@ export class PartitionHandler {
     ];
     let { next } = claimed;
     let ahead = { records: [] as LogRecord[], next };
+    let isOffered: true | undefined;
     const save = async (holder: string | undefined): Promise<void> => {
-      const { topicId } = claimed;
       [savedMs, savedCount] = [this.#nowMs, writes.doneCount];
-      stored = await this.#row.replace(stored, { topicId, next, open: writes.offsets, holder });
+      stored = await this.#row.replace(stored, { ...writes.progressAt(next), holder, isOffered });
+      this.#movedMs = services.clock.wallTimeMs();
     };
-    const mayRead = (): boolean =>
-      !writes.isFull && next < partition.nextOffset && next !== this.#tooNewAt;
-    const isOver = (): boolean => this.#stopping.isClosed || partition.restarts !== restarts;
+    const mayRead = (): boolean => !writes.isFull && next < partition.nextOffset;
+    const isOver = (): boolean =>
+      this.#stopping.isClosed || partition.restarts !== restarts || isOffered === true;
+    const isWanted = (record: LogRecord): boolean =>
+      calls.wants(partition, record) && !isHandled(claimed, record.offset);
 
     const resumed = await partition.readAll(claimed.open);
-    if (resumed.some((record) => this.#isTooNew(record)))
-      return void (await this.#row.replace(claimed, { ...claimed, holder: undefined }));
+    const unlisten = this.#row.listen('requests', () => {
+      if ((stored?.parked?.version ?? 0) > calls.version) isOffered = true;
+    });
     try {
       for (const record of resumed) writes.add(record);
       while (stored !== undefined && !isOver()) {
         writes.allowUntil(savedMs + LEASE_MS);
-        if (!writes.isEmpty || writes.doneCount !== savedCount) busyMs = this.#nowMs;
+        writes.limitParking();
+        if (!writes.isIdle || writes.doneCount !== savedCount) busyMs = this.#nowMs;
         if (this.#nowMs - savedMs >= (writes.doneCount === savedCount ? RENEW_MS : SAVE_MS))
           await save(this.#holder);
         else if (mayRead()) {
           if (ahead.records.length === 0) {
             const read = await readOnward(partition, next);
-            ahead = { records: read.records.filter(isWrite).toReversed(), next: read.next };
+            for (const { room } of read.records.filter(isErasure)) writes.unpark(room);
+            ahead = { records: read.records.filter(isWanted).toReversed(), next: read.next };
           }
           const { records } = ahead;
-          while (records.length > 0 && !writes.isFull && !this.#isTooNew(records.at(-1)!))
-            writes.add(records.pop()!);
+          while (records.length > 0 && !writes.isFull) writes.add(records.pop()!);
           next = records.at(-1)?.offset ?? ahead.next;
-        } else if (writes.isEmpty && (next === this.#tooNewAt || this.#nowMs - busyMs >= LINGER_MS))
+        } else if (
+          writes.isIdle &&
+          next >= partition.nextOffset &&
+          this.#nowMs - busyMs >= LINGER_MS
+        )
           break;
         else await partition.changes.until(() => mayRead() || isOver(), SAVE_MS);
       }
     } finally {
+      unlisten();
       await writes.stop(GRACE_MS);
     }
     if (stored !== undefined) await save(undefined);
-  }
-
-  #isTooNew(record: LogRecord): boolean {
-    const { name: handler, topic } = this.#parts.calls.handler;
-    if (record.value === null || versionOf(record) <= (topic.version ?? 1)) return false;
-    this.#tooNewAt = record.offset;
-    this.#parts.services.warnings.warn(
-      'a handler waits for a server with a newer version of the app',
-      { handler },
-    );
-    return true;
   }
 }

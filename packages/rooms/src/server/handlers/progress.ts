@@ -1,50 +1,123 @@
 /** How far a handler has come in one partition, and who works on it. It is a row of the state topic. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { PROGRESS_ROOM } from '../log/handler-rows.ts';
+import type { Place } from '../log/log-port.ts';
 import type { Services } from '../services.ts';
 
-/** A room of the state topic that no page can name. */
-const ROOM = '\u0000handlers';
+/** A server with a newer version of the app writes here to ask a holder for its claim. The keys are those of the progress. */
+const REQUESTS_ROOM = '\u0000handovers';
 
 export interface Progress {
   readonly topicId: string;
   /** The records below are handled, except those in `open`. */
   readonly next: number;
   readonly open: readonly number[];
+  /** Those in `open` for which the handler gets the present value. */
+  readonly retried?: readonly number[] | undefined;
+  /** The timestamp of the first in `open`. */
+  readonly oldestMs?: number | undefined;
+  /** Set if rooms wait for a newer version of the topic: the lowest that helps, and how many of `open` are theirs. */
+  readonly parked?:
+    | { readonly version: number; readonly rooms: number; readonly writes: number }
+    | undefined;
+  /** Where the handler has begun. 0 after it has taken over a backlog. */
+  readonly start?: number | undefined;
+  /** What it had already handled when it went back to that backlog. */
+  readonly handled?:
+    | { readonly from: number; readonly until: number; readonly except: readonly number[] }
+    | undefined;
   /** Set while a server works. It writes the row again and again to show that it lives. */
   readonly holder?: string | undefined;
+  /** The holder has given up its claim because a newer server has asked for it. */
+  readonly isOffered?: true | undefined;
   /** Counts the writes of the row. */
   readonly revision: number;
 }
+
+/** Counts offsets, so it includes the servers' marks. */
+export function backlogOf(
+  progress: Progress | undefined,
+  partition: FollowedPartition | undefined,
+): number {
+  if (progress === undefined) return 0;
+  const { nextOffset = 0, logStart = 0 } = partition ?? {};
+  return progress.open.length + Math.max(0, nextOffset - Math.max(progress.next, logStart));
+}
+
+export const isHandled = ({ handled }: Progress, offset: number): boolean =>
+  handled !== undefined &&
+  offset >= handled.from &&
+  offset < handled.until &&
+  !handled.except.includes(offset);
 
 const parse = (value: Uint8Array | null | undefined): Progress | undefined =>
   value ? (JSON.parse(utf8Decode(value)) as Progress) : undefined;
 
 export class ProgressRow {
+  /** What this server has last read or stored. */
+  latest: Progress | undefined;
   readonly #services: Services;
   readonly #key: string;
 
-  constructor(services: Services, key: string) {
+  constructor(
+    services: Services,
+    handler: string,
+    { topic, partition }: Pick<Place, 'topic' | 'partition'>,
+  ) {
     this.#services = services;
-    this.#key = key;
+    this.#key = `${handler}/${topic}/${partition}`;
   }
 
   /** As far as this server has read the state topic. */
   async read(): Promise<Progress | undefined> {
-    return parse((await this.#services.logs.state.partition.row(ROOM, this.#key))?.value);
+    const row = await this.#services.logs.state.partition.row(PROGRESS_ROOM, this.#key);
+    return (this.latest = parse(row?.value));
   }
 
   /** Returns what it has stored. Undefined if the row is not `expected` any more. */
-  async replace(
+  replace(
     expected: Progress | undefined,
     content: Omit<Progress, 'revision'>,
   ): Promise<Progress | undefined> {
+    return this.change((stored) => (stored?.revision === expected?.revision ? content : undefined));
+  }
+
+  /** Undefined leaves the row. */
+  async change(
+    next: (stored: Progress | undefined) => Omit<Progress, 'revision'> | undefined,
+  ): Promise<Progress | undefined> {
     const { logs, serverWriter } = this.#services;
-    const progress = { ...content, revision: (expected?.revision ?? 0) + 1 };
-    let isStored = false;
-    await serverWriter.change(logs.state, ROOM, this.#key, (value) => {
-      isStored = parse(value)?.revision === expected?.revision;
-      return isStored ? utf8Encode(JSON.stringify(progress)) : undefined;
+    let progress: Progress | undefined;
+    await serverWriter.change(logs.state, PROGRESS_ROOM, this.#key, (value) => {
+      const stored = parse(value);
+      const content = next(stored);
+      progress = content && { ...content, revision: (stored?.revision ?? 0) + 1 };
+      return progress && utf8Encode(JSON.stringify(progress));
     });
-    return isStored ? progress : undefined;
+    this.latest = progress ?? this.latest;
+    return progress;
+  }
+
+  async remove(): Promise<void> {
+    const { logs, serverWriter } = this.#services;
+    for (const room of [REQUESTS_ROOM, PROGRESS_ROOM])
+      await serverWriter.change(logs.state, room, this.#key, (value) => value && null);
+  }
+
+  async requestClaim(): Promise<void> {
+    const { logs, serverWriter } = this.#services;
+    await serverWriter.change(logs.state, REQUESTS_ROOM, this.#key, () => utf8Encode('{}'));
+  }
+
+  /** Returns a function that removes the listener. */
+  listen(to: 'changes' | 'requests', listener: () => void): () => void {
+    return this.#services.logs.state.partition.listen(
+      to === 'changes' ? PROGRESS_ROOM : REQUESTS_ROOM,
+      {
+        onRecord: ({ key }) => key === this.#key && listener(),
+        onDeleted() {},
+      },
+    );
   }
 }

@@ -1,4 +1,5 @@
 /** How the log stores an edit, a removal or an erasure: as a mark, which servers and programs that do not know it skip. */
+import { utf8Decode } from '@odradek/protocol/core';
 import type { Change } from '../../index-store/partition-index.ts';
 import {
   ALL_OF_AUTHOR,
@@ -14,6 +15,10 @@ import { textHeader, type LogRecord } from './log-record.ts';
 const EVENT_AUTHOR_HEADER = 'odradek.event.author';
 /** Limits an erasure to the records below this offset. */
 const BEFORE_HEADER = 'odradek.before';
+/** `OFFSET|KEY`: the erasure also takes this row's records below the offset, whoever has written them. */
+const ROW_HEADER = 'odradek.row';
+/** `ACTION:OFFSET` in a row that an erasure has written. The offset is that of the erased author's last version. */
+const ERASURE_HEADER = 'odradek.erasure';
 
 export interface ChangeMark extends Omit<Content, 'key'> {
   readonly mark: Change['type'];
@@ -33,12 +38,16 @@ export const changeMark = (
 });
 
 /** It is written in the name of the author whose records it erases. */
-export const erasureMark = (before: number | undefined): ChangeMark => ({
+export const erasureMark = (
+  before: number | undefined,
+  rows: readonly (readonly [key: string, before: number])[] = [],
+): ChangeMark => ({
   mark: 'erased',
   value: null,
   headers: [
     textHeader(REPLACES_HEADER, ALL_OF_AUTHOR),
     ...(before === undefined ? [] : [textHeader(BEFORE_HEADER, String(before))]),
+    ...rows.map(([key, offset]) => textHeader(ROW_HEADER, `${offset}|${key}`)),
   ],
 });
 
@@ -72,3 +81,29 @@ export function withEdit(event: LogRecord, edit: LogRecord): LogRecord {
   const { value, headers } = asSent(edit);
   return event.with({ value, headers: headers.slice(1) });
 }
+
+/** The offset below which a mark erases or deletes. */
+export const erasedBefore = (mark: LogRecord): number =>
+  Math.min(mark.offset, Number(headerText(mark, BEFORE_HEADER) ?? Infinity) || 0);
+
+export interface Rewrite {
+  readonly action: 'keep' | 'replace';
+  readonly offset: number;
+}
+
+export const rewriteHeader = ({ action, offset }: Rewrite): Content['headers'][number] =>
+  textHeader(ERASURE_HEADER, `${action}:${offset}`);
+
+/** Undefined unless an erasure has written the row. */
+export function rewriteIn(row: LogRecord): Rewrite | undefined {
+  const parts = /^(keep|replace):(\d{1,15})$/.exec(headerText(row, ERASURE_HEADER) ?? '');
+  if (parts === null || row.writer === undefined) return undefined;
+  return { action: parts[1] as Rewrite['action'], offset: Number(parts[2]) };
+}
+
+/** The `rows` of `erasureMark`. */
+export const erasedRows = ({ headers }: LogRecord): [key: string, before: number][] =>
+  headers.flatMap(({ key, value }) => {
+    const parts = key === ROW_HEADER && value && /^(\d{1,15})\|(.+)$/s.exec(utf8Decode(value));
+    return parts ? [[parts[2]!, Number(parts[1])]] : [];
+  });

@@ -7,7 +7,7 @@
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { Services } from '../services.ts';
-import { requestErasure } from '../erasure/delete-room.ts';
+import { requestErasure } from '../erasure/files.ts';
 import { NOTHING, noted, type Step } from './changes.ts';
 import { ExpiryQueues } from './expiry-queues.ts';
 import type { FollowedStream } from './followed-stream.ts';

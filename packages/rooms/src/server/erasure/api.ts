@@ -1,0 +1,54 @@
+/** What `eraseAuthor` takes and returns. */
+import type { Topic } from '@odradek/client';
+
+/** An existing row that the erased user has written, last or earlier. */
+export interface AuthoredRow {
+  readonly topic: string;
+  readonly room: string;
+  readonly key: string;
+  /** Undefined if this version of the app cannot read it. */
+  readonly value: unknown;
+  /** Who has written it last. */
+  readonly author: string | null;
+  /** All who have written it, as far as the log still knows, the first one first. Null stands for a write without an author. */
+  readonly authors: readonly (string | null)[];
+  /**
+   * Why it may not be the user's alone: it is part of a Yjs document, others have written it too, a mutation has, or
+   * compaction may have removed its first versions.
+   */
+  readonly doubt: 'sets' | 'shared' | 'mutated' | 'compacted' | undefined;
+}
+
+/** What becomes of a row: it is deleted, or it stays without the user as its author, or it gets another value. */
+export type RowErasure = 'erase' | 'keep' | { readonly value: unknown };
+
+/** The options of `eraseAuthor`. */
+export interface EraseOptions {
+  /** Topics to leave alone. */
+  readonly except?: readonly (Topic<never, never, unknown, unknown> | string)[];
+  /** By the name of a topic: what becomes of each row that the user has written. A function may be asked again for a row. */
+  readonly rows?: Readonly<
+    Record<string, 'erase' | 'keep' | ((row: AuthoredRow) => RowErasure | PromiseLike<RowErasure>)>
+  >;
+  /** Changes nothing, and lists in `rows` what would happen. */
+  readonly dryRun?: boolean;
+}
+
+/** What `eraseAuthor` has done. */
+export interface AuthorErasure {
+  /** Whether the cluster removes all the records from its files, with results of mutations and errors of handlers. False in a dry run. */
+  readonly isErased: boolean;
+  /** How many records it has found, with replaced rows and edits. */
+  readonly records: number;
+  /** What stays in the cluster's files, where Kafka programs can read it. */
+  readonly remaining: readonly {
+    readonly topic: string;
+    readonly records: number;
+    /** In words, such as "compaction removes them". */
+    readonly until: string;
+  }[];
+  /** Only in a dry run. If any action is 'unclear', a real run rejects. */
+  readonly rows?: readonly (Omit<AuthoredRow, 'value'> & {
+    readonly action: 'erase' | 'keep' | 'replace' | 'unclear';
+  })[];
+}

@@ -1,0 +1,159 @@
+/** Finds what an author has written in a partition. The index has neither replaced rows nor their authors, so the log is read. */
+import { Admin } from '@odradek/client';
+import type { App } from '../../app/rules.ts';
+import { erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
+import type { Services } from '../services.ts';
+import type { AuthoredRow } from './api.ts';
+import { scan } from './steps.ts';
+
+const LAG_KEY = 'min.compaction.lag.ms';
+
+/** A row since it was last created. */
+export interface RowHistory {
+  /** Of its latest version. */
+  offset: number;
+  author: string | null;
+  /** The offset of each author's last version. Those who were erased since are left out. */
+  readonly authors: Map<string | null, number>;
+  /** Whether others have written it after the erased author, so that their versions may have that author's text. */
+  isCopied: boolean;
+  doubt: AuthoredRow['doubt'];
+}
+
+export interface RoomSurvey {
+  /** Of all rows that the author has ever written. */
+  readonly keys: Set<string>;
+  /** Those that exist. */
+  readonly rows: Map<string, RowHistory>;
+  /** By key: the offset below which everybody's versions of a row go. */
+  readonly purged: Map<string, number>;
+}
+
+export interface Survey {
+  readonly log: RoomLog;
+  readonly author: string;
+  /** It covers the records below. */
+  readonly end: number;
+  readonly rooms: Map<string, RoomSurvey>;
+  records: number;
+  /** Whether a record without a value has a result. */
+  hasResults: boolean;
+}
+
+const hasResult = ({ group }: LogRecord): boolean => Boolean(group?.result?.trim());
+
+export async function surveyOf(
+  { app, logs }: Services,
+  log: RoomLog,
+  author: string,
+): Promise<Survey> {
+  const { partition } = log;
+  await partition.sync();
+  const rooms = new Map<string, RoomSurvey>();
+  const survey = { log, author, end: partition.nextOffset, rooms, records: 0, hasResults: false };
+  await scan(partition, 0, survey.end, (record) => {
+    const { room, key, value, mark } = record;
+    if (ownerOf(record) !== author) return;
+    // No server would see a write to a room in another partition than its own.
+    if (room === '' || logs.of(partition.client.topic, room) !== log) return;
+    if (value !== null) survey.records++;
+    else if (hasResult(record)) survey.hasResults = true;
+    // A replica may have passed over an earlier mark that it did not know yet.
+    else if (mark !== 'erased') return;
+    if (!rooms.has(room)) rooms.set(room, { keys: new Set(), rows: new Map(), purged: new Map() });
+    const { keys, purged } = rooms.get(room)!;
+    if (partition.hasRows && key && value !== null) keys.add(key);
+    if (mark === 'erased') for (const row of erasedRows(record)) purged.set(...row);
+  });
+  if ([...rooms.values()].some(({ keys }) => keys.size > 0)) await addHistories(app, survey);
+  return survey;
+}
+
+async function addHistories(
+  app: App,
+  { log: { partition }, author, end, rooms }: Survey,
+): Promise<void> {
+  const { topic, cluster } = partition.client;
+  const lagMs = await compactionLagMs(partition);
+  const compactedUntilMs = cluster.host.clock.wallTimeMs() - lagMs;
+  let [expected, hasGap, isInGroup] = [0, false, false];
+  await scan(partition, 0, end, (record) => {
+    const isOfCall = isInGroup || record.group !== undefined;
+    hasGap ||= record.offset !== expected;
+    [expected, isInGroup] = [record.offset + 1, record.group?.hasMore === true];
+    const room = rooms.get(record.room);
+    if (room === undefined) return;
+    if (record.mark !== undefined) return applyMark(room, record);
+    if (!room.keys.has(record.key!)) return;
+    if (record.value === null) return applyTombstone(room, record, author);
+    // Compaction removes a version only for a later one that is older than the lag.
+    const isCompacted =
+      !room.rows.has(record.key!) && hasGap && record.timestampMs <= compactedUntilMs;
+    const row = applyVersion(room, record, author);
+    if (isOfCall) row.doubt = 'mutated';
+    else if (isCompacted) row.doubt = 'compacted';
+  });
+  // Of another version's topic only the settings are known. Those with sets are created without a lag.
+  const hasSets = app.topics.has(topic) ? app.topics.get(topic)!.hasSets : lagMs === 0;
+  for (const [room, { rows }] of rooms) {
+    // Earlier versions have stored a call with one row and no result like a plain write.
+    const hasOnlyCalls = app.mutatedTopics?.has(topic) && !app.rulesOf(room)?.write.has(topic);
+    for (const [key, row] of rows)
+      if (!row.authors.has(author)) rows.delete(key);
+      else if (hasSets) row.doubt = 'sets';
+      else if (row.authors.size > 1) row.doubt = 'shared';
+      else if (hasOnlyCalls) row.doubt = 'mutated';
+  }
+}
+
+function applyMark({ rows }: RoomSurvey, mark: LogRecord): void {
+  if (mark.mark === 'deleted') rows.clear();
+  if (mark.mark !== 'erased') return;
+  const before = erasedBefore(mark);
+  for (const { authors } of rows.values())
+    if ((authors.get(mark.author) ?? Infinity) < before) authors.delete(mark.author);
+}
+
+function applyTombstone({ rows, purged }: RoomSurvey, record: LogRecord, author: string): void {
+  const row = rows.get(record.key!);
+  rows.delete(record.key!);
+  // The call that deletes a row often returns it.
+  if (row?.authors.has(author) && (row.isCopied || hasResult(record)))
+    purged.set(record.key!, record.offset + 1);
+}
+
+export function applyVersion(
+  { rows, purged }: RoomSurvey,
+  record: LogRecord,
+  erased: string,
+): RowHistory {
+  const { offset, author } = record;
+  const key = record.key!;
+  const row: RowHistory = rows.get(key) ?? {
+    offset,
+    author,
+    authors: new Map(),
+    isCopied: false,
+    doubt: undefined,
+  };
+  rows.set(key, Object.assign(row, { offset, author }));
+  const rewrite = rewriteIn(record);
+  // An interrupted erasure has dealt with the row. A function that takes back a vote must not do so twice.
+  if (rewrite !== undefined && rewrite.offset === row.authors.get(erased)) {
+    row.authors.delete(erased);
+    if (rewrite.action === 'replace' && row.isCopied) purged.set(key, offset);
+  }
+  row.isCopied ||= author !== erased && row.authors.has(erased);
+  row.authors.set(author, offset);
+  return row;
+}
+
+async function compactionLagMs({ client }: FollowedPartition): Promise<number> {
+  const entries = await new Admin(client.cluster).describeConfig({ topic: client.topic }, [
+    LAG_KEY,
+  ]);
+  return Number(entries.find(({ name }) => name === LAG_KEY)?.value) || 0;
+}

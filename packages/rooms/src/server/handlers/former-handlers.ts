@@ -1,0 +1,96 @@
+/** Deals with what renamed and dropped handlers have left in the state topic: hands it over, forgets it, or warns of it. */
+import type { Logger } from '@odradek/ports';
+import { deleteIn } from '../erasure/delete-room.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { FAILURES_ROOM, PROGRESS_ROOM, countRows, readRows } from '../log/handler-rows.ts';
+import type { Services } from '../services.ts';
+import { ProgressRow, backlogOf, type Progress } from './progress.ts';
+
+interface Left {
+  readonly topic: string;
+  readonly row: ProgressRow;
+  /** Undefined if the app has dropped the topic, too. */
+  readonly partition: FollowedPartition | undefined;
+}
+
+/** It must come before the handlers open. Resolves with the number of records and failures that nobody handles. */
+export async function settleFormerHandlers(services: Services, logger: Logger): Promise<number> {
+  const {
+    app: { handlers = [], retiredHandlers = [] },
+    logs: { state },
+  } = services;
+  let abandoned = 0;
+  for (const [name, left] of await leftProgress(services)) {
+    const heir = handlers.find(
+      ({ formerly, topic }) => formerly === name && left.some((it) => it.topic === topic.name),
+    );
+    // A handler that has moved to another topic keeps its failures.
+    const hasMoved = handlers.some((handler) => handler.name === name);
+    if (heir !== undefined) {
+      for (const each of left)
+        if (each.topic === heir.topic.name) await handOver(services, each, heir.name);
+      await copyFailures(services, name, heir.name);
+    }
+    if (heir !== undefined || retiredHandlers.includes(name)) {
+      // The progress goes last, because the next start finds the rest by it.
+      if (!hasMoved)
+        await deleteIn(services, state.partition.client.cluster, state, FAILURES_ROOM + name);
+      for (const { row } of left) await row.remove();
+      continue;
+    }
+    const failures = hasMoved ? 0 : await countRows(state.partition, FAILURES_ROOM + name);
+    let records = 0;
+    for (const { row, partition } of left) records += backlogOf(await row.read(), partition);
+    if (records + failures === 0) continue;
+    abandoned += records + failures;
+    logger.warn(
+      `a handler that the app no longer has leaves a backlog: take it over with \`formerly: '${name}'\` in a handler of the same topic, or dismiss it with \`retiredHandlers: ['${name}']\``,
+      { handler: name, topic: left[0]!.topic, records, failures },
+    );
+  }
+  return abandoned;
+}
+
+async function leftProgress(services: Services): Promise<ReadonlyMap<string, readonly Left[]>> {
+  const { app, logs } = services;
+  const byName = new Map<string, Left[]>();
+  for (const { key } of await readRows(logs.state.partition, PROGRESS_ROOM)) {
+    const [name = '', topic = '', number] = key!.split('/');
+    if (app.handlers?.some((it) => it.name === name && it.topic.name === topic)) continue;
+    const row = new ProgressRow(services, name, { topic, partition: Number(number) });
+    const log = app.topics.has(topic) ? logs.partitionsOf(topic)[Number(number)] : undefined;
+    byName.set(name, [...(byName.get(name) ?? []), { topic, row, partition: log?.partition }]);
+  }
+  return byName;
+}
+
+async function handOver(services: Services, { row, partition }: Left, heir: string): Promise<void> {
+  const former = await row.read();
+  if (former === undefined || partition === undefined) return;
+  await new ProgressRow(services, heir, partition.client).change((own) =>
+    own === undefined ? { ...former, start: 0 } : merged(former, own),
+  );
+}
+
+/** The heir has already run. It goes back to the backlog, and then skips what it has had. Undefined if there is nothing to add. */
+function merged(former: Progress, own: Progress): Progress | undefined {
+  const { start = own.next } = own;
+  const place = former.topicId === own.topicId ? former : { next: 0, open: [] };
+  const open = place.open.filter((offset) => offset < start);
+  if (place.next >= start && open.length === 0) return undefined;
+  const handled = { from: start, until: own.next, except: own.open };
+  return { ...own, start: 0, next: Math.min(place.next, start), open, handled, parked: undefined };
+}
+
+async function copyFailures(
+  { logs: { state }, serverWriter }: Services,
+  from: string,
+  to: string,
+): Promise<void> {
+  const rows = await readRows(state.partition, FAILURES_ROOM + from);
+  await Promise.all(
+    rows.map(({ key, value }) =>
+      serverWriter.change(state, FAILURES_ROOM + to, key!, (own) => (own ? undefined : value)),
+    ),
+  );
+}

@@ -1,0 +1,77 @@
+/** What has become of a record since it was written. */
+import { changeIn, erasedBefore, ownerOf } from '../log/change-marks.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { LogRecord } from '../log/log-record.ts';
+
+const OFFSETS_PER_STEP = 500;
+
+/** The deletion of a room, or the erasure of an author. */
+export const isErasure = (record: LogRecord): boolean =>
+  record.mark === 'deleted' || changeIn(record)?.type === 'erased';
+
+/** The record's own offset, unless it edits or removes an event. */
+export function eventOffsetOf(record: LogRecord): number {
+  const change = changeIn(record);
+  return change === undefined || change.type === 'erased' ? record.offset : change.offset;
+}
+
+/** Whether the record's room was deleted or its author erased, although the log may still have it. */
+export async function isWithdrawn(
+  partition: FollowedPartition,
+  record: LogRecord,
+): Promise<boolean> {
+  const { room, offset, value } = record;
+  if (value === null) return false;
+  const [deletedAt, { erasedAt }] = await partition.ask((index) =>
+    Promise.all([index.deletedAt(room), index.lastChanges(room, ownerOf(record) ?? '')]),
+  );
+  if (offset < deletedAt) return true;
+  if (offset > erasedAt) return false;
+  // A row that was written during the erasure stays.
+  return !partition.hasRows || (await partition.ask((it) => it.row(room, record.key!))) !== offset;
+}
+
+/** The record that has the present value of this one's row or event. Undefined if that is gone. */
+export async function latestOf(
+  partition: FollowedPartition,
+  record: LogRecord,
+): Promise<LogRecord | undefined> {
+  const { room } = record;
+  if (partition.hasRows) return partition.row(room, record.key!);
+  const offset = eventOffsetOf(record);
+  const range = { after: offset - 1, before: offset + 1 };
+  const [events, edits] = await partition.ask((index) =>
+    Promise.all([index.events(room, range, 1, 'oldest'), index.edits(room, range)]),
+  );
+  return events.length === 0
+    ? undefined
+    : (await partition.read(room, [edits.get(offset) ?? offset])).records[0];
+}
+
+/** The events or rows below `end` that came too late for an erasure, but that a handler takes for erased when it hears of it. */
+export async function* survivorsOf(
+  partition: FollowedPartition,
+  erasure: LogRecord,
+  end: number,
+): AsyncGenerator<LogRecord, void, undefined> {
+  const { room, mark, author } = erasure;
+  for (let after = erasedBefore(erasure) - 1; after + 1 < end;) {
+    const range = { after, before: end };
+    const offsets = await partition.ask(async (index) =>
+      partition.hasRows
+        ? Array.from((await index.rows(room, range.after)).offsets).filter((it) => it < end)
+        : index.events(room, range, OFFSETS_PER_STEP, 'oldest'),
+    );
+    for (let at = 0; at < offsets.length;) {
+      const { records, count } = await partition.read(
+        room,
+        offsets.slice(at, at + OFFSETS_PER_STEP),
+      );
+      yield* records.filter(
+        (it) => it.value !== null && (mark === 'deleted' || it.author === author),
+      );
+      at += count;
+    }
+    after = offsets.at(-1) ?? end;
+  }
+}

@@ -1,0 +1,40 @@
+/** Where the state topic has the progress and the failures of handlers. No page can name these rooms. */
+import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import type { FollowedPartition } from './followed-partition.ts';
+import type { LogRecord } from './log-record.ts';
+
+/** Its keys are `HANDLER/TOPIC/PARTITION`. */
+export const PROGRESS_ROOM = '\u0000handlers';
+/** The handler's name follows. The keys are the ids of writes. */
+export const FAILURES_ROOM = '\u0000failed/';
+export const ERASED_ERROR = 'the text of this error was erased';
+
+/** Earlier versions have stored none of the optional fields. Their ids begin with `TOPIC/`. */
+export interface StoredFailure {
+  readonly id: string;
+  readonly room: string;
+  readonly offset: number;
+  readonly error: string;
+  readonly failedMs: number;
+  readonly topic?: string;
+  /** Of a row. */
+  readonly key?: string | null;
+  /** Those whose text the error may quote. */
+  readonly authors?: readonly (string | null)[];
+}
+
+export const topicOfFailure = ({ topic, id }: StoredFailure): string => topic ?? id.split('/')[0]!;
+
+export const parseFailure = (value: Uint8Array): StoredFailure =>
+  JSON.parse(utf8Decode(value)) as StoredFailure;
+
+export const encodeFailure = (failure: StoredFailure): Uint8Array =>
+  utf8Encode(JSON.stringify(failure));
+
+export const countRows = async (state: FollowedPartition, room: string): Promise<number> =>
+  (await state.ask((index) => index.rows(room, -1))).offsets.length;
+
+export async function readRows(state: FollowedPartition, room: string): Promise<LogRecord[]> {
+  const { offsets } = await state.ask((index) => index.rows(room, -1));
+  return (await state.readAll(Array.from(offsets))).filter((row) => row.room === room);
+}
