@@ -1,5 +1,5 @@
 /** A backend in another language writes into rooms and calls `recheck`, over HTTP. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entries/broker.ts';
 import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
 import { z } from 'zod';
@@ -60,6 +60,18 @@ it('writes, updates and deletes a row', async () => {
   expect((await broker.room('team/2').get(cards, 'c'))?.value).toEqual({ a: 1, b: 2 });
   await post('publish', { ...row, value: null });
   expect((await post('update', { ...row, fields: { b: 3 } }))[0]).toBe(409);
+});
+
+it('keeps the digits of long numbers, also in a body as Windows saves it', async () => {
+  const row = '"room": "team/5",\r\n"topic": "cards", "key": "c"';
+  const ids = '[9007199254740993,9007199254740992,"1,\\"[",{"a":-0.12345678901234567891}]';
+  await post('publish', `\ufeff{${row}, "value": {"\\u0069ds" : ${ids}}}\r\n`);
+  await post('update', `\ufeff{"fields": {"n": 1234567890123456789012345}, ${row}}`);
+  const decode = vi.spyOn(cards.value, 'decode');
+  await broker.room('team/5').get(cards, 'c');
+  expect(new TextDecoder().decode(decode.mock.lastCall![0])).toBe(
+    `{"ids":${ids},"n":1234567890123456789012345}`,
+  );
 });
 
 it('withdraws a right with `recheck`', async () => {

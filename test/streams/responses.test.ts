@@ -5,10 +5,16 @@ import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
 
 const banned = new Set<string>();
 const yes = (): boolean => true;
-const write = { notes: yes, texts: yes, rows: yes };
+const write = { bids: yes, notes: yes, texts: yes, rows: yes };
 const streams = { create: yes, close: yes, fork: yes };
 const app = defineApp({
-  topics: [topic('notes'), topic('texts', { value: 'string' }), topic('rows', { keep: 'latest' })],
+  limits: { user: { recordsPerSecond: 1000 } },
+  topics: [
+    topic('bids', { version: 2, migrate: { 2: (euros: number) => euros * 100 } }),
+    topic('notes'),
+    topic('texts', { value: 'string' }),
+    topic('rows', { keep: 'latest' }),
+  ],
   authenticate: (_, { token }) => (token && !banned.has(token) ? { id: token } : undefined),
   rooms: {
     'team/:id': { read: yes, write, streams: true },
@@ -42,6 +48,22 @@ describe('a stream of JSON', () => {
     );
   });
 
+  it('ignores a byte order mark in front of the body', async () => {
+    for (const body of ['\ufeff1', '\ufeff[2]\r\n']) await send('POST', 'notes/team/marked', body);
+    expect(await (await get('notes/team/marked')).text()).toBe('[1,2]');
+  });
+
+  it('takes the version from the address, and names it to readers and caches', async () => {
+    await send('POST', 'bids/team/1?version=1', '9');
+    const [old, present] = [await get('bids/team/1?version=1'), await get('bids/team/1')];
+    expect([await old.text(), await present.text()]).toEqual(['[9]', '[900]']);
+    expect(present.headers.get('odradek-version')).toBe('2');
+    expect(present.headers.get('etag')).not.toBe(old.headers.get('etag'));
+    expect((await get('bids/team/1?version=0')).status).toBe(400);
+    await send('PUT', 'bids/job/1?version=2', '900');
+    expect(await (await get('bids/job/1')).text()).toBe('[900]');
+  });
+
   it.each([
     ['too many messages', `[${'1,'.repeat(10_000)}1]`, 413],
     [
@@ -49,7 +71,7 @@ describe('a stream of JSON', () => {
       JSON.stringify(Array.from({ length: 9000 }, () => 'x'.repeat(100))),
       413,
     ],
-    ['a byte order mark', '\ufeff1', 400],
+    ['a byte order mark in a message', '[\ufeff1]', 400],
   ])('refuses %s, and appends nothing', async (name, body, status) => {
     const user = { authorization: `Bearer ${name.replaceAll(' ', '-')}` };
     expect((await send('POST', 'notes/team/2', body, user)).status).toBe(status);

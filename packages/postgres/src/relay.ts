@@ -89,14 +89,13 @@ export class Relay {
     const lanes = new Map<string, { room: string; topic: string; changes: OutsideChange[] }>();
     for (const row of rows) {
       const { room, topic } = row;
-      const change = changeOf(row);
       const { recordBytes } = this.#port.app.limits;
-      const problem =
+      const change =
         Number(row.bytes) > recordBytes
           ? `the value has ${row.bytes} bytes, and may have ${recordBytes}`
-          : await this.#port.problemOf(room, topic, change);
-      if (problem !== undefined) {
-        await this.#reject(row, problem);
+          : await this.#port.validate(room, topic, changeOf(row));
+      if (typeof change === 'string') {
+        await this.#reject(row, change);
         continue;
       }
       const lane = lanes.get(`${topic}|${room}`) ?? { room, topic, changes: [] };

@@ -7,10 +7,10 @@ import {
   SchemaMismatch,
 } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
-import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import { RoomError } from '@odradek/rooms';
-import type { RoomServer } from '@odradek/rooms/server';
+import { ParsedJson, type RoomServer } from '@odradek/rooms/server';
 import { HttpError, unavailable, type Call, type Reply } from '../call.ts';
+import { parseBody, type JsonBody } from '../json-body.ts';
 
 /** For the names around a value, and for JSON that is less compact than the stored one. */
 const BODY_FACTOR = 4;
@@ -44,21 +44,34 @@ interface Body {
 
 interface Action {
   readonly checks: { readonly [Field in keyof Body]?: Check };
-  run(server: RoomServer, body: Body, idempotencyKey: string | undefined): Promise<object | void>;
+  run(
+    server: RoomServer,
+    body: Body,
+    idempotencyKey: string | undefined,
+    source: Uint8Array,
+  ): Promise<object | void>;
 }
 
 const WRITE = { room: text, topic: text, author: optional(text) };
 const ACTIONS: Readonly<Record<string, Action>> = {
   publish: {
     checks: { ...WRITE, key: optional(text), value: anything },
-    run: (server, { room, topic, key, value, author }, idempotencyKey) =>
-      server.room(room).publish(topic, { key, value, author, idempotencyKey }),
+    run: (server, { room, topic, key, value, author }, idempotencyKey, source) =>
+      server.room(room).publish(topic, {
+        key,
+        value: new ParsedJson(value, source, 'value'),
+        author,
+        idempotencyKey,
+      }),
   },
   update: {
     checks: { ...WRITE, key: text, fields: object, removed: optional(texts) },
-    run(server, { room, topic, key, fields, removed = [], author }, idempotencyKey) {
+    run(server, { room, topic, key, fields, removed = [], author }, idempotencyKey, source) {
       const all = { ...fields, ...Object.fromEntries(removed.map((name) => [name, undefined])) };
-      return server.room(room).update<object>(topic, key, all, { author, idempotencyKey });
+      return server.room(room).update<object>(topic, key, new ParsedJson(all, source, 'fields'), {
+        author,
+        idempotencyKey,
+      });
     },
   },
   recheck: {
@@ -74,9 +87,10 @@ export async function serveAction(server: RoomServer, call: Call, name: string):
   if (call.method !== 'POST') throw new HttpError(405, 'backends use POST', { allow: 'POST' });
   const { checks, run } = ACTIONS[name]!;
   const bytes = await call.readBody(BODY_FACTOR * server.app.limits.recordBytes + ENVELOPE_BYTES);
-  const body = checked(bytes, checks);
+  const json = parsed(bytes);
+  const body = checked(json.value as Record<string, unknown>, checks);
   try {
-    const result = (await run(server, body, call.header('idempotency-key'))) ?? {};
+    const result = (await run(server, body, call.header('idempotency-key'), json.bytes)) ?? {};
     return {
       status: 200,
       headers: { 'content-type': 'application/json' },
@@ -87,14 +101,15 @@ export async function serveAction(server: RoomServer, call: Call, name: string):
   }
 }
 
-function checked(bytes: Uint8Array, checks: Action['checks']): Body {
-  let body: Record<string, unknown>;
+function parsed(bytes: Uint8Array): JsonBody {
   try {
-    if (!isUtf8(bytes)) throw new TypeError('it is not UTF-8');
-    body = JSON.parse(utf8Decode(bytes)) as typeof body;
+    return parseBody(bytes);
   } catch (error) {
-    throw new HttpError(400, `the body is no JSON: ${messageOf(error)}`);
+    throw new HttpError(400, `the body is no JSON in UTF-8: ${messageOf(error)}`);
   }
+}
+
+function checked(body: Record<string, unknown>, checks: Action['checks']): Body {
   if (!object[1](body)) throw new HttpError(400, 'the body must be an object');
   if (Object.keys(body).some((field) => !Object.hasOwn(checks, field)))
     throw new HttpError(400, `the body may have only ${Object.keys(checks).join(', ')}`);

@@ -9,7 +9,7 @@ const PART_BYTES = 64 * 1024;
 export const STALL_TIMEOUT_MS = 60_000;
 
 const EXPOSED =
-  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, etag, location, retry-after';
+  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, odradek-version, etag, location, retry-after';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 

@@ -10,13 +10,15 @@ const STALE_SECONDS = 300;
 export async function sendChunk(reading: Reading, { offset, live }: ReadQuery): Promise<Reply> {
   const chunk = await reading.read(offset, live === undefined ? 0 : reading.host.longPollMs);
   const { body, count, next, isUpToDate, info } = chunk;
-  const headers: Record<string, string> = { 'stream-next-offset': next };
+  const headers: Record<string, string> = { 'stream-next-offset': next, ...reading.versionHeader };
   if (isUpToDate) headers['stream-up-to-date'] = 'true';
   if (isAtEnd(chunk)) headers['stream-closed'] = 'true';
   else if (live !== undefined) headers['stream-cursor'] = reading.cursor;
   if (live !== undefined && count === 0 && isUpToDate) return { status: 204, headers };
   if (offset !== 'now') {
-    const etag = `"${offset}:${next}${isAtEnd(chunk) ? ':c' : isUpToDate ? '' : ':m'}"`;
+    const { version } = reading.visit;
+    const range = `${offset}:${next}${version > 1 ? `:v${version}` : ''}`;
+    const etag = `"${range}${isAtEnd(chunk) ? ':c' : isUpToDate ? '' : ':m'}"`;
     headers['etag'] = etag;
     headers['cache-control'] = cacheControlOf(reading, chunk);
     // A proxy that compresses makes the tag weak, and a client may send several.

@@ -23,6 +23,7 @@ export async function sendEvents(reading: Reading, offset: string): Promise<Repl
     'cache-control': reading.visit.isPublic ? 'no-cache' : 'private, no-cache, no-store',
     // nginx would hold the events back.
     'x-accel-buffering': 'no',
+    ...reading.versionHeader,
     ...(!isText && { 'stream-sse-data-encoding': 'base64' }),
   };
   return { status: 200, headers, body: events(reading, [first], isText ? textLines() : base64) };

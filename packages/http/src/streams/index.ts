@@ -11,7 +11,7 @@ import { sendChunk } from './chunks.ts';
 import { httpErrorOf } from './errors.ts';
 import { sendEvents } from './events.ts';
 import { Reading } from './reading.ts';
-import { readQueryIn } from './request.ts';
+import { readQueryIn, versionIn } from './request.ts';
 import { append, create, headersOf } from './writes.ts';
 
 /** What one batch of a topic usually holds. */
@@ -50,6 +50,7 @@ export function createStreams(
         topic,
         room,
         purpose,
+        version: versionIn(call),
         identify: () => identify(call),
       });
       // A write goes on when its client has gone.

@@ -1,26 +1,26 @@
 /** Finds the messages in a body. A message of JSON keeps its bytes, so that no number is rounded. */
 import { MESSAGES_MAX, StreamError, isJsonType } from '@odradek/rooms/server';
+import { parseBody, type JsonBody } from '../json-body.ts';
 
 const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 const SPACE = 0x20;
 
-const strictDecoder = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
 /** Throws `StreamError`. */
 export function messagesIn(body: Uint8Array, contentType: string): Uint8Array[] {
   if (body.length === 0) return [];
   if (!isJsonType(contentType)) return [body];
-  let value: unknown;
+  let json: JsonBody;
   try {
-    value = JSON.parse(strictDecoder.decode(body));
+    json = parseBody(body);
   } catch {
     throw new StreamError('Invalid', 'the body is no JSON in UTF-8');
   }
-  if (!Array.isArray(value)) return [trimmed(body, 0, body.length)];
+  const { value, bytes } = json;
+  if (!Array.isArray(value)) return [trimmed(bytes, 0, bytes.length)];
   if (value.length > MESSAGES_MAX)
     throw new StreamError('TooLarge', `a request may have ${MESSAGES_MAX} messages`);
-  return value.length === 0 ? [] : elementsOf(trimmed(body, 0, body.length));
+  return value.length === 0 ? [] : elementsOf(trimmed(bytes, 0, bytes.length));
 }
 
 function trimmed(bytes: Uint8Array, start: number, end: number): Uint8Array {

@@ -41,6 +41,11 @@ export class Reading {
     return String(this.#cursor);
   }
 
+  get versionHeader(): Record<string, string> {
+    const { version } = this.visit;
+    return version > 1 ? { 'odradek-version': String(version) } : {};
+  }
+
   /** The last chunk has been sent by now. */
   read(offset: string, waitMs: number): Promise<StreamChunk> {
     void this.#reserve(0);

@@ -81,6 +81,13 @@ export function forkIn(call: Call, streamsPath: string, topic: string): ForkRequ
   }
 }
 
+export function versionIn({ query }: Call): number | undefined {
+  const [text, other] = query.getAll('version');
+  if (text === undefined) return undefined;
+  if (other === undefined && /^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw invalid('version must be one whole number from 1 on');
+}
+
 export interface ReadQuery {
   readonly offset: string;
   readonly live: 'long-poll' | 'sse' | undefined;

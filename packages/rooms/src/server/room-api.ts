@@ -87,8 +87,8 @@ export interface ServerRoom {
     key: string,
   ): Promise<ServerRecord<NonNullable<V>> | undefined>;
   /**
-   * Changes some fields of a row, and keeps the rest. Undefined removes a field. Rejects with a `RoomError`: 'RowMissing',
-   * 'SchemaMismatch', or 'ServerOutdated' if the row has a newer version.
+   * Changes some fields of a row, and keeps the rest. Undefined removes a field, and one that the schema lacks is dropped.
+   * Rejects with a `RoomError`: 'RowMissing', 'SchemaMismatch', or 'ServerOutdated' if the row has a newer version.
    */
   update<V>(
     to: Topic<string, V, unknown, unknown> | string,

@@ -1,5 +1,5 @@
 /** A room as the app's own server code uses it. */
-import { SchemaMismatch, toRecord, type Cluster, type Topic } from '@odradek/client';
+import { SchemaMismatch, type Cluster, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
@@ -21,7 +21,7 @@ import type {
 import { changeMark } from './log/change-marks.ts';
 import { readAllCurrent } from './log/current-events.ts';
 import type { Services } from './services.ts';
-import { problemOfContent } from './admission/validate-form.ts';
+import { admitMessage } from './admission/app-writes.ts';
 import { preload } from './readers/preload.ts';
 import { deleteRoom } from './erasure/delete-room.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
@@ -65,18 +65,16 @@ export class TrustedRoom implements ServerRoom {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
     const { key = null, author = null, idempotencyKey } = message;
-    const { value = null, headers = [] } = await serverWriter.inOrder(
+    const content = await serverWriter.inOrder(
       `${topic.name}|${this.name}`,
-      toRecord(topic, message),
+      admitMessage(this.#services, topic, this.name, message),
     );
-    const problem = problemOfContent(this.#services.app, topic, { key, value, headers });
-    if (problem !== undefined) throw new SchemaMismatch(problem);
     checkAuthor(author);
     await this.#ready;
     rechecks.expectRecord();
     const log = logs.of(topic.name, this.name);
     const write = { room: this.name, key, author, idempotencyKey };
-    return { offset: await serverWriter.append(log, write, { value, headers }) };
+    return { offset: await serverWriter.append(log, write, content) };
   }
 
   async get<V>(
@@ -168,13 +166,9 @@ export class TrustedRoom implements ServerRoom {
     edited: NoInfer<V>,
   ): Promise<boolean> {
     const topic = topicOf(this.#services, of);
-    const { value = null, headers = [] } = await toRecord(topic, { value: edited });
-    const problem =
-      value === null
-        ? 'an edit needs a value'
-        : problemOfContent(this.#services.app, topic, { key: '-', value, headers });
-    if (problem !== undefined) throw new SchemaMismatch(problem);
-    return this.#change(topic, event, { value, headers });
+    if (edited === null) throw new SchemaMismatch('an edit needs a value');
+    const content = await admitMessage(this.#services, topic, this.name, { value: edited });
+    return this.#change(topic, event, content);
   }
 
   async remove(

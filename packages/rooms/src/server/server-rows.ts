@@ -1,21 +1,15 @@
 /** The app's server code reads one row, changes its fields, or calls a mutation. */
-import { SchemaMismatch } from '@odradek/client';
-import { lifted, versionOf } from '@odradek/client/versions';
-import { messageOf } from '@odradek/ports/errors';
+import { lifted } from '@odradek/client/versions';
 import type { AnyTopic } from '../app/rules.ts';
-import { encodePatch } from '../client/front/messages.ts';
 import type { Mutation } from '../mutations/api.ts';
 import { callOf, type Call } from '../mutations/call.ts';
 import { problemOfKey } from '../records/keys.ts';
-import { updatedRow, type Update } from '../records/updates.ts';
 import { decodeRecords } from '../wire/records.ts';
 import type { MutateOptions, ServerRecord, ServerWriteOptions } from './api.ts';
-import type { LogRecord } from './log/log-record.ts';
 import { CallRunner } from './admission/mutations/call-runner.ts';
 import type { Services } from './services.ts';
-import { problemOfValue, refused } from './admission/validate-form.ts';
+import { admitUpdate, encodeUpdate } from './admission/app-writes.ts';
 import type { Written } from './log/writes/server-writer.ts';
-import { ServerOutdated, type Accepted, type Refused } from './log/writes/write.ts';
 
 /** Whom a mutation sees if the server names no user. No user's id is empty. */
 const NOBODY = { id: '' };
@@ -62,36 +56,14 @@ export async function updateRow(
   const { logs, serverWriter, rechecks } = services;
   checkRow(topic, key);
   checkAuthor(author);
-  const encoded = encodePatch(topic, key, fields);
-  const { body, removed } = await serverWriter.inOrder(`${topic.name}|${room}`, encoded);
-  const update = { ...decodeRecords(body!)[0]!, removed: removed! };
+  const encoded = encodeUpdate(topic, room, key, fields);
+  const update = await serverWriter.inOrder(`${topic.name}|${room}`, encoded);
   await ready;
   rechecks.expectRecord();
-  return serverWriter.submit(logs.of(topic.name, room), body!.length, {
+  return serverWriter.submit(logs.of(topic.name, room), update.value!.length, {
     ...{ room, key, author, idempotencyKey, needsPrevious: true },
-    decide: (row) => merged(services, topic, row, update),
+    decide: (row) => admitUpdate(services, update, row),
   });
-}
-
-async function merged(
-  { app }: Services,
-  topic: AnyTopic,
-  row: LogRecord | undefined,
-  update: Update,
-): Promise<Accepted | Refused> {
-  const { name, version = 1, hasSets } = topic;
-  if (row === undefined && !hasSets) return refused('RowMissing', 'the row does not exist');
-  if (row !== undefined && versionOf(row) > version)
-    throw new ServerOutdated(`${name} has version ${version} on this server`);
-  try {
-    const { value, headers } = updatedRow(topic, row, update);
-    const problem = problemOfValue(app, topic, value);
-    if (problem !== undefined) throw new SchemaMismatch(problem);
-    if (value !== null) await topic.value.decode(value);
-    return { value, headers };
-  } catch (error) {
-    return refused('SchemaMismatch', messageOf(error));
-  }
 }
 
 export async function callMutation(

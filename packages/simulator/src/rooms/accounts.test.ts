@@ -10,7 +10,7 @@ describe('the rate of a user', () => {
 
   it('is used up over HTTP for pages, too', async () => {
     const { world, open, stream } = await startUserWorld({ limits });
-    await world.result(stream('eve').append(numbers(30)));
+    await world.result(stream('eve').append([...numbers(9), 'x'.repeat(260_000)]));
     const [eve, ann] = [await open('eve'), await open('ann')];
     const startMs = world.scheduler.nowMs;
     for (const page of [ann, eve]) await page.answer(page.write(ROOM, 'events', 1));

@@ -146,7 +146,7 @@ it('refuses a write whose body arrives after a recheck', async () => {
 it('limits the records and the waiting reads of each user', async () => {
   const limits = { user: { recordsPerSecond: 1, connections: 2 } };
   const { world, stream, run, outcome } = await startStreamWorld({ limits });
-  await run(stream('chat/1').append(numbers(15)));
+  await run(stream('chat/1').append([...numbers(9), 'x'.repeat(90_000)]));
   await expect(run(stream('chat/2').append([1]))).rejects.toMatchObject({
     problem: 'RateLimited',
     facts: { retryAfterMs: expect.closeTo(6000, -3) },

@@ -1,13 +1,14 @@
 /** What only a page's call of a mutation has to pass: the versions, the room's list, the rate and the quotas. */
-import { versionOf } from '@odradek/client/versions';
-import type { Drafted } from '../../mutations/draft.ts';
-import { storedBytesOf } from '../log/sizes.ts';
+import { withVersion } from '@odradek/client/versions';
+import { resultBytesOf } from '../log/sizes.ts';
 import type { CallRunner, CallVerdict, Calling } from './mutations/call-runner.ts';
 import type { ReadRows } from './mutations/read-rows.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
-import type { Quotas } from '../users/quotas.ts';
 import { ServerOutdated, type Refused } from '../log/writes/write.ts';
 import type { Sender } from './authorize-write.ts';
+import { checkVersion } from './gate.ts';
+import { reserveSpace, type Replacement } from './metering.ts';
+import type { ChangedRow } from './mutations/validate-rows.ts';
 import { refused, type PageWrite } from './validate-form.ts';
 
 /** To read so many small rows takes about as long as a small write. */
@@ -31,23 +32,21 @@ export async function authorizeCall(
     throw new ServerOutdated(`this server has no mutation ${name}`);
   }
   const { topic, args } = runner.mutation;
-  if (
-    version > (args.version ?? 1) ||
-    versionOf(write) > (app.topics.get(write.topic)!.version ?? 1)
-  )
+  checkVersion(app.topics.get(write.topic)!, write);
+  if (version > (args.version ?? 1))
     throw new ServerOutdated(`this server has an earlier version of ${name}`);
   if (topic.name !== write.topic || !app.rulesOf(room)!.mutations?.has(name))
     return refused('NotAllowed', 'you may not call this mutation here');
   try {
     return await runner.decide({
-      ...{ writer, sequence, room, author, user: await sender.user() },
+      ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
       hasEnded: () => sender.hasEnded(),
-      admit(changes, read) {
-        let bytes = 0;
-        for (const value of changes.values()) bytes += value?.length ?? 0;
-        allowance.take('work', Math.max(0, changes.size - 1) + bytes / BYTES_PER_RECORD);
-        return quotas && reserve(sender, quotas, changes, read);
+      admit(rows, result, read) {
+        const resultBytes = resultBytesOf(result);
+        const bytes = rows.reduce((sum, { value }) => sum + (value?.length ?? 0), resultBytes);
+        allowance.take('work', Math.max(0, rows.length - 1) + bytes / BYTES_PER_RECORD);
+        return quotas && reserve(sender, rows, resultBytes, read);
       },
     });
   } finally {
@@ -58,24 +57,16 @@ export async function authorizeCall(
 
 async function reserve(
   sender: CallSender,
-  quotas: Quotas,
-  changes: Drafted['changes'],
+  rows: readonly ChangedRow[],
+  resultBytes: number,
   read: ReadRows,
 ): Promise<Refused | undefined> {
-  const { room, allowance } = sender;
-  const userId = sender.author!;
-  let [roomBytes, userBytes] = [0, 0];
-  for (const [key, value] of changes) {
-    // A row that cannot be read is not credited.
-    const row = await read.get(key).catch(() => undefined);
-    const bytes = value === null ? 0 : storedBytesOf({ key, value, headers: [] });
-    const freed = row === undefined ? 0 : storedBytesOf(row);
-    roomBytes += bytes - freed;
-    userBytes += bytes - (row?.author === userId ? freed : 0);
-  }
-  if (Math.max(roomBytes, userBytes) <= 0) return undefined;
-  const reservation = await quotas.reserve({ room, userId, roomBytes, userBytes, allowance });
-  if ('reason' in reservation) return reservation;
-  sender.onReserved(reservation);
-  return undefined;
+  const replacements: Replacement[] = [];
+  for (const { key, value, version } of rows)
+    replacements.push({
+      content: value === null ? undefined : { key, value, headers: withVersion([], version) },
+      // A row that cannot be read is not credited.
+      row: await read.get(key).catch(() => undefined),
+    });
+  return reserveSpace(sender, sender.room, sender.author!, replacements, resultBytes);
 }

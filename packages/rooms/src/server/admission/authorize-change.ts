@@ -1,12 +1,11 @@
 /** Decides about a page's edit or removal of an event. */
-import { versionOf } from '@odradek/client/versions';
 import { changeMark } from '../log/change-marks.ts';
-import type { LogRecord } from '../log/log-record.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
-import { ServerOutdated, type Accepted, type Refused } from '../log/writes/write.ts';
+import type { Accepted, Refused } from '../log/writes/write.ts';
 import { authorizeWrite, shownToRule, type Sender } from './authorize-write.ts';
 import { refused, type PageWrite } from './validate-form.ts';
 import { eventOfPage, type Changer } from './event-lookup.ts';
+import { checkVersion } from './gate.ts';
 import { proofHeaders, type Prover } from './proofs.ts';
 
 export type ChangeSender = Sender & Changer & Prover;
@@ -22,16 +21,12 @@ export async function authorizeChange(
   const rules = services.app.rulesOf(room)!;
   const verb = value === null ? 'remove' : 'edit';
   const usualReason = `you may not ${verb} this event`;
-  const checkVersion = (record: PageWrite | LogRecord): void => {
-    if (versionOf(record) > (topic.version ?? 1))
-      throw new ServerOutdated(`${topic.name} has a newer version than on this server`);
-  };
-  checkVersion(write);
+  checkVersion(topic, write);
   const rule = rules[verb]?.get(topic.name);
   if (rule === undefined) return refused('NotAllowed', usualReason);
   const event = await eventOfPage(sender, services.logs.of(topic.name, room).partition, write);
   if (event === undefined) return refused('EventMissing', 'the event does not exist any more');
-  checkVersion(event);
+  checkVersion(topic, event);
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
   const { key } = event;
   if (value !== null) {

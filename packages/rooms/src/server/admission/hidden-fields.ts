@@ -7,11 +7,11 @@
  */
 
 const PROBE_NAME = 'odradek.probe';
-const PROBE = [[{ [PROBE_NAME]: [] }]];
+export const PROBE = [[{ [PROBE_NAME]: [] }]];
 const PROBES_MAX = 64;
 
-type Path = readonly (string | number)[];
-type Container = Record<string | number, unknown>;
+export type Path = readonly (string | number)[];
+export type Container = Record<string | number, unknown>;
 
 export interface Suspects {
   /** What the user has sent, which for an update is only the changed fields, and what the schema has made of the record. */
@@ -30,7 +30,7 @@ const isContainer = (value: unknown): value is Container =>
 const has = (value: unknown, name: string | number): boolean =>
   value instanceof Map ? value.has(name) : isContainer(value) && Object.hasOwn(value, name);
 
-const fieldOf = (value: unknown, name: string | number): unknown =>
+export const fieldOf = (value: unknown, name: string | number): unknown =>
   value instanceof Map
     ? value.get(name)
     : has(value, name)
@@ -95,10 +95,15 @@ function kindsIn(written: unknown, seen: unknown): (path: Path) => string {
   };
 }
 
-const namesOf = (value: unknown): string[] =>
+export const namesOf = (value: unknown): string[] =>
   isContainer(value) && !Array.isArray(value) ? Object.keys(value).toSorted() : [];
 
-function* missing(written: unknown, seen: unknown, stored: unknown, path: Path): Generator<Path> {
+export function* missing(
+  written: unknown,
+  seen: unknown,
+  stored: unknown,
+  path: Path,
+): Generator<Path> {
   if (!isContainer(written)) return;
   for (const name of Array.isArray(written) ? written.keys() : Object.keys(written)) {
     const [value, before] = [written[name], fieldOf(stored, name)];
@@ -110,7 +115,7 @@ function* missing(written: unknown, seen: unknown, stored: unknown, path: Path):
   }
 }
 
-function showsProbe(value: unknown, visited: Set<unknown>): boolean {
+export function showsProbe(value: unknown, visited: Set<unknown>): boolean {
   if (typeof value === 'string') return value.includes(PROBE_NAME);
   if (!isContainer(value) || visited.has(value)) return false;
   visited.add(value);

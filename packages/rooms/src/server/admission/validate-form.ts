@@ -109,11 +109,7 @@ function problemOfHeaders(headers: Content['headers']): string | undefined {
   return undefined;
 }
 
-export function problemOfValue(
-  app: App,
-  topic: AnyTopic,
-  value: Uint8Array | null,
-): string | undefined {
+function problemOfValue(app: App, topic: AnyTopic, value: Uint8Array | null): string | undefined {
   if (value === null) return undefined;
   if (isJson(topic)) return problemOfJson(value, app.limits.jsonDepth);
   const isText = topic.value.format?.serde === 'string';

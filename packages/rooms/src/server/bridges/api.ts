@@ -25,8 +25,8 @@ export interface BridgePort {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Why a change to a topic of the app can never be written. */
-  problemOf(room: string, topic: string, change: OutsideChange): Promise<string | undefined>;
+  /** A change to a topic of the app as `write` takes it, or the reason why it can never be written. */
+  validate(room: string, topic: string, change: OutsideChange): Promise<OutsideChange | string>;
   /**
    * Appends those changes that the log does not have from `source`, which is made of letters, digits and hyphens. Any
    * number of servers may do so at once, if each passes all changes of the room and topic in order.

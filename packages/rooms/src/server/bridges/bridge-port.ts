@@ -1,12 +1,12 @@
 /** Takes the changes of a database into the log, each once. The index knows the last position of each room and topic. */
-import { lifted, withVersion } from '@odradek/client/versions';
+import { versionOf, withVersion } from '@odradek/client/versions';
 import type { Logger } from '@odradek/ports';
-import { messageOf } from '@odradek/ports/errors';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, problemOfRoom } from '../../records/keys.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { problemOfContent } from '../admission/validate-form.ts';
+import { validate } from '../admission/gate.ts';
+import { WRITERS } from '../admission/writers.ts';
 import { recordsOfGroup } from '../log/writes/record-group.ts';
 import type { NewRecord } from '../log/writes/write.ts';
 import type { BridgePort, OutsideChange } from './api.ts';
@@ -20,21 +20,14 @@ export function bridgePortOf(services: Services, logger: Logger, ready: Promise<
   const { app, clock, random } = services;
   return {
     ...{ app, clock, random, logger },
-    async problemOf(room, name, { key, value, version, call }) {
-      const topic = app.topics.get(name)!;
-      const problem =
-        problemOfRoom(room) ??
-        (call ? undefined : problemOfContent(app, topic, { key, value, headers: [] }));
-      // The readers of a newer version check such a value.
-      if (problem !== undefined || value === null || version > (topic.version ?? 1)) return problem;
-      try {
-        await topic.value.decode(
-          lifted(topic, { value, headers: withVersion([], version) }).value!,
-        );
-        return undefined;
-      } catch (error) {
-        return messageOf(error);
-      }
+    async validate(room, topic, change) {
+      const { key, value, version, call } = change;
+      const problem = problemOfRoom(room);
+      if (problem !== undefined || call) return problem ?? change;
+      const write = { topic, room, key, value, headers: withVersion([], version) };
+      const verdict = await validate(WRITERS.app, { services }, write);
+      if ('reason' in verdict) return verdict.reason;
+      return { ...change, value: verdict.content.value, version: versionOf(verdict.content) };
     },
     async write(source, room, topic, changes) {
       await ready;

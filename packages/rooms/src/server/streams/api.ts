@@ -116,6 +116,8 @@ export interface ReadOptions {
 export interface StreamVisit {
   /** Whether the app lets anybody have the room's records from a cache. */
   readonly isPublic: boolean;
+  /** The version in which `read` gives the messages. */
+  readonly version: number;
   describe(): Promise<StreamInfo>;
   /**
    * Reads from an offset, '-1' or 'now'. The caller passes the result on at once, because the user's right was
@@ -134,6 +136,8 @@ export interface StreamVisit {
 export interface VisitOptions {
   readonly topic: string;
   readonly room: string;
+  /** The version of the topic that the client reads or writes. By default it reads the server's, and writes 1. */
+  readonly version?: number | undefined;
   /** Called at the start and again after a `recheck`. It limits its own time, and checks the user. */
   readonly identify: () => Promise<
     { readonly user: User; readonly expiresAtMs?: number | undefined } | undefined

@@ -16,6 +16,8 @@ export interface Step {
 
 export interface Change {
   readonly author: string | null;
+  /** Of its messages. 1 by default. */
+  readonly version?: number;
   /** Set for a plain append, which can share its turn with others. About the size of its records. */
   readonly sharedBytes?: number | undefined;
   /** A result of `producerKeyOf`. `decide` gets that producer's last request. */

@@ -15,6 +15,8 @@ interface Visit {
   readonly rights: Rights;
   readonly stream: FollowedStream;
   readonly defaults: Defaults;
+  readonly version: number;
+  readonly writtenVersion: number;
   defaultsOf(rules: MatchedRules): Defaults;
   mayWrite(messages: readonly Uint8Array[], closes: boolean): Promise<void>;
 }
@@ -82,6 +84,7 @@ async function createFork(visit: Visit, request: CreateRequest): Promise<boolean
       source,
       defaults,
       request,
+      visit,
     );
     // After the fork's end is fixed, so that it inherits nothing that was written when the right was gone.
     await rights.toRead(sourceRoom);
@@ -117,7 +120,7 @@ async function mayCreate({ stream, rights, parts }: Visit, settings: Note): Prom
 }
 
 async function write(
-  { stream, rights, parts }: Visit,
+  { stream, rights, parts, writtenVersion }: Visit,
   note: Note,
   messages: readonly Uint8Array[],
   closes: boolean,
@@ -125,5 +128,6 @@ async function write(
   const expiryMs = expiryOf({ note, usedMs: parts.services.clock.wallTimeMs() });
   // First, because a crash between the two must not leave a stream that nobody deletes.
   if (expiryMs !== Infinity) await parts.lifetimes.queues.add(stream.topic, stream.room, expiryMs);
-  return writes((await stream.writer.change(creating(rights.userId, note, messages, closes))).step);
+  const change = { ...creating(rights.userId, note, messages, closes), version: writtenVersion };
+  return writes((await stream.writer.change(change)).step);
 }

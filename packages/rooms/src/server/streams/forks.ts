@@ -37,6 +37,7 @@ export async function heritageOf(
   source: FollowedStream,
   defaults: Defaults,
   request: CreateRequest,
+  { version, writtenVersion }: { readonly version: number; readonly writtenVersion: number },
 ): Promise<Heritage> {
   const { offset, subOffset } = request.fork!;
   const { state } = source;
@@ -55,12 +56,19 @@ export async function heritageOf(
         state,
         from,
         isJson: true,
+        version,
         countMax: left,
       });
       [from, left] = [next, left - count];
     }
   } else if (subOffset > 0) {
-    const { body } = await reader.read(source, { state, from, isJson: false, countMax: 1 });
+    const { body } = await reader.read(source, {
+      state,
+      from,
+      isJson: false,
+      version: writtenVersion,
+      countMax: 1,
+    });
     if (subOffset > body.length) throw beyondEnd();
     prefix.push(body.subarray(0, subOffset));
   }

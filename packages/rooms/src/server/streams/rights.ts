@@ -1,9 +1,9 @@
 /** Who has sent a request, and what the app's rules let that user do. */
 import type { MatchedRules, NewStream, StreamRules, User } from '../../app/rules.ts';
 import type { RecheckOptions } from '../api.ts';
-import { authorizeWrite, type Sender } from '../admission/authorize-write.ts';
+import { authorizeMessage } from '../admission/authorize-message.ts';
+import type { Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';
-import { problemOfValue } from '../admission/validate-form.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { Late } from '../waiting.ts';
@@ -113,17 +113,19 @@ export class Rights {
     if (reason !== undefined) throw new StreamError('NotAllowed', reason);
   }
 
-  async toWrite(messages: readonly Uint8Array[], allowance: Allowance): Promise<void> {
+  async toWrite(
+    messages: readonly Uint8Array[],
+    version: number | undefined,
+    allowance: Allowance,
+  ): Promise<void> {
     const { services } = this;
-    const judge: Sender = {
+    const sender: Sender = {
       ...{ services, allowance, asker: new Asker(services, this.userId), user: () => this.user() },
       onReserved: (release) => this.#releases.push(release),
     };
+    const destination = { topic: this.#topic, room: this.#room, version };
     for (const value of messages) {
-      const problem = problemOfValue(services.app, services.app.topics.get(this.#topic)!, value);
-      if (problem !== undefined) throw new StreamError('Invalid', problem);
-      const write = { topic: this.#topic, room: this.#room, key: null, value, headers: [] };
-      const decision = await authorizeWrite(judge, write, undefined);
+      const decision = await authorizeMessage(sender, destination, value);
       if ('reason' in decision)
         throw new StreamError(PROBLEMS[decision.errorName] ?? 'Invalid', decision.reason);
     }

@@ -1,6 +1,9 @@
 /** Reads the messages behind a position, through the index. Nothing that was removed is skipped in silence. */
+import { lifted, versionOf } from '@odradek/client/versions';
+import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
 import { problemOfJson } from '../../records/json.ts';
+import { withNumbersOf } from '../admission/exact-numbers.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
@@ -8,7 +11,13 @@ import { Turns } from '../users/turns.ts';
 import { StreamError } from './api.ts';
 import { ChunkCache, type Chunk } from './chunk-cache.ts';
 import type { FollowedStream } from './followed-stream.ts';
-import { START, isSamePosition, positionOf, type StreamPosition } from './position.ts';
+import {
+  START,
+  formatPosition,
+  isSamePosition,
+  positionOf,
+  type StreamPosition,
+} from './position.ts';
 import { isOfStream, type Part, type StreamState } from './stream-state.ts';
 
 /** A chunk ends with the read of the log that brings it to this size. */
@@ -26,6 +35,8 @@ export interface Wanted {
   readonly state: StreamState;
   readonly from: StreamPosition;
   readonly isJson: boolean;
+  /** Earlier messages are migrated to it. A chunk ends in front of a later one. */
+  readonly version: number;
   readonly countMax?: number;
 }
 
@@ -94,7 +105,7 @@ export class StreamReader {
     if (countMax !== undefined) return read();
     // A new stream in the same room has another tail.
     const { logStart, router } = stream.partition;
-    const log = `${stream.id} ${logStart} ${router.removals} ${state.tail.offset} ${isJson}`;
+    const log = `${stream.id} ${logStart} ${router.removals} ${state.tail.offset} ${isJson} ${wanted.version}`;
     // What a fork has inherited can be deleted without a trace in its own state.
     const isKept = state.note?.fork === undefined;
     return this.#cache.get(`${log} ${from.depth} ${from.offset} ${from.stamp}`, isKept, read);
@@ -137,15 +148,23 @@ export class StreamReader {
         const some = offsets.slice(at, at + left);
         const read = await partition.read(part.room, some);
         if (read.records.length < read.count && !mayLose()) throw gone();
-        const messages = read.records
-          .map((record) => (isJson ? this.#jsonOf(stream, record) : record.value))
+        const newer = read.records.find(
+          (record) => record.value !== null && versionOf(record) > wanted.version,
+        );
+        const records = newer ? read.records.slice(0, read.records.indexOf(newer)) : read.records;
+        const messages = records
+          .map((record) => this.#messageIn(stream, record, wanted))
           .filter((message) => message !== null);
         // A message is a view of its batch, which can be far larger, and must not stay in memory during the next reads.
         pieces.push(packed(messages, isJson));
         bytes += pieces.at(-1)!.length;
         count += messages.length;
-        const last = read.records.at(-1);
+        const last = records.at(-1);
         if (last !== undefined) next = positionOf(depth, last);
+        if (newer !== undefined) {
+          if (count === 0) throw this.#tooNew(stream, newer, depth);
+          return { body: bodyOf(pieces, isJson), count, next };
+        }
         at += read.count;
         left -= read.count;
       }
@@ -169,6 +188,44 @@ export class StreamReader {
     if (deletedNowAt > deletedAt)
       throw new StreamError('Gone', 'the stream, or the source of this fork, was deleted');
     return offsets;
+  }
+
+  #tooNew({ topic }: FollowedStream, record: LogRecord, depth: number): StreamError {
+    const version = versionOf(record);
+    const subject = `the next message has version ${version}`;
+    if (version <= (this.#services.app.topics.get(topic)!.version ?? 1))
+      return new StreamError('Conflict', `${subject}: read with ?version=${version}`);
+    const behind = formatPosition(positionOf(depth, record));
+    return new StreamError(
+      'Unavailable',
+      `${subject}, which this server lacks: try again, or skip it with the offset ${behind}`,
+    );
+  }
+
+  /** Null leaves the record out. */
+  #messageIn(
+    stream: FollowedStream,
+    record: LogRecord,
+    { isJson, version }: Wanted,
+  ): Uint8Array | null {
+    const value = isJson ? this.#jsonOf(stream, record) : record.value;
+    if (value === null || record.value === null || versionOf(record) === version) return value;
+    const { app, warnings } = this.#services;
+    try {
+      const migrated = lifted(app.topics.get(stream.topic)!, record, version).value!;
+      if (isJson && !parses(migrated)) throw new SyntaxError('the result is no JSON');
+      return isJson ? withNumbersOf(value, migrated) : migrated;
+    } catch (error) {
+      warnings.warn('readers over HTTP do not get a record that cannot be migrated', {
+        ...{
+          topic: stream.topic,
+          room: stream.room,
+          offset: record.offset,
+          problem: messageOf(error),
+        },
+      });
+      return null;
+    }
   }
 
   /** One record that is no JSON would spoil the whole response, and could pose as several messages. */

@@ -2,6 +2,7 @@
  * Appends the changes of one stream. Those that wait are decided together, each by what the earlier ones leave, and
  * become one write with one outcome. The appender appends it only if no other server has written meanwhile.
  */
+import { withVersion } from '@odradek/client/versions';
 import type { TimerHandle } from '@odradek/ports';
 import {
   AUTHOR_HEADER,
@@ -161,7 +162,7 @@ export class StreamWriter {
     const records: { key: Uint8Array; value: Uint8Array | null; headers: (typeof write)[] }[] = [];
     let { state } = this.#stream;
     let note: Step['note'];
-    group.plan = changes.map(({ author, producerKey = '', decide }) => {
+    group.plan = changes.map(({ author, version = 1, producerKey = '', decide }) => {
       let step: Step;
       try {
         step = decide(state, producers.get(producerKey));
@@ -170,7 +171,8 @@ export class StreamWriter {
       }
       const { messages = [], mark, producer } = step;
       const origin = author === null ? [write] : [textHeader(AUTHOR_HEADER, author), write];
-      for (const value of messages) records.push({ key, value, headers: [...origin] });
+      for (const value of messages)
+        records.push({ key, value, headers: withVersion(origin, version) });
       const last = records.length - 1;
       if (mark !== undefined)
         records.push({

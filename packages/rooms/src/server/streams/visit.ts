@@ -3,6 +3,7 @@ import { ClientClosed } from '@odradek/client';
 import type { MatchedRules } from '../../app/rules.ts';
 import { ACTOR_TOPICS } from '../../records/actors.ts';
 import { problemOfJson } from '../../records/json.ts';
+import { takeRate } from '../admission/metering.ts';
 import type { RecheckOptions } from '../api.ts';
 import type { Services } from '../services.ts';
 import type { Account } from '../users/accounts.ts';
@@ -35,13 +36,18 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   string: 'text/plain; charset=utf-8',
 };
 
+const rateLimited = (limit: string, retryAfterMs: number): StreamError =>
+  new StreamError('RateLimited', `you are above the app's limit of ${limit}`, { retryAfterMs });
+
 export class Visit implements StreamVisit {
   readonly parts: VisitParts;
   readonly rights: Rights;
-  /** These three are set by `start`. */
+  /** These four are set by `start`. */
   stream!: FollowedStream;
   defaults!: Defaults;
   isPublic = false;
+  version = 1;
+  readonly writtenVersion: number;
   readonly #options: VisitOptions;
   readonly #changes: Changes;
   #account: Account | undefined;
@@ -51,6 +57,7 @@ export class Visit implements StreamVisit {
   constructor(parts: VisitParts, options: VisitOptions) {
     this.parts = parts;
     this.#options = options;
+    this.writtenVersion = options.version ?? 1;
     this.rights = new Rights(parts.services, options);
     this.#changes = new Changes(parts.services.clock);
   }
@@ -65,6 +72,10 @@ export class Visit implements StreamVisit {
       if (!hasStreams(services, topic))
         throw new StreamError('Missing', `the app has no topic of events ${JSON.stringify(topic)}`);
       this.#checkOpen();
+      const { version = 1 } = services.app.topics.get(topic)!;
+      this.version = this.#options.version ?? version;
+      if (this.version > version)
+        throw new StreamError('Unavailable', `${topic} has version ${version} on this server`);
       this.defaults = this.defaultsOf(rules);
       this.isPublic = rules.streams!.cache === 'public';
       this.stream = streams.take(topic, room);
@@ -130,9 +141,10 @@ export class Visit implements StreamVisit {
         throw new StreamError('Invalid', 'an append needs a message, unless it closes the stream');
       await this.mayWrite(this.#checked(request.messages, request.contentType), request.closes);
       await parts.lifetimes.expire(stream);
-      const { step, tail } = await stream.writer.change(
-        appending(rights.userId, request, this.defaults),
-      );
+      const { step, tail } = await stream.writer.change({
+        ...appending(rights.userId, request, this.defaults),
+        version: this.writtenVersion,
+      });
       const isDuplicate = !writes(step);
       const isClosed = isDuplicate ? stream.state.note?.closedAt !== undefined : request.closes;
       if (!isDuplicate) counters.countWrite(topic, 'Written', request.messages.length);
@@ -151,15 +163,18 @@ export class Visit implements StreamVisit {
 
   /** Rejects unless the limits and the rules allow it. */
   async mayWrite(messages: readonly Uint8Array[], closes: boolean): Promise<void> {
-    const count = messages.reduce(
-      (sum, { length }) => sum + Math.ceil(length / BYTES_PER_RECORD),
-      0,
-    );
-    this.#take('recordsPerSecond', Math.max(1, count));
+    const { allowance } = this.#account!;
+    const waitMs = takeRate(allowance, messages);
+    if (waitMs === Infinity)
+      throw new StreamError(
+        'TooLarge',
+        `the app's limit of recordsPerSecond allows ${allowance.burstOf('recordsPerSecond')} records at once: send fewer in each request`,
+      );
+    if (waitMs > 0) throw rateLimited('recordsPerSecond', waitMs);
     // The body may have taken its time.
     if (!this.rights.areKnown) await this.#checkAgain();
     if (closes) await this.rights.to('close', this.stream.room);
-    await this.rights.toWrite(messages, this.#account!.allowance);
+    await this.rights.toWrite(messages, this.#options.version, allowance);
     if (this.parts.readers > 0) this.parts.services.rechecks.expectRecord();
   }
 
@@ -181,7 +196,12 @@ export class Visit implements StreamVisit {
         const isJson = isJsonType(info.contentType);
         if (!isSamePosition(from, state.tail))
           await reserve?.(Math.min(CHUNK_BYTES_USUAL_MAX, stream.appliedBytes - bytesAtTail));
-        const { body, count, next } = await parts.reader.read(stream, { state, from, isJson });
+        const { body, count, next } = await parts.reader.read(stream, {
+          state,
+          from,
+          isJson,
+          version: this.version,
+        });
         while (!rights.areKnown) await this.#checkAgain();
         this.#checkOpen();
         if (stream.state.deletedAt !== state.deletedAt || stream.state.note?.isDeleted) continue;
@@ -219,10 +239,7 @@ export class Visit implements StreamVisit {
     const { allowance } = this.#account!;
     const retryAfterMs = allowance.waitMs(rate);
     if (retryAfterMs === 0) return allowance.take(rate, count);
-    const limit = rate === 'work' ? 'recordsPerSecond' : rate;
-    throw new StreamError('RateLimited', `you are above the app's limit of ${limit}`, {
-      retryAfterMs,
-    });
+    throw rateLimited(rate === 'work' ? 'recordsPerSecond' : rate, retryAfterMs);
   }
 
   /** A stream of JSON may be in a topic of bytes. */

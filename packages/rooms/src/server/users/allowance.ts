@@ -45,15 +45,24 @@ export class Allowance {
     this.#ofUser?.addRooms(count);
   }
 
-  /** How long until one more is within the limits. 0 if it is now. */
-  waitMs(rate: RateName): number {
-    return this.#waitMs(rate, this.#clock.monotonicMs());
+  /** How long until `count` more are within the limits. 0 if they are now, and Infinity if they exceed the burst. */
+  waitMs(rate: RateName, count = 1): number {
+    return this.#waitMs(rate, count, this.#clock.monotonicMs());
   }
 
-  #waitMs(rate: RateName, nowMs: number): number {
-    const ownMs = this.#buckets[rate]?.waitMs(1, this.#perSecond(rate), nowMs) ?? 0;
+  /** How many may come at once. */
+  burstOf(rate: RateName): number {
+    return Math.floor(BURST_SECONDS[rate] * this.#perSecond(rate));
+  }
+
+  #waitMs(rate: RateName, count: number, nowMs: number): number {
+    if (count > 1 && count > this.burstOf(rate)) return Infinity;
+    const ownMs = this.#buckets[rate]?.waitMs(count, this.#perSecond(rate), nowMs) ?? 0;
     // The tolerance is for rounding, which would otherwise cost the last of a burst.
-    return Math.max(ownMs < 1e-3 ? 0 : ownMs, this.#ofUser ? this.#ofUser.#waitMs(rate, nowMs) : 0);
+    return Math.max(
+      ownMs < 1e-3 ? 0 : ownMs,
+      this.#ofUser ? this.#ofUser.#waitMs(rate, count, nowMs) : 0,
+    );
   }
 
   /** How long until everything that was taken is paid for. */

@@ -7,7 +7,7 @@ import type { App } from '../../app/rules.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
-import { ownerOfRoom, ownerOfUser, storedBytesOf } from '../log/sizes.ts';
+import { ownerOfRoom, ownerOfUser, resultBytesOf, resultsOf, storedBytesOf } from '../log/sizes.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
 
@@ -18,6 +18,8 @@ const COUNT_AGE_MS_MAX = 10_000;
 const ENTRIES_PER_WORK = 4096;
 const RECORDS_PER_WORK = 256;
 const OFFSETS_PER_READ = 500;
+/** Compaction leaves a mark or a deletion in the log for so long. */
+const RESULT_AGE_MS_MAX = 7 * 86_400_000;
 
 interface Tally {
   /** At least what is stored. */
@@ -147,6 +149,9 @@ export class Quotas {
         for (const [at, { offsets }] of sizes.entries())
           bytes += await bytesInUse(partitions[at]!, offsets);
       }
+      const sinceMs = this.#clock.wallTimeMs() - RESULT_AGE_MS_MAX;
+      for (const partition of partitions)
+        if (partition.hasRows) bytes += await bytesOfResults(partition, owner, sinceMs, allowance);
       tally.bytes += bytes - before;
       tally.countedMs = this.#clock.monotonicMs();
     } finally {
@@ -170,6 +175,30 @@ async function bytesInUse(partition: FollowedPartition, offsets: Float64Array): 
       if (isInUse) bytes += storedBytesOf(record);
     }
     at += count;
+  }
+  return bytes;
+}
+
+/** The index has no times, so this reads back from the latest result. */
+async function bytesOfResults(
+  partition: FollowedPartition,
+  owner: string,
+  sinceMs: number,
+  allowance: Allowance,
+): Promise<number> {
+  const { offsets } = await partition.ask((index) => index.sizes(resultsOf(owner)));
+  let [bytes, isRecent] = [0, true];
+  for (let end = offsets.length; end > 0 && isRecent; end -= OFFSETS_PER_READ) {
+    const unread = Array.from(offsets.subarray(Math.max(0, end - OFFSETS_PER_READ), end));
+    allowance.take('work', unread.length / RECORDS_PER_WORK);
+    while (unread.length > 0) {
+      const { records, count } = await partition.readSome(unread);
+      unread.splice(0, count);
+      for (const { room, offset, timestampMs, group } of records)
+        if (timestampMs < sinceMs) isRecent = false;
+        else if ((await partition.ask((index) => index.deletedAt(room))) < offset)
+          bytes += resultBytesOf(group?.result);
+    }
   }
   return bytes;
 }

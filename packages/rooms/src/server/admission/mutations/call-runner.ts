@@ -1,13 +1,14 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
-import { utf8Length } from '@odradek/protocol/core';
 import type { User } from '../../../app/rules.ts';
 import type { Mutation } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
-import { runDraft, type DraftRefused, type Drafted } from '../../../mutations/draft.ts';
+import { runDraft, type DraftRefused } from '../../../mutations/draft.ts';
+import { isOutage } from '../../failure-policy.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
-import { problemOfValue, refused } from '../validate-form.ts';
+import { refusalOf } from '../decode.ts';
+import type { Allowance } from '../../users/allowance.ts';
 import { Asker } from '../../users/asker.ts';
 import { Late } from '../../waiting.ts';
 import { recordsOfGroup } from '../../log/writes/record-group.ts';
@@ -21,15 +22,23 @@ import {
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
 import { rowsOfLostCall } from '../lost-writes.ts';
+import { validateRows, type ChangedRow } from './validate-rows.ts';
+
+const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the arguments cannot be read' };
 
 export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'author'> {
   readonly user: User;
+  readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
-  admit?(changes: Drafted['changes'], read: ReadRows): Promise<Refused | undefined> | undefined;
+  admit?(
+    rows: readonly ChangedRow[],
+    result: string | undefined,
+    read: ReadRows,
+  ): Promise<Refused | undefined> | undefined;
 }
 
 export type CallVerdict = Prepared | Outcome;
@@ -57,13 +66,29 @@ export class CallRunner {
   }
 
   async #decideHere(calling: Calling): Promise<CallVerdict> {
-    const { app, clock } = this.#services;
+    const { app, clock, warnings } = this.#services;
     const { mutation } = this;
     const { room, user, author, acceptedMs } = calling;
     const read = (this.read = new ReadRows(this.#partition, mutation.topic, room));
     const params = app.rulesOf(room)?.params ?? {};
     const context = { user, room, params, isServer: true, timestampMs: clock.wallTimeMs() };
-    const drafted = await this.#ask(calling, (args) => runDraft(mutation, args, context, read));
+    const warn = (message: string, error: unknown): void =>
+      warnings.warn(message, { mutation: mutation.name, room, error });
+    const watch = {
+      clock,
+      timeoutMs: app.limits.ruleTimeoutMs,
+      onLateUse: (error: unknown) =>
+        warn('a mutation has used `tx` after its end, without effect', error),
+    };
+    const drafted = await this.#ask(calling, (args) =>
+      runDraft(mutation, args, context, read, watch),
+    );
+    if ('reason' in drafted && isOutage(drafted.cause)) {
+      warn('a mutation waits for an outage to end', drafted.cause);
+      throw new RuleFailed('a mutation has met an outage: the server tries again', {
+        cause: drafted.cause,
+      });
+    }
     if ('reason' in drafted) return this.#refusal(room, drafted);
     const stored = storedResult(drafted.result);
     if ('reason' in stored) return stored;
@@ -72,10 +97,12 @@ export class CallRunner {
     const unread = new Set(
       acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
     );
-    const refusal = this.#problemOf(changes) ?? (await calling.admit?.(changes, read));
+    const origin = { services: this.#services, allowance: calling.allowance };
+    const changed = await validateRows(origin, mutation.topic, room, changes, read);
+    if ('reason' in changed) return changed;
+    const refusal = await calling.admit?.(changed, stored.result, read);
     if (refusal !== undefined) return refusal;
-    const { version = 1 } = mutation.topic;
-    const all = Array.from(changes, ([key, value]) => ({ key, value, version, author }));
+    const all = changed.map((row) => ({ ...row, author }));
     const rows = acceptedMs
       ? await rowsOfLostCall(this.#partition, { room, acceptedMs }, all, (key) => !unread.has(key))
       : all;
@@ -116,7 +143,10 @@ export class CallRunner {
   ): Promise<T | DraftRefused> {
     const { mutation } = this;
     const invoke = (): Promise<T | DraftRefused> =>
-      argumentsOf(mutation, this.#call).then(run, mismatch);
+      argumentsOf(mutation, this.#call).then(run, (error: unknown) => {
+        const refusal = refusalOf(this.#services, mutation.args, error);
+        return error instanceof SchemaMismatch ? refusal : UNREADABLE;
+      });
     try {
       return await new Asker(this.#services, author).call('write', mutation, invoke);
     } catch (cause) {
@@ -134,28 +164,9 @@ export class CallRunner {
       });
     return { errorName, reason };
   }
-
-  #problemOf(changes: Drafted['changes']): Refused | undefined {
-    const { app } = this.#services;
-    const { recordBytes } = app.limits;
-    let bytes = 0;
-    for (const [key, value] of changes) {
-      bytes += utf8Length(key) + (value?.length ?? 0);
-      if (bytes > recordBytes)
-        return refused('RecordTooLarge', `the rows of a mutation may have ${recordBytes} bytes`);
-      const problem = problemOfValue(app, this.mutation.topic, value);
-      if (problem !== undefined) return refused('InvalidRecord', problem);
-    }
-    return undefined;
-  }
 }
 
 const groupCallOf = (
   { writer, sequence, author }: Calling,
   result: string | undefined,
 ): Parameters<typeof recordsOfGroup>[2] => ({ writer: writer.id, sequence, author, result });
-
-function mismatch(error: unknown): Refused {
-  const reason = error instanceof SchemaMismatch ? error.message : 'the arguments cannot be read';
-  return refused('SchemaMismatch', reason.slice(0, 1000));
-}

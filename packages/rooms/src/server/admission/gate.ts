@@ -1,0 +1,257 @@
+/**
+ * Every value passes here on its way into a room: its form, its version, its size, the schema, and unknown fields.
+ * writers.ts says what differs between writers. A user's write goes on to its rule, and to metering.ts.
+ */
+import { versionOf, withVersion, type Valued } from '@odradek/client/versions';
+import { utf8Encode, utf8Length } from '@odradek/protocol/core';
+import type { AnyTopic, App } from '../../app/rules.ts';
+import { countFields, shapeOf, type JsonShape } from '../../records/json.ts';
+import type { Content } from '../../records/room-record.ts';
+import { liftedUpdate, updatedRow } from '../../records/updates.ts';
+import { ServerOutdated, type Refused } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+import type { Allowance } from '../users/allowance.ts';
+import { andThen, type MaybePromise } from '../waiting.ts';
+import {
+  decoded,
+  mismatch,
+  parse,
+  presentValue,
+  refusalOf,
+  uncheckedValue,
+  type Decoded,
+} from './decode.ts';
+import { withoutHidden } from './drop-fields.ts';
+import { withNumbersOf } from './exact-numbers.ts';
+import { showsAll, whyHidden, type Suspects } from './hidden-fields.ts';
+import { VALUES_PER_RECORD, workOf } from './metering.ts';
+import { isJson, problemOfContent, refused } from './validate-form.ts';
+import type { WriterPolicy } from './writers.ts';
+
+export interface Origin {
+  readonly services: Services;
+  /** Is charged with the work, if a user has asked for it. */
+  readonly allowance?: Allowance | undefined;
+}
+
+export interface Candidate extends Content {
+  readonly topic: string;
+  readonly room: string;
+  /** Set for an update. The value then has the changed fields. */
+  readonly removed?: readonly string[] | undefined;
+  /** Whether the topic's own codec has just made the value. */
+  readonly isEncoded?: boolean;
+}
+
+export interface Validated {
+  /** What is to be stored. It keeps its version, so that the page that has written it can read it. */
+  readonly content: Valued;
+  /** The schema's output, for the rule. */
+  readonly seen: unknown;
+}
+
+/** Each step calls the next, at once if it has all that it needs. */
+interface Validation extends Validated {
+  readonly policy: WriterPolicy;
+  readonly origin: Origin;
+  readonly write: Candidate;
+  readonly topic: AnyTopic;
+  readonly row: Valued | undefined;
+  readonly shape: JsonShape | undefined;
+  /** That of `content`, in the server's version. */
+  readonly value: Uint8Array | null;
+  seen: unknown;
+}
+
+type Verdict = MaybePromise<Validated | Refused>;
+
+/** `row` is the one that the write replaces. Fails with `RuleFailed` if the schema hangs, or with `ServerOutdated`. */
+export function validate(
+  policy: WriterPolicy,
+  origin: Origin,
+  write: Candidate,
+  row?: Valued,
+): Verdict {
+  const { app } = origin.services;
+  const problem = problemOfContent(app, app.topics.get(write.topic)!, write);
+  return problem === undefined
+    ? validateWellFormed(policy, origin, write, row)
+    : refused('InvalidRecord', problem);
+}
+
+/** As `validate`, for a user's write, whose form is checked when it arrives. */
+export function validateWellFormed(
+  policy: WriterPolicy,
+  origin: Origin,
+  write: Candidate,
+  row: Valued | undefined,
+): Verdict {
+  const { services, allowance } = origin;
+  const topic = services.app.topics.get(write.topic)!;
+  if (policy.newer === 'wait') checkVersion(topic, write);
+  checkVersion(topic, row);
+  const shape = policy.hasRule && write.value && isJson(topic) ? shapeOf(write.value) : undefined;
+  if (policy.hasRule) {
+    // An update parses the row to merge it, and again as the new value.
+    const ofRow = row?.value ? workOf(topic, row.value) * (write.removed ? 2 : 1) : 0;
+    allowance?.take('work', (shape?.values ?? 0) / VALUES_PER_RECORD + ofRow);
+  }
+  const content = contentOf(services, topic, write, row);
+  if ('reason' in content) return content;
+  // A value that may still lose fields is measured afterwards.
+  const tooLarge =
+    policy.unknownFields === 'refuse' && whyTooLarge(policy, services.app, write, content, row);
+  if (tooLarge) return tooLarge;
+  const isUnchecked =
+    (policy.newer === 'store' && isNewer(topic, write)) ||
+    (write.isEncoded === true && !(isJson(topic) && topic.value.format!.hasSchema));
+  const value = isUnchecked ? null : presentValue(services, topic, content);
+  if (value !== null && 'reason' in value) return value;
+  const it: Validation = {
+    policy,
+    origin,
+    write,
+    topic,
+    row,
+    shape,
+    content,
+    value,
+    seen: undefined,
+  };
+  return andThen(decoded(services, topic, value), it, withValue);
+}
+
+const isNewer = (topic: AnyTopic, record: Valued): boolean =>
+  versionOf(record) > (topic.version ?? 1);
+
+export function checkVersion(topic: AnyTopic, record: Valued | undefined): void {
+  if (record !== undefined && isNewer(topic, record))
+    throw new ServerOutdated(`${topic.name} has version ${topic.version ?? 1} on this server`);
+}
+
+function contentOf(
+  services: Services,
+  topic: AnyTopic,
+  write: Candidate,
+  row: Valued | undefined,
+): Valued | Refused {
+  const { value, headers, removed } = write;
+  if (removed === undefined) return write;
+  if (row === undefined && !topic.hasSets)
+    return refused('RowMissing', 'the row does not exist any more');
+  try {
+    return updatedRow(topic, row, { value, headers, removed });
+  } catch (error) {
+    // A row that is no object is the writer's mistake, not the app's.
+    const { reason } =
+      error instanceof SyntaxError ? mismatch(error) : refusalOf(services, topic, error);
+    return refused('InvalidRecord', `the fields cannot be merged: ${reason}`);
+  }
+}
+
+function whyTooLarge(
+  policy: WriterPolicy,
+  app: App,
+  write: Candidate,
+  content: Valued,
+  row: Valued | undefined,
+): Refused | undefined {
+  const valueBytes = content.value?.length ?? 0;
+  let bytes = valueBytes + utf8Length(write.key ?? '');
+  for (const { key, value } of content.headers) bytes += utf8Length(key) + (value?.length ?? 0);
+  if (bytes <= app.limits.recordBytes) return undefined;
+  const grows = valueBytes > (row?.value?.length ?? 0);
+  if (
+    policy.limited === 'sharedRows' &&
+    !(grows && hasSharedRows(app, app.topics.get(write.topic)!, write.room))
+  )
+    return undefined;
+  return refused(
+    'RecordTooLarge',
+    `the record has ${bytes} bytes, and may have ${app.limits.recordBytes}`,
+  );
+}
+
+function hasSharedRows(app: App, { name, keep }: AnyTopic, room: string): boolean {
+  const rules = app.rulesOf(room);
+  if (keep !== 'latest' || rules === undefined) return false;
+  const mutations = [...(app.mutations?.values() ?? [])];
+  return (
+    rules.write.has(name) ||
+    mutations.some((it) => it.topic.name === name && rules.mutations?.has(it.name))
+  );
+}
+
+function withValue(it: Validation, next: Decoded): Verdict {
+  if ('reason' in next) return next;
+  it.seen = next.value;
+  // The rule would take JSON's null for the deletion of a row.
+  if (it.policy.hasRule && it.seen === null && it.value !== null)
+    return mismatch('the value is null');
+  return it.policy.unknownFields === 'refuse' ? refuseUnknown(it) : dropUnknown(it);
+}
+
+function refuseUnknown(it: Validation): Verdict {
+  const { write, topic, shape, value, seen } = it;
+  if (shape === undefined || shape.depth === 0) return it;
+  const isParsed = !topic.value.format!.hasSchema && value === write.value;
+  const sent = isParsed ? seen : parse(write.value);
+  if (countFields(sent) < shape.fields)
+    return refused('InvalidRecord', 'an object in the value has the same name twice');
+  const written = writtenPart(it, sent);
+  if (value === null || isParsed || showsAll(written, seen)) return it;
+  return andThen(whyHidden(suspectsIn(it, written)), it, unlessHidden);
+}
+
+const unlessHidden = (it: Validation, reason: string | undefined): Verdict =>
+  reason === undefined ? it : refused('SchemaMismatch', reason);
+
+async function dropUnknown(it: Validation): Promise<Validated | Refused> {
+  const { origin, write, topic, value, seen } = it;
+  let { content } = it;
+  const mayHide = value !== null && isJson(topic) && topic.value.format!.hasSchema;
+  const written = mayHide ? writtenPart(it, parse(write.value)) : undefined;
+  if (!showsAll(written, seen)) {
+    const dropped = await withoutHidden(topic, suspectsIn(it, written));
+    if (!dropped.isComplete)
+      origin.services.warnings.warn(
+        'a schema renames too many fields to find all unknown ones: use a strict schema',
+        { topic: topic.name },
+      );
+    if (dropped.value !== undefined)
+      content = {
+        value: withNumbersOf(content.value!, utf8Encode(JSON.stringify(dropped.value))),
+        headers: withVersion(content.headers, topic.version ?? 1),
+      };
+  }
+  return whyTooLarge(it.policy, origin.services.app, write, content, it.row) ?? { content, seen };
+}
+
+/** What the writer has sent, as the schema gets it. */
+function writtenPart({ topic, write, value }: Validation, sent: unknown): unknown {
+  const { removed } = write;
+  if (versionOf(write) === (topic.version ?? 1)) return sent;
+  if (removed === undefined) return parse(value);
+  try {
+    return parse(liftedUpdate(topic, { ...write, removed }, topic.version!).value);
+  } catch {
+    // The row is as old as the update, so it was migrated as a whole.
+    return parse(value);
+  }
+}
+
+const suspectsIn = (
+  { origin, topic, row, value, seen }: Validation,
+  written: unknown,
+): Suspects => ({
+  written,
+  seen,
+  whole: () => parse(value),
+  stored: () => row && uncheckedValue(origin.services, topic, row),
+  async convert(probed) {
+    const bytes = utf8Encode(JSON.stringify(probed));
+    origin.allowance?.take('work', workOf(topic, bytes));
+    const result = await decoded(origin.services, topic, bytes, true);
+    return 'reason' in result || result.value === null ? undefined : result;
+  },
+});

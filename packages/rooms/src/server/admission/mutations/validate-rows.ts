@@ -1,0 +1,48 @@
+/** Takes the rows that a mutation has changed through the gate. */
+import { versionOf, withVersion } from '@odradek/client/versions';
+import { utf8Length } from '@odradek/protocol/core';
+import type { AnyTopic } from '../../../app/rules.ts';
+import type { Drafted } from '../../../mutations/draft.ts';
+import type { GroupMember } from '../../log/writes/record-group.ts';
+import type { Refused } from '../../log/writes/write.ts';
+import { validate, type Origin } from '../gate.ts';
+import { refused } from '../validate-form.ts';
+import { WRITERS } from '../writers.ts';
+import type { ReadRows } from './read-rows.ts';
+
+export interface ChangedRow extends Pick<GroupMember, 'value' | 'version'> {
+  readonly key: string;
+}
+
+/** Fails as `validate` does. */
+export async function validateRows(
+  origin: Origin,
+  topic: AnyTopic,
+  room: string,
+  changes: Drafted['changes'],
+  read: ReadRows,
+): Promise<ChangedRow[] | Refused> {
+  const { limits, topics } = origin.services.app;
+  const headers = withVersion([], topic.version ?? 1);
+  const isEncoded = topic.value === topics.get(topic.name)!.value;
+  const rows: ChangedRow[] = [];
+  let bytes = 0;
+  for (const [key, value] of changes) {
+    const write = { topic: topic.name, room, key, value, headers, isEncoded };
+    let verdict =
+      value === null ? { content: write } : await validate(WRITERS.mutation, origin, write);
+    // The unknown fields that the row has had before may stay. Few rows have any, so it is read only now.
+    if ('content' in verdict && verdict.content.value !== value && read.includes(key))
+      verdict = await validate(WRITERS.mutation, origin, write, await read.get(key));
+    if ('reason' in verdict) return verdict;
+    const { content } = verdict;
+    bytes += utf8Length(key) + (content.value?.length ?? 0);
+    if (bytes > limits.recordBytes)
+      return refused(
+        'RecordTooLarge',
+        `the rows of a mutation may have ${limits.recordBytes} bytes`,
+      );
+    rows.push({ key, value: content.value, version: versionOf(content) });
+  }
+  return rows;
+}
