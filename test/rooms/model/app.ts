@@ -1,7 +1,7 @@
 /** The app under test, in two versions. The first has prices in euros, and the second in cents. */
 import type { Topic } from '@odradek/client';
 import { defineApp, mutation, refuse, topic } from '@odradek/rooms';
-import type { App, HandledWrite, Mutation, RowTransaction } from '@odradek/rooms';
+import type { App, HandledErasure, HandledWrite, Mutation, RowTransaction } from '@odradek/rooms';
 import { z } from 'zod';
 import type { Change, Value, Version } from './room.ts';
 
@@ -19,6 +19,16 @@ export const POISON = 'poison';
 const ENDLESS_STEPS = 300_000;
 
 const FIELDS = { write: z.number(), text: z.string(), price: z.number() };
+
+/** The servers' schema changes the text. If its output were stored, pages would show the mark. */
+const MARK = '!';
+const SERVER_SCHEMA = z.object({ ...FIELDS, text: z.string().transform((text) => text + MARK) });
+
+/** Undoes the servers' schema. */
+export const asWritten = (value: Value): Value => ({
+  ...value,
+  text: value.text.slice(0, -MARK.length),
+});
 
 export const unitOf = (version: Version): number => (version === 1 ? 1 : 100);
 
@@ -89,12 +99,13 @@ export function mutationOf({ tasks }: Topics, version: Version): Mutation<Call> 
 export interface Database {
   hasRight(user: string, room: string): boolean;
   index(topic: TopicName, write: HandledWrite<Value>, version: Version): void;
+  unindex(topic: TopicName, erasure: HandledErasure): void;
 }
 
 export function appOf(version: Version, database: Database): App {
-  const topics = topicsOf(version, z.object(FIELDS));
+  const topics = topicsOf(version, SERVER_SCHEMA);
   const write = (_: unknown, { value }: { readonly value: Value | null }): boolean => {
-    if (value?.text === POISON) throw new TypeError('a slip in a rule');
+    if (value?.text === POISON + MARK) throw new TypeError('a slip in a rule');
     return true;
   };
   const handlerOf = (name: TopicName) => ({
@@ -102,6 +113,7 @@ export function appOf(version: Version, database: Database): App {
     from: 'earliest' as const,
     attempts: 3,
     handle: (handled: HandledWrite<Value>) => database.index(name, handled, version),
+    onErased: (erasure: HandledErasure) => database.unindex(name, erasure),
   });
   return defineApp({
     topics: Object.values(topics),

@@ -90,8 +90,8 @@ export async function compact(site: Site, id: number): Promise<boolean> {
     site.server.room('elsewhere').publish('tasks', { key: `${id}`, value: valueOf(id) }),
   );
   await world.wait(6000);
-  const week = String(7 * 86_400_000);
-  await configure({ 'min.compaction.lag.ms': week, 'max.compaction.lag.ms': week });
+  await configure({ 'max.compaction.lag.ms': String(7 * 86_400_000) });
+  site.isCompacted = true;
   return (await count()) <= before;
 }
 

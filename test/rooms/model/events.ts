@@ -1,7 +1,8 @@
 /** The table of what happens between writes. */
 import { compact, move, promoteALink } from './cluster-work.ts';
-import { USERS } from './model.ts';
-import type { Version } from './room.ts';
+import { ROOMS, USERS } from './model.ts';
+import { unclearRows, type Version } from './room.ts';
+import type { Site } from './site.ts';
 import { settle, type Operation, type Pair, type Step } from './step.ts';
 import { WRITERS, writeWith } from './writers.ts';
 
@@ -42,13 +43,42 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     },
   },
   erasure: {
-    weight: 1,
+    weight: 2,
     async run({ model, site, user, say }) {
+      say(`${user}, without options`);
+      const unclear = ROOMS.flatMap((room) => unclearRows(model.room(room), user));
+      try {
+        await expectErased(site, site.server.eraseAuthor(user));
+      } catch (error) {
+        // Compaction may have removed the proof that a row is the user's alone.
+        const mayAsk = unclear.length > 0 || site.isCompacted;
+        if (mayAsk && (error as Error).name === 'UnclearOwnership') return say('(rejected)');
+        throw error;
+      }
+      if (unclear.some(({ author }) => author === user))
+        site.fail('the erasure has not asked about a row that others have written');
+      model.erase(user, false);
+    },
+  },
+  'erasure with a decision': {
+    weight: 1,
+    async run({ model, site, user, random, say }) {
+      const decision = random.pick(['keep', 'erase', 'erase'] as const);
+      say(`${user}, and ${decision} the rows that ${user} has written last`);
+      model.erase(user, decision === 'keep');
+      await expectErased(
+        site,
+        site.server.eraseAuthor(user, {
+          rows: { tasks: ({ author }) => (author === user ? decision : 'keep') },
+        }),
+      );
+    },
+  },
+  'dry run of an erasure': {
+    weight: 1,
+    async run({ site, user, say }) {
       say(user);
-      model.erase(user);
-      // Whoever must erase data must also give up the backups that have it.
-      model.backup = undefined;
-      await site.world.result(site.server.eraseAuthor(user));
+      await site.world.result(site.server.eraseAuthor(user, { dryRun: true }));
     },
   },
   'deletion of the room': {
@@ -56,8 +86,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     async run({ model, site, room, say }) {
       say(room);
       model.deleteRoom(room);
-      model.backup = undefined;
-      await site.world.result(site.server.room(room).delete());
+      await expectErased(site, site.server.room(room).delete());
     },
   },
   'new version': { weight: 2, run: (step) => deploy(step, 2) },
@@ -99,7 +128,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     },
   },
   backup: {
-    weight: 1,
+    weight: 2,
     async run({ model, site, say }) {
       say('of the broker and the search index');
       model.backUp();
@@ -162,6 +191,13 @@ async function beginWrite(step: Step): Promise<void> {
   await writeWith(WRITERS[writer], step);
   const end = world.scheduler.eventCount + events;
   await world.until(() => world.scheduler.eventCount >= end);
+}
+
+async function expectErased(
+  site: Site,
+  work: Promise<{ readonly isErased: boolean }>,
+): Promise<void> {
+  if (!(await site.world.result(work)).isErased) site.fail('isErased is false');
 }
 
 function setOnline({ model, site }: Pair, user: string, isOnline: boolean): void {

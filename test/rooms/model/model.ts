@@ -2,7 +2,7 @@
  * The second half of the model: when a write reaches its room. A cut connection, a kill, a move, a promoted link and
  * compaction do not occur here, because they change nothing.
  */
-import { apply, emptyRoom, erase, markRead, versionNeeded } from './room.ts';
+import { apply, emptyRoom, erase, markRead, textsOf, versionNeeded } from './room.ts';
 import type { Room, Version, Write } from './room.ts';
 
 export const ROOMS = ['red', 'blue'] as const;
@@ -49,6 +49,8 @@ export class Model {
   );
   /** What each writer was told first, by the id of the write. */
   readonly outcomes = new Map<number, Outcome>();
+  /** No file may have them. */
+  readonly erasedTexts: string[] = [];
   backup: Data | undefined;
   #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
   readonly #acceptedAt = new Map<number, number>();
@@ -69,7 +71,7 @@ export class Model {
 
   /** Whether the server's version is too old for the write. */
   mustWait(write: Write): boolean {
-    return versionNeeded(this.room(write.room), write) > this.version;
+    return !write.isTooLarge && versionNeeded(this.room(write.room), write) > this.version;
   }
 
   /** A write reaches the server. All writers come through here. */
@@ -128,12 +130,20 @@ export class Model {
     markRead(this.room(seat.room), seat.user, seat.marked);
   }
 
-  erase(user: string): void {
-    for (const room of this.#data.rooms.values()) erase(room, user, ++this.#now);
+  erase(user: string, keepsRows: boolean): void {
+    for (const room of this.#data.rooms.values())
+      this.#forget(erase(room, user, keepsRows, ++this.#now));
   }
 
   deleteRoom(name: string): void {
+    this.#forget(textsOf(this.room(name)));
     this.#data.rooms.set(name, emptyRoom(++this.#now));
+  }
+
+  /** Whoever must erase data must also give up the backups that have it. */
+  #forget(texts: readonly string[]): void {
+    this.erasedTexts.push(...texts);
+    this.backup = undefined;
   }
 
   backUp(): void {

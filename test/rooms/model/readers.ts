@@ -2,7 +2,7 @@
 import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import { checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';
-import { TOPICS, readerTopics, topicsOf, type TopicName } from './app.ts';
+import { TOPICS, asWritten, readerTopics, topicsOf, type TopicName } from './app.ts';
 import type { Browser } from './browser.ts';
 import { USERS } from './model.ts';
 import { eventsOf, firstValuesOf, isReadable, rowsOf, unreadOf } from './room.ts';
@@ -72,7 +72,8 @@ export const READERS: Readonly<Record<string, Reader>> = {
   async *read({ model, site, room }) {
     for (const topic of TOPICS) {
       const records = await site.server.room(room).read<Value>(topic, { last: 1000 });
-      yield compare(topic, records, ITEMS[topic](model.room(room)), model.version);
+      const seen = records.map((record) => ({ ...record, value: asWritten(record.value) }));
+      yield compare(topic, seen, ITEMS[topic](model.room(room)), model.version);
     }
   },
   async *stream({ model, site, room }) {
@@ -113,6 +114,18 @@ export const READERS: Readonly<Record<string, Reader>> = {
       isReadable(item, 2) ? lineOf({ value: item.value }, 1) : 'no migration',
     );
     yield { of: 'a schema that nothing fits', product: product.sort(), model: lines.sort() };
+  },
+  *files({ model, site }) {
+    // A program that passes headers on also copies the result of a mutation.
+    if (model.erasedTexts.length === 0 || site.derived.size > 0) return;
+    const files = [...site.world.brokers[0]!.disk.memory.files].map(([name, file]) => ({
+      name,
+      bytes: Buffer.from(file.read(0, file.sizeBytes)),
+    }));
+    for (const text of model.erasedTexts) {
+      const name = files.find(({ bytes }) => bytes.includes(text))?.name;
+      yield { of: text, product: [name ?? 'no file'], model: ['no file'] };
+    }
   },
   *outcome({ model, site }) {
     for (const [id, expected] of model.outcomes) {

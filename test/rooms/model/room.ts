@@ -18,7 +18,7 @@ export type Change =
   | { readonly type: 'set'; readonly key: string; readonly value: Value }
   | { readonly type: 'update'; readonly key: string; readonly fields: Partial<Value> }
   | { readonly type: 'delete'; readonly key: string }
-  /** Moves a euro from one row to another. */
+  /** Moves a euro from one row to another. It lists all rows, so all must fit the schema. */
   | { readonly type: 'transfer'; readonly key: string; readonly to: string };
 
 export interface Write {
@@ -31,6 +31,8 @@ export interface Write {
   readonly isCall: boolean;
   /** Its value breaks the schema or a limit, or the app's code slips on it. */
   readonly isFaulty: boolean;
+  /** That fault shows even to a server that does not know the write's version. */
+  readonly isTooLarge: boolean;
 }
 
 /** `at` counts up. It says when a write was first accepted, and stays the same if the write is sent again. */
@@ -41,14 +43,20 @@ export interface Stored<V = Value> {
   readonly at: number;
 }
 
+/** A deleted row has the value null. */
+export interface Row extends Stored<Value | null> {
+  /** These two are about all writes since it was created. */
+  readonly authors: readonly (string | null)[];
+  readonly isMutated: boolean;
+}
+
 export interface Room {
   /** By id, in the order of their arrival, with their first values. */
   readonly events: Map<number, Stored>;
   /** After a restore, an edit or a removal may come back before its event. */
   readonly edits: Map<number, Stored>;
   readonly removed: Set<number>;
-  /** A deleted row has the value null. */
-  readonly rows: Map<string, Stored<Value | null>>;
+  readonly rows: Map<string, Row>;
   /** The events that each user has read. */
   readonly read: Map<string, ReadonlySet<number>>;
   readonly erasedAt: Map<string | null, number>;
@@ -97,18 +105,21 @@ export function apply(room: Room, write: Write, at: number, isResent: boolean): 
     const before = room.rows.get(key);
     // But a lost call runs again, so it may change a later row that it has read.
     if (before && at < before.at && (change.type === 'set' || !before.value)) continue;
+    const existing = before?.value ? before : undefined;
     const isNewer = change.type === 'update' && before!.version > version;
     room.rows.set(key, {
       value,
       version: isNewer ? before!.version : version,
       author,
       at: Math.max(at, before?.at ?? 0),
+      authors: [...(existing?.authors ?? []), author],
+      isMutated: write.isCall || existing?.isMutated === true,
     });
   }
   return true;
 }
 
-/** Undefined if the change needs a row that is missing. */
+/** Undefined if the change needs a row that is missing or unfit. */
 function changedRows(
   { rows }: Room,
   write: number,
@@ -121,7 +132,7 @@ function changedRows(
   if (!row) return undefined;
   if (change.type === 'update') return [[key, { ...row, ...change.fields }]];
   const other = rows.get(change.to)?.value;
-  if (!other) return undefined;
+  if (!other || [...rows.values()].some(({ value }) => value?.price === null)) return undefined;
   return [
     [key, { ...row, write, price: row.price! - 1 }],
     [change.to, { ...other, write, price: other.price! + 1 }],
@@ -136,17 +147,39 @@ export function versionNeeded(room: Room, { change, version }: Write): number {
     'to' in change && change.to,
   ];
   const changed = [...eventsOf(room), ...rowsOf(room)].filter(({ name }) => names.includes(name));
-  const hasValue = 'value' in change || 'fields' in change;
-  return Math.max(hasValue ? version : 1, ...changed.map((item) => item.version));
+  return Math.max(change.type === 'remove' ? 1 : version, ...changed.map((item) => item.version));
 }
 
-/** Takes the user's events, and the rows that the user has written last. Edits of others' events stay. */
-export function erase(room: Room, user: string, at: number): void {
+/** The rows that the user has written, but that may belong to others or to the app. An erasure must ask about them. */
+export const unclearRows = ({ rows }: Room, user: string): Row[] =>
+  [...rows.values()].filter(
+    ({ value, authors, isMutated }) =>
+      value && authors.includes(user) && (isMutated || authors.some((it) => it !== user)),
+  );
+
+/**
+ * Takes the user's events, but not the user's edits of others' events. The rows that the user has written last are
+ * deleted, or kept without an author. Returns the texts that only the user had.
+ */
+export function erase(room: Room, user: string, keepsRows: boolean, at: number): string[] {
+  const own = [...firstValuesOf(room), ...eventsOf(room)].filter(({ author }) => author === user);
+  const texts = own.map(({ value }) => value.text);
   room.erasedAt.set(user, at);
-  for (const [id, { author }] of room.events) if (author === user) room.removed.add(id);
-  for (const [key, row] of room.rows)
-    if (row.author === user && row.value) room.rows.set(key, { ...row, value: null, at });
+  for (const { name } of own) room.removed.add(name as number);
+  for (const [key, row] of room.rows) {
+    const authors = row.authors.filter((author) => author !== user);
+    if (row.author !== user || !row.value) room.rows.set(key, { ...row, authors });
+    else if (keepsRows) room.rows.set(key, { ...row, author: null, authors: [null], at });
+    else {
+      room.rows.set(key, { ...row, value: null, at });
+      if (authors.length === 0) texts.push(row.value.text);
+    }
+  }
+  return texts;
 }
+
+export const textsOf = (room: Room): string[] =>
+  [...room.events.values(), ...room.edits.values(), ...rowsOf(room)].map(({ value }) => value.text);
 
 export function markRead(room: Room, user: string, events: readonly number[]): void {
   room.read.set(user, new Set([...(room.read.get(user) ?? []), ...events]));

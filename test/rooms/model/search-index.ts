@@ -1,6 +1,6 @@
 /** What the app's handlers keep: a copy of all rooms, and the ids of the writes that they have got. */
-import type { HandledWrite } from '@odradek/rooms';
-import { unitOf, type TopicName } from './app.ts';
+import type { HandledErasure, HandledWrite } from '@odradek/rooms';
+import { asWritten, unitOf, type TopicName } from './app.ts';
 import type { Value, Version } from './room.ts';
 import type { Seen } from './values.ts';
 
@@ -20,6 +20,9 @@ export class SearchIndex {
   readonly #writeById = new Map<string, string>();
   readonly #idByWrite = new Map<string, string>();
 
+  /** In these rooms a call may be a retry, whose present value does not tell its write. */
+  readonly #retried = new Set<string>();
+
   /** With prices in euros. */
   entriesOf(topic: TopicName, room: string): Seen[] {
     return [...this.#data.entries.values()].filter((it) => it.topic === topic && it.room === room);
@@ -27,14 +30,33 @@ export class SearchIndex {
 
   handle(topic: TopicName, write: HandledWrite<Value>, version: Version): void {
     const { room, key, value } = write;
-    if (this.failing.has(room)) throw new Error(`cannot index ${value?.text}`);
-    this.#checkId(topic, write);
+    if (this.failing.has(room)) {
+      this.#retried.add(room);
+      throw new Error(`cannot index ${value?.text}`);
+    }
+    if (!this.#retried.has(room)) this.#checkId(topic, write);
     const { entries } = this.#data;
-    const place = `${topic} ${room} ${key ?? write.offset}`;
+    const place = `${topic} ${room} ${key ?? write.eventId}`;
     if (value === null) return void entries.delete(place);
-    const { author } = write.type === 'edited' ? (entries.get(place) ?? write) : write;
+
     const price = value.price! / unitOf(version);
-    entries.set(place, { topic, room, key, author: author ?? null, value: { ...value, price } });
+    entries.set(place, {
+      topic,
+      room,
+      key,
+      author: write.owner,
+      value: { ...asWritten(value), price },
+    });
+  }
+
+  erase(topic: TopicName, { type, room, author }: HandledErasure): void {
+    if (this.failing.has(room)) {
+      this.#retried.add(room);
+      throw new Error('cannot erase');
+    }
+    for (const [place, it] of this.#data.entries)
+      if (it.topic === topic && it.room === room && (type === 'room' || it.author === author))
+        this.#data.entries.delete(place);
   }
 
   /** Returns the function that restores it. */
@@ -43,8 +65,8 @@ export class SearchIndex {
     return () => void (this.#data = structuredClone(copy));
   }
 
-  #checkId(topic: TopicName, { id, room, key, value }: HandledWrite<Value>): void {
-    const write = `${value ? `#${value.write}` : 'a removal'} in ${room}/${key ?? topic}`;
+  #checkId(topic: TopicName, { id, room, key, value, author }: HandledWrite<Value>): void {
+    const write = `${value ? `#${value.write}` : 'a removal'} in ${room}/${key ?? topic} by ${author}`;
     if (this.#data.handled.has(id) && !this.mayRepeat) this.problems.push(`${write} came again`);
     if ((this.#writeById.get(id) ?? write) !== write)
       this.problems.push(`${write} has the id of ${this.#writeById.get(id)}`);

@@ -54,6 +54,7 @@ export class Site {
   readonly pageWrites = new Map<number, RoomWrite>();
   /** The ids of the writes with the headers of others. */
   readonly derived = new Set<number>();
+  isCompacted = false;
   restore: (() => Promise<void>) | undefined;
   readonly #options: SiteOptions;
   #machines = 0;
@@ -178,6 +179,7 @@ export class Site {
     return appOf(version, {
       hasRight: (user, room) => !this.banned.has(`${user} ${room}`),
       index: (...call) => this.index.handle(...call),
+      unindex: (...call) => this.index.erase(...call),
     });
   }
 }

@@ -226,7 +226,16 @@ export async function writeWith(writer: Writer, step: Step): Promise<void> {
     : undefined;
   const flaw: Flaw = flawName === undefined ? {} : FLAWS[flawName];
   const isFaulty = flawName !== undefined && !flaw.isHarmless?.(writer, change);
-  const plain = { id, room, author: user, version, change, isFaulty, isCall: !!writer.isCall };
+  const plain = {
+    id,
+    room,
+    author: user,
+    version,
+    change,
+    isFaulty,
+    isTooLarge: flawName === 'too many bytes',
+    isCall: !!writer.isCall,
+  };
   const write = writer.prepare
     ? await site.world.result(Promise.resolve(writer.prepare(step, plain)))
     : plain;
