@@ -8,6 +8,7 @@ import { problemOfKey } from '../records/keys.ts';
 import { applyPatch } from '../records/patch.ts';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Mutation, MutationContext, RowTransaction } from './api.ts';
+import { RowCodec } from './row-codec.ts';
 import { Steps } from './steps.ts';
 
 export const CHANGED_ROWS_MAX = 1000;
@@ -112,11 +113,13 @@ async function reading<T>(read: () => T | Promise<T>): Promise<T> {
 class Draft {
   readonly changes = new Map<string, Uint8Array | null>();
   readonly #topic: Mutation['topic'];
+  readonly #codec: RowCodec;
   readonly #stored: StoredRows;
   readonly #steps: Steps;
 
   constructor(topic: Mutation['topic'], stored: StoredRows, steps: Steps) {
     this.#topic = topic;
+    this.#codec = new RowCodec(topic.value);
     this.#stored = stored;
     this.#steps = steps;
   }
@@ -136,7 +139,7 @@ class Draft {
 
   async #get(key: string): Promise<unknown> {
     const bytes = await this.#bytesOf(key);
-    return bytes === null ? undefined : this.#topic.value.decode(bytes);
+    return bytes === null ? undefined : this.#codec.decode(key, bytes);
   }
 
   async #list(): Promise<Map<string, unknown>> {
@@ -145,19 +148,23 @@ class Draft {
     for (const key of [...new Set([...stored.keys(), ...this.changes.keys()])].sort()) {
       this.#steps.spend(1);
       const bytes = this.#current(key, stored.get(key));
-      if (bytes !== null) rows.set(key, await this.#topic.value.decode(bytes));
+      if (bytes !== null) rows.set(key, await this.#codec.decode(key, bytes));
     }
     return rows;
   }
 
   async #set(key: string, value: unknown): Promise<void> {
     if (value == null) throw new SchemaMismatch('a row needs a value: use `delete`');
-    this.#change(key, await this.#topic.value.encode(value));
+    this.#change(key, await this.#codec.encode(key, value));
   }
 
   async #update(key: string, fields: object): Promise<void> {
     const row = await this.#bytesOf(key);
     if (row === null) throw refusal('RowMissing', 'the row does not exist any more');
+    this.#change(key, await this.#codec.encode(key, fields, (input) => this.#merged(row, input)));
+  }
+
+  async #merged(row: Uint8Array, fields: object): Promise<Uint8Array> {
     let merged: Uint8Array;
     try {
       const removed = Object.entries(fields).flatMap(([name, it]) =>
@@ -168,7 +175,7 @@ class Draft {
       throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
     }
     await this.#topic.value.decode(merged);
-    this.#change(key, merged);
+    return merged;
   }
 
   async #bytesOf(key: string): Promise<Uint8Array | null> {
