@@ -70,6 +70,16 @@ describe('a rule that throws on one write', () => {
   });
 });
 
+it('runs a mutation again after an outage', async () => {
+  let attempts = 0;
+  const fetching = add.onServer(() =>
+    ++attempts < 15 ? Promise.reject(new TypeError('fetch failed')) : attempts,
+  );
+  const world = await startBoard(boardApp([fetching]));
+  const call = await world.result((await frontOf(world, 'ann')).room(ROOM).mutate(add, 'a'));
+  expect(await world.result(call.settled())).toMatchObject({ state: 'sent', value: 15 });
+});
+
 describe('a write that waits', () => {
   it('leaves space for another room, also with a backlog in many', async () => {
     const { world, rules } = await startTestWorld();
