@@ -51,7 +51,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: 'a rule throws or hangs' }
       - alert: OdradekWritesRefused
-        expr: sum by (job, topic) (rate(odradek_rooms_writes_total{outcome!~"Written|Abandoned"}[5m])) / sum by (job, topic) (rate(odradek_rooms_writes_total[5m])) > 0.05
+        expr: sum by (job, topic) (rate(odradek_rooms_writes_total{outcome!~"Written|Abandoned|Cancelled"}[5m])) / sum by (job, topic) (rate(odradek_rooms_writes_total[5m])) > 0.05
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'over 5% of writes are refused' }

@@ -1,9 +1,11 @@
 /** Tests that a handler can keep a copy of rooms right, through retries, erasures, renames and rollbacks. */
-import { topic } from '@odradek/client';
+import { Admin, topic } from '@odradek/client';
 import { defineApp, type App, type HandledWrite, type Handler } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
+import { ClientPage } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
+import { startClient } from '../workload/client-host.ts';
 
 type Settings = Partial<Handler<string, unknown>>;
 interface Deploy extends Settings {
@@ -42,8 +44,8 @@ async function start(keep: 'forever' | 'latest', first: Deploy = {}, servers = 1
           ...(isNewer && { version: 2, migrate: { 2: (it: unknown) => it } }),
         }),
       ],
-      authenticate: () => undefined,
-      rooms: { ':name': { read: () => true } },
+      authenticate: (_, { token }) => ({ id: token! }),
+      rooms: { ':name': { read: () => true, write: { notes: () => true } } },
       handlers: name === null ? {} : { [name]: { ...indexer, ...settings } },
       retiredHandlers,
     });
@@ -108,6 +110,26 @@ describe('a search index', () => {
     await run(server().room('b').delete());
     await write('later', { author: 'ann' });
     expect(await indexed()).toBe('kept,later');
+  });
+
+  it('hears which event was removed, although the log has lost it since', async () => {
+    const { world, server, run, write, indexed, calls, deploy } = await start('forever');
+    const page = new ClientPage(world, 'ann');
+    const front = page.front();
+    await page.lead();
+    await run(front.room('a').publish('notes', { value: 'of a page' }));
+    await write('of the server');
+    await world.until(() => calls.length === 2);
+    await deploy({ name: null });
+    const room = server().room('a');
+    const events = await run(room.read('notes'));
+    for (const event of events) await run(room.remove('notes', event));
+    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+    await run(
+      admin.deleteRecords([{ topic: 'notes', partition: 0, offset: events[1]!.offset + 1 }]),
+    );
+    await deploy({});
+    expect(await indexed()).toBe('');
   });
 
   it.each([

@@ -1,10 +1,9 @@
 /** Decides what becomes of one row of an erased author, and later writes that. */
-import { SchemaMismatch, toRecord } from '@odradek/client';
 import { VERSION_HEADER, lifted, versionOf } from '@odradek/client/versions';
-import { RESERVED_HEADERS } from '../../records/keys.ts';
-import { problemOfContent } from '../admission/validate-form.ts';
+import { RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
+import { admitMessage } from '../admission/app-writes.ts';
 import { rewriteHeader } from '../log/change-marks.ts';
-import type { LogRecord } from '../log/log-record.ts';
+import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow, EraseOptions } from './api.ts';
@@ -98,6 +97,8 @@ export class RowPlan {
     const own = headers.filter(
       ({ key }) => key === VERSION_HEADER || !key.startsWith(RESERVED_HEADERS),
     );
+    // It is no change, so it must not supersede one that a page sends again after a restore.
+    if (action === 'keep') own.push(textHeader(RESTORED_HEADER, String(row.acceptedMs)));
     const offset = this.#history.authors.get(this.#survey.author)!;
     return { value, headers: [...own, rewriteHeader({ action, offset })] };
   }
@@ -116,15 +117,12 @@ export class RowPlan {
 
   async #encoded(given: unknown): Promise<Accepted> {
     const { app } = this.#services;
-    const { topic: name, key } = this.#place;
+    const { topic: name, room, key } = this.#place;
     const topic = app.topics.get(name);
     if (given === undefined || given === null || topic === undefined)
       throw new RangeError(
         `rows.${name} must return 'keep', 'erase' or, for a topic of this app, { value }`,
       );
-    const { value = null, headers = [] } = await toRecord(topic, { key, value: given });
-    const problem = problemOfContent(app, topic, { key, value, headers });
-    if (problem !== undefined) throw new SchemaMismatch(problem);
-    return { value, headers };
+    return admitMessage(this.#services, topic, room, { key, value: given });
   }
 }

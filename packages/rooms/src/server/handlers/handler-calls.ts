@@ -9,7 +9,7 @@ import type {
 } from '../../app/rules.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { isOutage } from '../failure-policy.ts';
-import { changeIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -166,7 +166,7 @@ export class HandlerCalls {
     const { room, key, author, timestampMs } = partition.hasRows || event ? shown : record;
     const common = {
       ...{ id, room, author, timestampMs },
-      eventId: event ? idOf(partition, event) : id,
+      eventId: event?.id ?? id,
       owner: event ? event.author : author,
       key: key || null,
       offset: eventOffsetOf(shown),
@@ -219,11 +219,16 @@ export class HandlerCalls {
 async function eventOf(
   partition: FollowedPartition,
   record: LogRecord,
-): Promise<LogRecord | undefined> {
+): Promise<{ readonly id: string; readonly author: string | null } | undefined> {
   const change = changeIn(record);
   if (change === undefined || change.type === 'erased') return undefined;
   const { offset, timestampMs } = change;
   const [event] = (await partition.read(record.room, [offset])).records;
-  const author = (change.type === 'edited' && ownerOf(record)) || null;
-  return event ?? record.with({ offset, timestampMs, author });
+  if (event !== undefined) return { id: idOf(partition, event), author: event.author };
+  const { topic, partition: number } = partition.client;
+  const name = eventDigestIn(record) ?? `${offset}@${Math.floor(timestampMs)}`;
+  return {
+    id: `${topic}/${number}/${name}`,
+    author: (change.type === 'edited' && ownerOf(record)) || null,
+  };
 }

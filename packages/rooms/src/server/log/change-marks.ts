@@ -10,9 +10,12 @@ import {
 } from '../../records/changes.ts';
 import type { Content } from '../../records/room-record.ts';
 import { textHeader, type LogRecord } from './log-record.ts';
+import { digestOf } from './write-digest.ts';
 
 /** An edit belongs to the author of its event, and is erased with that author's records. Empty for an event without one. */
 const EVENT_AUTHOR_HEADER = 'odradek.event.author';
+/** `digestOf` the event, because a handler may get the change after retention or an erasure has taken the event. */
+const EVENT_ID_HEADER = 'odradek.event.id';
 /** Limits an erasure to the records below this offset. */
 const BEFORE_HEADER = 'odradek.before';
 /** `OFFSET|KEY`: the erasure also takes this row's records below the offset, whoever has written them. */
@@ -25,17 +28,25 @@ export interface ChangeMark extends Omit<Content, 'key'> {
 }
 
 /** Without a value it removes the event. */
-export const changeMark = (
-  { offset, timestampMs, author }: Pick<LogRecord, 'offset' | 'timestampMs' | 'author'>,
+export function changeMark(
+  event: Pick<LogRecord, 'offset' | 'timestampMs' | 'author'> | LogRecord,
   { value, headers }: Omit<Content, 'key'>,
-): ChangeMark => ({
-  mark: value === null ? 'removed' : 'edited',
-  value,
-  headers: [
-    textHeader(REPLACES_HEADER, `${offset}@${timestampMs}`),
-    ...(value === null ? [] : [...headers, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
-  ],
-});
+): ChangeMark {
+  const { offset, timestampMs, author } = event;
+  const digest = digestOf(event);
+  return {
+    mark: value === null ? 'removed' : 'edited',
+    value,
+    headers: [
+      textHeader(REPLACES_HEADER, `${offset}@${timestampMs}`),
+      ...(value === null ? [] : [...headers, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
+      ...(digest === undefined ? [] : [textHeader(EVENT_ID_HEADER, digest)]),
+    ],
+  };
+}
+
+export const eventDigestIn = (mark: LogRecord): string | undefined =>
+  headerText(mark, EVENT_ID_HEADER);
 
 /** It is written in the name of the author whose records it erases. */
 export const erasureMark = (
@@ -70,7 +81,9 @@ const sent = new WeakMap<LogRecord, LogRecord>();
 export function asSent(mark: LogRecord): LogRecord {
   let record = sent.get(mark);
   if (record === undefined) {
-    const headers = mark.headers.filter(({ key }) => key !== EVENT_AUTHOR_HEADER);
+    const headers = mark.headers.filter(
+      ({ key }) => key !== EVENT_AUTHOR_HEADER && key !== EVENT_ID_HEADER,
+    );
     headers.push(textHeader(EDITED_HEADER, `${Math.floor(mark.timestampMs)}@${mark.offset}`));
     sent.set(mark, (record = mark.with({ key: null, headers })));
   }
