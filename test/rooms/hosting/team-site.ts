@@ -11,7 +11,7 @@ export const tasks = topic('tasks', { keep: 'latest', merge: 'fields' });
 
 type Changes = Partial<
   Pick<
-    AppOptions<User, Topics, string>,
+    AppOptions<User, Extract<Topics, readonly unknown[]>, string>,
     'authenticate' | 'origins' | 'limits' | 'backendKeys' | 'handlers'
   >
 >;
