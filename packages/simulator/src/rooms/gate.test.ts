@@ -268,12 +268,32 @@ it.each(WRITERS)('checks the values when %s %s %s', async (kind, _, to, write) =
   }
 });
 
+it("lets a page's write wait out an outage in the schema, but not a text that reads like one", async () => {
+  let failures = 2;
+  const validate = async (value: unknown) =>
+    failures-- > 0 ? Promise.reject(new Error('fetch failed')) : { value };
+  const { send } = await start({
+    '~standard': { version: 1, vendor: 'test', validate },
+  } as unknown as z.ZodType);
+  expect(await send('events', '{"text":"a"}')).toBe('ok');
+  expect(await send('events', 'db down')).toBe('SchemaMismatch');
+});
+
 describe("the app's own writes", () => {
   it('may have a large row where pages only read', async () => {
     const { server, run } = await start();
     const row = { key: 'k', value: { text: 'x'.repeat(2000) } };
     expect(await run(server.room('news').publish('rows', row))).toBe('ok');
     expect(await run(server.room('called').publish('rows', row))).toBe('RecordTooLarge');
+  });
+
+  it('wait for a schema that is slower than a rule may be', async () => {
+    const slow = (): Promise<boolean> =>
+      new Promise((resolve) =>
+        site.server.bridgePort().clock.setTimeout(() => resolve(true), 6000),
+      );
+    const site: Site = await start(note.refine(slow));
+    expect(await site.run(site.room.publish('events', { value: FIRST }))).toBe('ok');
   });
 
   it('keep the fields that the schema renames, whatever values those take', async () => {

@@ -38,7 +38,7 @@ export async function admitMessage(
     headers,
     isEncoded: true,
   };
-  const verdict = await validate(WRITERS.app, { services }, write);
+  const verdict = await validate(WRITERS.app, { services, isUntimed: true }, write);
   if ('reason' in verdict)
     throw new (verdict.errorName === 'RecordTooLarge' ? RecordTooLarge : SchemaMismatch)(
       verdict.reason,

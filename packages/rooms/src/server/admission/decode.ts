@@ -60,19 +60,25 @@ export function refusalOf(
   return mismatch(error);
 }
 
-/** A probe has a value that is wrong on purpose, so its failure is not logged. */
+export interface DecodeOptions {
+  /** The value is wrong on purpose, so a failure is not logged. */
+  readonly isProbe?: boolean;
+  /** For a write that holds no turn in its room yet. */
+  readonly isUntimed?: boolean | undefined;
+}
+
 export function decoded(
   services: Services,
   topic: AnyTopic,
   bytes: Uint8Array | null,
-  isProbe = false,
+  options?: DecodeOptions,
 ): MaybePromise<Decoded> {
   if (bytes === null) return { value: null };
   try {
     const value = topic.value.decode(bytes);
-    return value instanceof Promise ? decodedInTime(services, topic, value, isProbe) : { value };
+    return value instanceof Promise ? decodedInTime(services, topic, value, options) : { value };
   } catch (error) {
-    return refusalOf(services, topic, error, isProbe);
+    return refusalOf(services, topic, error, options?.isProbe);
   }
 }
 
@@ -81,11 +87,14 @@ async function decodedInTime(
   services: Services,
   topic: AnyTopic,
   value: Promise<unknown>,
-  isProbe: boolean,
+  options: DecodeOptions | undefined,
 ): Promise<Decoded> {
+  const { clock, app } = services;
   try {
-    return { value: await inTime(services.clock, services.app.limits.ruleTimeoutMs, value) };
+    return {
+      value: await (options?.isUntimed ? value : inTime(clock, app.limits.ruleTimeoutMs, value)),
+    };
   } catch (error) {
-    return refusalOf(services, topic, error, isProbe);
+    return refusalOf(services, topic, error, options?.isProbe);
   }
 }

@@ -20,6 +20,7 @@ import {
   refusalOf,
   uncheckedValue,
   type Decoded,
+  type DecodeOptions,
 } from './decode.ts';
 import { withoutHidden } from './drop-fields.ts';
 import { withNumbersOf } from './exact-numbers.ts';
@@ -28,7 +29,7 @@ import { VALUES_PER_RECORD, workOf } from './metering.ts';
 import { isJson, problemOfContent, refused } from './validate-form.ts';
 import type { WriterPolicy } from './writers.ts';
 
-export interface Origin {
+export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly services: Services;
   /** Is charged with the work, if a user has asked for it. */
   readonly allowance?: Allowance | undefined;
@@ -118,7 +119,7 @@ export function validateWellFormed(
     value,
     seen: undefined,
   };
-  return andThen(decoded(services, topic, value), it, withValue);
+  return andThen(decoded(services, topic, value, origin), it, withValue);
 }
 
 const isNewer = (topic: AnyTopic, record: Valued): boolean =>
@@ -196,7 +197,8 @@ function refuseUnknown(it: Validation): Verdict {
   if (shape === undefined || shape.depth === 0) return it;
   const isParsed = !topic.value.format!.hasSchema && value === write.value;
   const sent = isParsed ? seen : parse(write.value);
-  if (countFields(sent) < shape.fields)
+  const isFlatObject = shape.depth === 1 && shape.fields > 0;
+  if ((isFlatObject ? Object.keys(sent as object).length : countFields(sent)) < shape.fields)
     return refused('InvalidRecord', 'an object in the value has the same name twice');
   const written = writtenPart(it, sent);
   if (value === null || isParsed || showsAll(written, seen)) return it;
@@ -251,7 +253,10 @@ const suspectsIn = (
   async convert(probed) {
     const bytes = utf8Encode(JSON.stringify(probed));
     origin.allowance?.take('work', workOf(topic, bytes));
-    const result = await decoded(origin.services, topic, bytes, true);
+    const result = await decoded(origin.services, topic, bytes, {
+      isProbe: true,
+      isUntimed: origin.isUntimed,
+    });
     return 'reason' in result || result.value === null ? undefined : result;
   },
 });

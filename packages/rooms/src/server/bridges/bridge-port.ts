@@ -25,7 +25,7 @@ export function bridgePortOf(services: Services, logger: Logger, ready: Promise<
       const problem = problemOfRoom(room);
       if (problem !== undefined || call) return problem ?? change;
       const write = { topic, room, key, value, headers: withVersion([], version) };
-      const verdict = await validate(WRITERS.app, { services }, write);
+      const verdict = await validate(WRITERS.app, { services, isUntimed: true }, write);
       if ('reason' in verdict) return verdict.reason;
       return { ...change, value: verdict.content.value, version: versionOf(verdict.content) };
     },
