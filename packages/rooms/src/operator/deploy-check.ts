@@ -1,11 +1,12 @@
 /** Says what a new version of an app would change in a cluster, and which stored records it could not read. */
-import { Admin, readTopic, type Cluster, type ReadRecord } from '@odradek/client';
+import { Admin, readTopic, type Cluster } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
-import { utf8Decode } from '@odradek/protocol/core';
+import { TopicSeals } from '@odradek/protocol/seal';
 import type { AnyTopic, App } from '../app/rules.ts';
 import { ACTOR_TOPICS } from '../records/actors.ts';
-import { MARK_HEADER, parseRecordKey } from '../records/keys.ts';
+import { changeIn, ownerOf } from '../server/log/change-marks.ts';
+import { LogRecord } from '../server/log/log-record.ts';
 import type { AppTopic } from './questions.ts';
 import { batchBytesOf, commandFor, differencesOf, storedTopic } from './stored-topic.ts';
 
@@ -80,38 +81,53 @@ function* changesOf(topic: AnyTopic, before: AppTopic | undefined): Generator<Ch
     yield change(name, 'has events, which cannot become rows: use a new topic', true);
 }
 
+/** By a row's key or an event's offset. A later record may replace or delete an entry. */
+type UnfitOfRoom = Map<string | number, { readonly unfit: Unfit; readonly owner: string | null }>;
+
 async function* unfitIn(cluster: Cluster, topic: AnyTopic): AsyncGenerator<Change | Unfit> {
-  /** By room, and then by a row's key or an event's offset. A later record may replace or delete an entry. */
-  const rooms = new Map<string, Map<string | number, Unfit>>();
+  const rooms = new Map<string, UnfitOfRoom>();
+  const format = { hasRows: topic.keep === 'latest', seals: new TopicSeals(topic.name) };
   const range = { topic: topic.name, from: { at: 'earliest' }, until: { at: 'latest' } } as const;
   let count = 0;
   for await (const records of readTopic(cluster, range)) {
-    for (const record of records) {
-      if (record.key === null) continue;
-      const { room, key } = parseRecordKey(record.key);
-      const mark = record.headers.find((header) => header.key === MARK_HEADER);
-      if (mark?.value && utf8Decode(mark.value) === 'deleted') {
-        count -= rooms.get(room)?.size ?? 0;
-        rooms.delete(room);
-      }
-      if (mark !== undefined) continue;
-      const { offset } = record;
-      const place = topic.keep === 'latest' ? (key ?? '') : offset;
-      if (rooms.get(room)?.delete(place)) count--;
-      const problem = await problemOf(topic, record);
-      if (problem === undefined) continue;
-      const unfit = { type: 'unfit', topic: topic.name, room, key, offset, problem } as const;
-      rooms.set(room, (rooms.get(room) ?? new Map()).set(place, unfit));
-      count++;
+    for (const each of records) {
+      const record = new LogRecord(each, format);
+      if (record.room === '') continue;
+      const found: UnfitOfRoom = rooms.get(record.room) ?? new Map();
+      count -= found.size;
+      await apply(topic, record, found);
+      count += found.size;
+      if (found.size > 0) rooms.set(record.room, found);
     }
     if (count < UNFIT_MAX) continue;
     yield change(topic.name, `is checked only up to ${UNFIT_MAX} records that do not fit`, true);
     break;
   }
-  for (const unfit of rooms.values()) yield* unfit.values();
+  for (const found of rooms.values()) for (const { unfit } of found.values()) yield unfit;
 }
 
-async function problemOf(topic: AnyTopic, record: ReadRecord): Promise<string | undefined> {
+async function apply(topic: AnyTopic, record: LogRecord, found: UnfitOfRoom): Promise<void> {
+  const { room, mark } = record;
+  const hasRows = topic.keep === 'latest';
+  if (mark === 'deleted') return found.clear();
+  // An erased row has a tombstone.
+  const target = hasRows ? undefined : changeIn(record);
+  if (target?.type === 'erased') {
+    for (const [place, { owner }] of found) if (owner === target.author) found.delete(place);
+    return;
+  }
+  if (mark !== undefined && target === undefined) return;
+  const { offset } = target ?? record;
+  const place = hasRows ? record.key! : offset;
+  const key = record.key || (found.get(place)?.unfit.key ?? null);
+  const problem = mark === 'removed' ? undefined : await problemOf(topic, record);
+  found.delete(place);
+  if (problem === undefined) return;
+  const unfit = { type: 'unfit', topic: topic.name, room, key, offset, problem } as const;
+  found.set(place, { unfit, owner: ownerOf(record) });
+}
+
+async function problemOf(topic: AnyTopic, record: LogRecord): Promise<string | undefined> {
   try {
     const { value } = lifted(topic, record);
     if (value === null) return topic.tombstones ? undefined : 'the value is null';
