@@ -72,9 +72,7 @@ async function linkedFolder(from: string): Promise<string> {
     settings: new Map(),
   });
   const link = async () => (await describeLinks(cluster, ['back']))[0]!;
-  await until(
-    async () => (await link()).topics.filter(({ lag }) => lag === 0).length === topics.length,
-  );
+  await expect.poll(link, { timeout: 15000 }).toEqual({ topics: topics.map(() => ({ lag: 0 })) });
   await promoteLink(cluster, 'back');
   await until(async () => (await link()).state === 'finished');
   return dataDir;

@@ -1,8 +1,9 @@
 /** Tests the move of topics whose records keep their offsets. */
-import { Admin, Producer, Transactions, type Cluster } from '@odradek/client';
+import { Admin, Producer, type Cluster } from '@odradek/client';
+import { Transactions } from '@odradek/client/transactions';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
-import { atEnd, connectTo, readPartition, startMove, startOdradek, targets } from './clusters.ts';
+import { connectTo, readPartition, startMove, startOdradek, targets } from './clusters.ts';
 
 const TOPIC = 'odradek.actors.order.events';
 
@@ -37,7 +38,6 @@ describe.each(targets)('a move with the same offsets to $name', ({ start }) => {
     await new Admin(source).deleteRecords([{ topic: TOPIC, partition: 0, offset: 1 }]);
     const { move: earlier } = await startMove(source, target, [TOPIC]);
     const transactions = new Transactions(source, { id: 'writer' });
-    atEnd(() => transactions.close());
     for (const end of ['abort', 'commit'] as const) {
       const transaction = await transactions.begin();
       await transaction.sendRecord(TOPIC, { value: utf8Encode(end) });

@@ -7,6 +7,8 @@
  * `OWNER|KEY` below that offset, whoever has written them. A record without a value stays, and loses its `odradek.result`.
  */
 import type { BatchView, RecordView } from '@odradek/protocol';
+import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import { asciiText } from '../text.ts';
 import type { KeyOffsets } from './key-offsets.ts';
 
@@ -26,12 +28,17 @@ export function ownerOf(key: Uint8Array): Uint8Array {
   return end < 0 ? key : key.subarray(0, end);
 }
 
-export function isDeletionMark(batch: BatchView, record: RecordView): boolean {
+export function isDeletionMark(folder: string, batch: BatchView, record: RecordView): boolean {
   if (batch.isTransactional || batch.isControl || record.value !== null) return false;
   const { key } = record;
   if (key === null || ownerOf(key).length !== key.length - 1) return false;
   const mark = textOf(record, MARK_HEADER);
-  return mark === 'deleted' || (mark === 'erased' && headerOf(record, AUTHOR_HEADER) !== undefined);
+  if (mark !== 'deleted' && (mark !== 'erased' || headerOf(record, AUTHOR_HEADER) === undefined))
+    return false;
+  // A Kafka program may have passed on the mark of another topic or owner.
+  const seal = headerOf(record, SEAL_HEADER);
+  const seals = new TopicSeals(folder.slice(0, folder.lastIndexOf('-')));
+  return !seal || seals.scopeOf(seal, utf8Decode(ownerOf(key)), '', null) === 'record';
 }
 
 /** The marks of one pass. */

@@ -96,7 +96,12 @@ async function collectMarks(pass: Pass): Promise<Offset> {
     log.bytesSinceErasureSaved += batch.sizeBytes;
     if (batch.isTransactional || batch.isControl) return undefined;
     for (const record of recordsIn(batch, log.ports.decompress, DECOMPRESSED_BYTES_MAX)) {
-      if (record.offset < from || record.offset >= end || !isDeletionMark(batch, record)) continue;
+      if (
+        record.offset < from ||
+        record.offset >= end ||
+        !isDeletionMark(log.folder, batch, record)
+      )
+        continue;
       if (marks.add(record)) pass.lastMarkOffset = record.offset;
       else end = record.offset;
     }

@@ -54,7 +54,7 @@ export function remainingBatch(
       if (isDropped) return false;
       if (isControl || record.offset > lastMappedOffset) return true;
       // A replica that was down needs the mark to erase its own copy, however late it returns.
-      if (log.config.erases === true && isDeletionMark(batch, record)) return true;
+      if (log.config.erases === true && isDeletionMark(log.folder, batch, record)) return true;
       const { key } = record;
       // Records without a key are older than the compact policy. They are removed.
       if (key === null || record.offset < keys.get(key)) return false;

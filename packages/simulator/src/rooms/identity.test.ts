@@ -223,7 +223,7 @@ describe('headers that a Kafka program passes on', () => {
   it.each([
     [copies, ROOM],
     [notes, 'team/2'],
-  ])('remove and delete nothing in $0.name of $1', async (to, room) => {
+  ])('remove and delete nothing in another topic or room (%#)', async (to, room) => {
     const { world, onServer, texts, derive } = await startWithJob();
     const source = onServer();
     await world.result(source.delete());

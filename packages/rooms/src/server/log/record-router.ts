@@ -108,7 +108,7 @@ export class RecordRouter {
     if (mark === 'deleted') index.deleteRoom(room, offset);
     else if (mark !== undefined) {
       this.#indexChange(record);
-      if (mark !== 'edited') return;
+      if (mark !== 'edited' && mark !== 'called') return;
     } else if (hasRows) index.addRow(room, record.key!, offset, timestampMs, record.value === null);
     else index.addEvent(room, offset, timestampMs, record.author);
     if (onSized === undefined) return;

@@ -15,7 +15,7 @@ export class UnreadCount extends RoomRead {
   readonly #marker: ReadMarker;
   /** The marker that the device has brought along, until the state topic has it. */
   #ofDevice: Position | undefined;
-  readonly #unlisten: readonly (() => void)[];
+  readonly #unlisten: (() => void)[];
   #state: Unread = { count: 0, readOffset: -1, lastOffset: -1 };
   /** Whether `#state` has to be computed from the index. */
   #isUnknown = true;
@@ -52,7 +52,7 @@ export class UnreadCount extends RoomRead {
   }
 
   override end(): void {
-    for (const unlisten of this.#unlisten) unlisten();
+    for (const unlisten of this.#unlisten.splice(0)) unlisten();
     super.end();
   }
 
@@ -85,21 +85,24 @@ export class UnreadCount extends RoomRead {
       stored = this.#wantedMarker;
       await partition.reach(stored);
       // A marker beyond the log would hide future events for ever.
-      await this.#advance('offset', Math.min(stored, partition.nextOffset - 1));
+      const isStored = await this.#advance('offset', Math.min(stored, partition.nextOffset - 1));
+      // The page keeps its marker until it gets an answer.
+      if (!isStored && this.#unlisten.length > 0) this.#changed(false);
     }
   }
 
-  async #advance(field: keyof Position, to: number): Promise<void> {
+  async #advance(field: keyof Position, to: number): Promise<boolean> {
     const { membership, partition } = this.parts;
     const { changes, allowance } = membership.page;
     const all = { after: -1, before: partition.nextOffset };
     const events = await partition.ask((index) => index.events(membership.room, all, 1, 'newest'));
     // A reader could leave a row for each name of a room.
-    if (events.length === 0) return;
+    if (events.length === 0) return false;
     const waitMs = allowance.waitMs('recordsPerSecond');
     allowance.take('recordsPerSecond');
     if (waitMs > 0) await changes.pause(waitMs);
     await this.#marker.advance(field, to);
+    return true;
   }
 
   /** The marker, after that of the device is stored, which was set offline or lost in a restore. */
