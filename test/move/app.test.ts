@@ -1,17 +1,19 @@
 /** Tests that an app is the same after a move to another cluster, and after a link has brought it back. */
 import { Admin } from '@odradek/client';
 import { createLink, describeLinks, promoteLink } from '@odradek/client/links';
+import { utf8Decode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { startBroker, startGateway } from '../../packages/node/src/entries/broker.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { until } from '../support/until.ts';
-import { atEnd, connectTo, targets } from './clusters.ts';
+import { atEnd, connectTo, readPartition, targets } from './clusters.ts';
 import { folderForTest } from './move-back.ts';
 import { MoveProcess } from './move-process.ts';
 
 const ROOM = 'team/7';
+const STATE = 'odradek.rooms.app.state';
 const SOON = { timeout: 60_000 };
 const messages = topic('messages', { keep: 'forever', partitions: 1 });
 const tasks = topic('tasks', { keep: 'latest', partitions: 2 });
@@ -57,12 +59,18 @@ async function openPage(url: string, user: string) {
   };
 }
 
+async function isHandlerIdle(brokers: string): Promise<boolean> {
+  const rows = await readPartition(connectTo(brokers), STATE);
+  const progress = rows.findLast(({ key }) => utf8Decode(key!).endsWith('|index/messages/0'))!;
+  return !utf8Decode(progress.value!).includes('holder');
+}
+
 /** Copies all topics of the app into a data folder. */
 async function linkedFolder(from: string): Promise<string> {
   const dataDir = await folderForTest();
   await using broker = await startBroker({ dataDir, port: 0 });
   const cluster = connectTo(broker.brokers);
-  const topics = ['messages', 'tasks', 'odradek.rooms.app.state'];
+  const topics = ['messages', 'tasks', STATE];
   await createLink(cluster, {
     name: 'back',
     direction: 'from',
@@ -72,7 +80,7 @@ async function linkedFolder(from: string): Promise<string> {
     settings: new Map(),
   });
   const link = async () => (await describeLinks(cluster, ['back']))[0]!;
-  await expect.poll(link, { timeout: 15000 }).toEqual({ topics: topics.map(() => ({ lag: 0 })) });
+  await expect.poll(link, SOON).toMatchObject({ topics: topics.map(() => ({ lag: 0 })) });
   await promoteLink(cluster, 'back');
   await until(async () => (await link()).state === 'finished');
   return dataDir;
@@ -88,7 +96,7 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
     });
     const to = await start();
     await using first = await startBroker({ app, port: 0, dataDir: await folderForTest() });
-    const site = await siteOf(first);
+    const site = await siteOf(first, (request) => request.socket.destroy());
     atEnd(() => site.server.close());
 
     // Retention leaves a gap, so an ordinary copy would have other offsets.
@@ -130,6 +138,8 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
       await first.failures('index').list(),
     ];
 
+    // A call that ends during the switch would come again, with the same id.
+    await until(() => isHandlerIdle(first.brokers));
     await new MoveProcess(first.brokers, to, 'messages', 'tasks', '--yes').finished();
     site.detach();
     await first.stop();

@@ -101,7 +101,8 @@ export class ExactCopy {
       for (; offset < next && offset <= until; offset++) {
         const each = offset < until ? mark : record!;
         const bytes = bytesOf(each);
-        if (batch.bytes > 0 && batch.bytes + bytes > BATCH_BYTES_MAX) {
+        // The log is going to start with a whole batch.
+        if (batch.bytes > 0 && (batch.bytes + bytes > BATCH_BYTES_MAX || offset === this.#start)) {
           yield batch;
           batch = empty();
         }

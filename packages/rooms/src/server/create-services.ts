@@ -59,6 +59,7 @@ export function createServices(
   const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    handledTopics: new Set(app.handlers?.map(({ topic }) => topic.name)),
     otherTopics: new OtherTopics(app, cluster, logs),
     counters,
     refusals: new Refusals(counters, clock, logger),

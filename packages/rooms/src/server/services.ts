@@ -18,6 +18,8 @@ import type { Outputs } from './connections/output.ts';
 
 export interface Services {
   readonly app: App;
+  /** The names of the topics that have a handler. */
+  readonly handledTopics: ReadonlySet<string>;
   readonly pageLimits: PageLimits;
   readonly clock: Clock;
   readonly random: Random;

@@ -9,6 +9,7 @@ import { z } from 'zod';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { startBoard } from '../testing/test-board.ts';
+import { WirePage } from '../testing/wire-page.ts';
 import { startClient } from '../workload/client-host.ts';
 
 const ROOM = 'team/1';
@@ -195,6 +196,47 @@ describe('after a restore', () => {
       expect(Object.fromEntries(rows.map((it) => [it.key, it.value]))).toEqual({ set: 7, sum: 2 });
     },
   );
+});
+
+it('a page cannot give two writes the same id', async () => {
+  const { world, texts, handled } = await start();
+  const page = await WirePage.open(world, 'ann');
+  for (const value of ['first', 'second']) {
+    page.write(ROOM, 'notes', value, { sequence: 7 });
+    await world.wait(1000);
+  }
+  expect([await texts(), [...handled.values()]]).toEqual([['first'], ['written first']]);
+});
+
+it('a handler skips no new write if a copy has its progress, but lacks the last records', async () => {
+  const { world, onServer, handled } = await start();
+  const { cluster } = startClient(world.environment, 'link', 'link');
+  const { topicId } = await world.result(cluster.topic('notes'));
+  const progress = { topicId, next: 5, open: [], holder: 'gone', revision: 9 };
+  const row = {
+    key: utf8Encode('\u0000handlers|log/notes/0'),
+    value: utf8Encode(JSON.stringify(progress)),
+  };
+  for (const server of world.servers) server.kill();
+  await world.result(new Producer(cluster).send('odradek.rooms.app.state', row));
+  world.servers[0]!.start();
+  for (const value of 'abcdefg') await world.result(onServer().publish(notes, { value }));
+  await world.wait(RECOVERY_MS);
+  expect(handled.size).toBe(7);
+});
+
+it('a read marker in a room whose events were removed hides no later event', async () => {
+  const { world, open, onServer } = await start();
+  const ann = await open('ann');
+  await world.result(
+    onServer().remove(notes, await world.result(onServer().publish(notes, { value: 'gone' }))),
+  );
+  await world.wait(1000);
+  ann.room.unread(notes).markRead();
+  await world.wait(1000);
+  await world.result(onServer().publish(notes, { value: 'new' }));
+  await world.wait(1000);
+  expect(ann.unread()).toBe(1);
 });
 
 describe('headers that a Kafka program passes on', () => {

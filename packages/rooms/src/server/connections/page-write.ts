@@ -97,6 +97,10 @@ export class PageAdmission implements ChangeSender, Write {
     this.submitted = appender.submit(this);
   }
 
+  get needsOwnId(): boolean {
+    return this.services.handledTopics.has(this.#write.topic);
+  }
+
   withdraw(): void {
     if (!this.#mayBeInDatabase) this.#refuse(CANCELLED);
   }

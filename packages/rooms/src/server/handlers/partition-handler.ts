@@ -66,8 +66,20 @@ export class PartitionHandler {
     };
   }
 
-  /** Fixes where a new handler begins. That must come before the server takes writes. */
-  async open(): Promise<Progress> {
+  /**
+   * Fixes where the handler goes on. That must come before the server takes writes: a backup or a link may have the
+   * progress, but not all records in front of it, and new writes would take their offsets.
+   */
+  async open(): Promise<void> {
+    for (;;) {
+      const stored = await this.#progress();
+      const place = await this.#placeOf(stored);
+      if (place.next === stored.next) return;
+      if (await this.#row.replace(stored, { topicId: this.#partition.topicId, ...place })) return;
+    }
+  }
+
+  async #progress(): Promise<Progress> {
     for (;;) {
       const { topicId, nextOffset } = this.#partition;
       const next = this.#parts.calls.handler.from === 'earliest' ? 0 : nextOffset;
@@ -121,7 +133,7 @@ export class PartitionHandler {
       while (!this.#stopping.isClosed) {
         const { restarts } = partition;
         hasChanged = false;
-        const stored = await this.open();
+        const stored = await this.#progress();
         const { next, open } = await this.#placeOf(stored);
         const { parked, holder = this.#holder } = stored;
         const isTooOld = parked !== undefined && parked.version > calls.version;

@@ -13,12 +13,13 @@ import { firstPositionKeyOf, isOfPage, type LogRecord } from './log-record.ts';
 const ID_BYTES = 16;
 
 /** A record without a seal is of a Kafka program or an earlier version, whose handlers knew it by its position. */
-export function idOf({ client }: FollowedPartition, record: LogRecord): string {
+export function idOf({ client, hasRows }: FollowedPartition, record: LogRecord): string {
   const { room, key, writer, sequence, offset, timestampMs } = record;
   const place = `${client.topic}/${client.partition}`;
   if (!record.isSealed || writer === undefined || !isOfPage(writer))
     return `${place}/${offset}@${Math.floor(timestampMs)}`;
-  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, key || null])));
+  // The rows of a mutation have one sequence number.
+  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, hasRows ? key : null])));
   return `${place}/${bytesToHex(digest.subarray(0, ID_BYTES))}`;
 }
 

@@ -244,7 +244,7 @@ export class Lane {
 
   #decide(pending: Pending, version: number): MaybePromise<Decision> {
     const { write, wasSent } = pending;
-    if (write.isRepeated || write.writer.mayBeRepeated)
+    if (write.isRepeated || write.writer.mayBeRepeated || write.needsOwnId)
       return this.#decideRepeated(pending, version);
     return andThen(this.#judge(pending, version), wasSent, concluded);
   }
@@ -264,7 +264,8 @@ export class Lane {
     }
     if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
     const verdict = await this.#judge(pending, version);
-    if (earlier === undefined || verdict === undefined) return concluded(true, verdict);
+    const mayBeOnItsWay = pending.wasSent || pending.write.isRepeated || writer.mayBeRepeated;
+    if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);
     // The rules were asked only for the reason. To accept the write now would put it behind later ones.
     return 'reason' in verdict ? verdict : REFUSED_EARLIER;
   }

@@ -52,6 +52,8 @@ export interface Write {
   readonly key: string | null;
   readonly author: string | null;
   readonly isRepeated: boolean;
+  /** Looks it up as if it were repeated, so that no page can give two writes the same id for a handler. */
+  readonly needsOwnId?: boolean;
   /** Whether `decide` needs the row that the write replaces. */
   readonly needsPrevious: boolean;
   /**
