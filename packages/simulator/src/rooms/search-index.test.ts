@@ -24,7 +24,7 @@ async function start(keep: 'forever' | 'latest', first: Deploy = {}, servers = 1
     async handle(write) {
       await hooks.before(write.value);
       calls.push(write.value);
-      const id = `${write.room}|${write.key ?? write.eventId}`;
+      const id = `${write.room}|${keep === 'latest' ? write.key : write.eventId}`;
       if (write.type === 'removed') index.delete(id);
       else index.set(id, write);
     },
@@ -117,7 +117,7 @@ describe('a search index', () => {
     const page = new ClientPage(world, 'ann');
     const front = page.front();
     await page.lead();
-    await run(front.room('a').publish('notes', { value: 'of a page' }));
+    await run(front.room('a').publish('notes', { key: 'k', value: 'of a page' }));
     await write('of the server');
     await world.until(() => calls.length === 2);
     await deploy({ name: null });

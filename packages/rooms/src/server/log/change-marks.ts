@@ -33,7 +33,7 @@ export function changeMark(
   { value, headers }: Omit<Content, 'key'>,
 ): ChangeMark {
   const { offset, timestampMs, author } = event;
-  const digest = digestOf(event);
+  const digest = digestOf(event, false);
   return {
     mark: value === null ? 'removed' : 'edited',
     value,

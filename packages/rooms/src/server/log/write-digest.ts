@@ -6,14 +6,12 @@ import { isOfPage, type LogRecord } from './log-record.ts';
 const DIGEST_BYTES = 16;
 
 /** The last part of a write's id (identity.ts). Undefined if the write is known by its position. */
-export function digestOf({
-  isSealed,
-  room,
-  key,
-  writer,
-  sequence,
-}: Partial<LogRecord>): string | undefined {
+export function digestOf(
+  { isSealed, room, key, writer, sequence }: Partial<LogRecord>,
+  hasRows: boolean,
+): string | undefined {
   if (!isSealed || writer === undefined || !isOfPage(writer)) return undefined;
-  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, key || null])));
+  // The rows of a mutation have one sequence number.
+  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, hasRows ? key : null])));
   return bytesToHex(digest.subarray(0, DIGEST_BYTES));
 }
