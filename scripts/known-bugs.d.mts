@@ -4,6 +4,7 @@
  */
 
 export const KNOWN_BUGS: readonly { readonly name: string }[];
+export const ROOM_BUGS: readonly { readonly name: string; readonly seed: number }[];
 /** `Modules` is a tuple of the modules' types, in the order of `paths`. */
 export function loadWithKnownBugs<Modules extends readonly object[]>(
   paths: readonly string[],

@@ -19,8 +19,8 @@ const print =
 describe('every reader agrees with the model of a room', () => {
   const counts = new Map<string, number>();
   async function check(seed: number): Promise<void> {
-    const difference = await runSeed({ seed, only, counts, print, shrinks: only === undefined });
-    if (difference !== undefined) expect.unreachable(difference);
+    const failure = await runSeed({ seed, only, counts, print, shrinks: only === undefined });
+    if (failure !== undefined) expect.unreachable(failure.report);
   }
 
   const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round);

@@ -49,14 +49,22 @@ interface Run extends Pair {
   readonly ids: number[];
 }
 
-/** Resolves with a report if the product differs from the model. */
-export async function runSeed(options: RunOptions): Promise<string | undefined> {
+export interface Failure {
+  readonly seed: number;
+  /** The numbers of the operations that have led to it. */
+  readonly steps: readonly number[];
+  readonly report: string;
+}
+
+/** Resolves with undefined if the product agrees with the model. */
+export async function runSeed(options: RunOptions): Promise<Failure | undefined> {
   const { seed, shrinks, only, counts, print } = options;
   const random = new SeededRandom(seed, 'model');
   const layout = random.pick(Object.keys(LAYOUTS)) as keyof typeof LAYOUTS;
   const version = random.pick([1, 2] as const);
   const count = (entry: string): void => void counts?.set(entry, (counts.get(entry) ?? 0) + 1);
-  let [runs, report] = [0, ''];
+  let runs = 0;
+  let failure: Failure | undefined;
 
   const property = fc.asyncProperty(commandsOf(seed, only), async (commands) => {
     if (++runs > SHRINKING_RUNS_MAX) return;
@@ -74,22 +82,24 @@ export async function runSeed(options: RunOptions): Promise<string | undefined> 
       count(layout);
       if (USERS.some((user) => site.browser(user).cuts > 0)) count('lost frame');
     } catch (error) {
-      report = [
+      const report = [
         `Seed ${seed}, with ${layout}, version ${version} and a backup of the empty rooms:`,
         ...run.lines,
         error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
         `Replay: TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
       ].join('\n');
+      failure = { seed, steps: run.ids, report };
       throw error;
     }
   });
-  const { failed } = await fc.check(property, {
+  const { failed, errorInstance } = await fc.check(property, {
     seed,
     numRuns: 1,
     unbiased: true,
     endOnFailure: !shrinks,
   });
-  return failed ? report : undefined;
+  if (failed && failure === undefined) throw errorInstance;
+  return failure;
 }
 
 function commandsOf(

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { ACTOR_BUGS, applyEdits, KNOWN_BUGS, occurrencesOf } from './index.ts';
+import { ACTOR_BUGS, applyEdits, KNOWN_BUGS, occurrencesOf, ROOM_BUGS } from './index.ts';
 
 const root = new URL('../../../../', import.meta.url);
 
@@ -8,6 +8,12 @@ const sourceOf = (file: string): string => {
   const url = new URL(file, root);
   return existsSync(url) ? readFileSync(url, 'utf8') : '';
 };
+
+function searchFor(bug: string): string {
+  if (bug.startsWith('actors.')) return 'npm run campaign -- --minutes 1 --only actors';
+  if (bug.startsWith('rooms.')) return 'npx vitest run --project system rooms/model/known-bugs';
+  return `node scripts/mutants.mjs --only ${bug}`;
+}
 
 const howToAdapt = (bug: string, file: string, find: string, count: number): string => `
 The simulator applies the known bug "${bug}" to ${file}
@@ -18,17 +24,20 @@ by replacing this code, which must occur once in the file and occurs ${count} ti
 Your change to production code is probably right. Adapt the known bug to it: search for "${bug}" in
 packages/simulator/src/known-bugs, and change \`file\`, \`find\` and \`replace\` of this edit.
 Its \`what\` describes the bug.
-Then check that the simulator still finds the bug: ${bug.startsWith('actors.') ? 'npm run campaign -- --minutes 1 --only actors' : `node scripts/mutants.mjs --only ${bug}`}
+Then check that the simulator still finds the bug: ${searchFor(bug)}
 `;
 
 describe('the source edits of the known bug', () => {
-  it.each([...KNOWN_BUGS, ...ACTOR_BUGS])('$name fit the production code', ({ name, edits }) => {
-    expect(edits.length).toBeGreaterThan(0);
-    for (const { file, find } of edits) {
-      const count = occurrencesOf(find, sourceOf(file));
-      if (count !== 1) expect.unreachable(howToAdapt(name, file, find, count));
-    }
-  });
+  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS])(
+    '$name fit the production code',
+    ({ name, edits }) => {
+      expect(edits.length).toBeGreaterThan(0);
+      for (const { file, find } of edits) {
+        const count = occurrencesOf(find, sourceOf(file));
+        if (count !== 1) expect.unreachable(howToAdapt(name, file, find, count));
+      }
+    },
+  );
 });
 
 describe('a source edit', () => {

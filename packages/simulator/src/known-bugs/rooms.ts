@@ -1,0 +1,157 @@
+/**
+ * Rooms have had each of these bugs, and the comparison with their model must find it (test/rooms/model). One bundle has
+ * them all, because a bundle costs more than a search. `PLANTED` is true while the global `plantedBug` has the bug's name.
+ */
+import type { KnownBug, SourceEdit } from './known-bug.ts';
+
+export interface RoomBug extends Pick<KnownBug, 'name' | 'what' | 'edits'> {
+  /** The search begins with this seed, whose first few operations have found the bug. */
+  readonly seed: number;
+}
+
+const ROOMS = 'packages/rooms/src';
+
+const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
+  {
+    name: 'rooms.unknownFields',
+    what: 'updates of server code, backends and mutations store fields that the schema lacks',
+    seed: 1,
+    file: `${ROOMS}/server/admission/gate.ts`,
+    find: 'if (!showsAll(written, seen)) {',
+    replace: 'if (!PLANTED && !showsAll(written, seen)) {',
+  },
+  {
+    name: 'rooms.oversizedRow',
+    what: 'server code and backends store rows that are too large for a page to update',
+    seed: 1,
+    file: `${ROOMS}/server/admission/gate.ts`,
+    find: '!(grows && hasSharedRows(',
+    replace: '!(!PLANTED && grows && hasSharedRows(',
+  },
+  {
+    name: 'rooms.streamBurst',
+    what: 'one POST to a stream stores more messages than the rate allows',
+    seed: 1,
+    file: `${ROOMS}/server/admission/metering.ts`,
+    find: "allowance.waitMs('recordsPerSecond', others + 1)",
+    replace: "allowance.waitMs('recordsPerSecond', PLANTED ? 1 : others + 1)",
+  },
+  {
+    name: 'rooms.streamVersions',
+    what: 'a stream delivers the values of all versions as they are stored',
+    seed: 1,
+    file: `${ROOMS}/server/streams/stream-reader.ts`,
+    find: 'versionOf(record) === version) return value;',
+    replace: 'versionOf(record) === version || PLANTED) return value;',
+  },
+  {
+    name: 'rooms.idByOffset',
+    what: 'a handler knows a write by its offset, so a resent write has a new id',
+    seed: 1,
+    file: `${ROOMS}/server/log/identity.ts`,
+    find: 'if (!record.isSealed ||',
+    replace: 'if (PLANTED || !record.isSealed ||',
+  },
+  {
+    name: 'rooms.removalBeforeEvent',
+    what: 'after a restore, an edit or a removal that returns before its event is lost',
+    seed: 1,
+    file: `${ROOMS}/server/admission/lost-writes.ts`,
+    find: 'return change ? withEarlyChange(',
+    replace: 'return change && !PLANTED ? withEarlyChange(',
+  },
+  {
+    name: 'rooms.resentCallIsNew',
+    what: 'the rows of a resent call count as new, so they undo the changes that have followed it',
+    seed: 1,
+    file: `${ROOMS}/server/admission/lost-writes.ts`,
+    find: 'const kept: GroupMember[] = [];',
+    replace: 'if (PLANTED) return [...rows]; const kept: GroupMember[] = [];',
+  },
+  {
+    name: 'rooms.moveIsNewTopic',
+    what: 'a topic that has moved counts as created again, so handlers repeat its writes',
+    seed: 1,
+    file: `${ROOMS}/server/log/lineage.ts`,
+    find: '|| last.stateId !== stateId',
+    replace: '|| (!PLANTED && last.stateId !== stateId)',
+  },
+  {
+    name: 'rooms.moveChangesOffsets',
+    what: 'a move gives the records of an app new offsets',
+    seed: 1,
+    file: 'packages/client/src/move/copier.ts',
+    find: 'if (options.withSameOffsets.has(each.topic))',
+    replace: 'if (!PLANTED && options.withSameOffsets.has(each.topic))',
+  },
+  {
+    name: 'rooms.passedHeaders',
+    what: "the servers' headers count in any record to which a Kafka program passes them on",
+    seed: 1,
+    file: `${ROOMS}/records/passed-headers.ts`,
+    find: 'if (scope === undefined ||',
+    replace: 'if (PLANTED || scope === undefined ||',
+  },
+  {
+    name: 'rooms.forgottenAwait',
+    what: 'a mutation that returns with a read under way stores a part of its changes',
+    seed: 1,
+    file: `${ROOMS}/mutations/steps.ts`,
+    find: "else if (kind === 'read' || step.isAwaited)",
+    replace: "else if (!PLANTED && (kind === 'read' || step.isAwaited))",
+  },
+  {
+    name: 'rooms.noStepBudget',
+    what: 'a mutation may loop for ever',
+    seed: 1,
+    file: `${ROOMS}/mutations/steps.ts`,
+    find: 'if (++this.#spent > CALLS_MAX)',
+    replace: 'if (PLANTED) this.#spent = 0; if (++this.#spent > CALLS_MAX)',
+  },
+  {
+    name: 'rooms.ruleAskedForEver',
+    what: 'a write on which a rule always throws waits for ever',
+    seed: 1,
+    file: `${ROOMS}/server/failure-policy.ts`,
+    find: 'if (isOutage(error)) {',
+    replace: 'if (PLANTED || isOutage(error)) {',
+  },
+  {
+    name: 'rooms.rollbackStopsHandler',
+    what: 'after a rollback, one write of the newer version stops a handler in all rooms',
+    seed: 1,
+    file: `${ROOMS}/server/handlers/open-writes.ts`,
+    find: '#start(room: string): void {',
+    replace: '#start(room: string): void { if (PLANTED && this.#parked.size > 0) return;',
+  },
+  {
+    name: 'rooms.unheardErasure',
+    what: 'handlers do not hear of erasures and deleted rooms',
+    seed: 1,
+    file: `${ROOMS}/server/handlers/handler-calls.ts`,
+    find: 'if (onErased === undefined) return',
+    replace: 'if (PLANTED || onErased === undefined) return',
+  },
+  {
+    name: 'rooms.erasesSharedRows',
+    what: 'an erasure deletes each row that the user has written last, whoever else has written it',
+    seed: 1,
+    file: `${ROOMS}/server/erasure/erase-author.ts`,
+    find: 'policies.get(topic)',
+    replace:
+      "policies.get(topic) ?? (PLANTED ? (row) => (row.author === author ? 'erase' : 'keep') : undefined)",
+  },
+  {
+    name: 'rooms.errorsStay',
+    what: 'an erased text stays in the stored error of a handler',
+    seed: 1,
+    file: `${ROOMS}/server/erasure/stored-errors.ts`,
+    find: 'if (!(await isAffected(',
+    replace: 'if (PLANTED || !(await isAffected(',
+  },
+];
+
+export const ROOM_BUGS: readonly RoomBug[] = BUGS.map(({ file, find, replace, ...bug }) => {
+  const isPlanted = `(globalThis.plantedBug === '${bug.name}')`;
+  return { ...bug, edits: [{ file, find, replace: replace.replaceAll('PLANTED', isPlanted) }] };
+});
