@@ -18,8 +18,8 @@ export interface Seat {
   /** The room when the page was last online. */
   copy: Room;
   outbox: Write[];
-  /** Cancelled writes. If one was sent, the page knows its outcome only when it has asked the server. */
-  cancelled: number[];
+  /** Writes that were cancelled or are too large. They hold up nothing, but the page may not know their outcome yet. */
+  doomed: number[];
   /** The accepted writes, which the page sends again if a restore loses them. */
   kept: Write[];
   /** The events that it has marked as read. It tells the server again after a restore. */
@@ -42,7 +42,7 @@ export class Model {
       hasRight: true,
       copy: emptyRoom(),
       outbox: [],
-      cancelled: [],
+      doomed: [],
       kept: [],
       marked: [],
     })),
@@ -51,6 +51,8 @@ export class Model {
   readonly outcomes = new Map<number, Outcome>();
   /** No file may have them. */
   readonly erasedTexts: string[] = [];
+  /** The writes that were accepted again after a restore. */
+  readonly resent = new Set<number>();
   backup: Data | undefined;
   #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
   readonly #acceptedAt = new Map<number, number>();
@@ -71,7 +73,7 @@ export class Model {
 
   /** Whether the server's version is too old for the write. */
   mustWait(write: Write): boolean {
-    return !write.isTooLarge && versionNeeded(this.room(write.room), write) > this.version;
+    return versionNeeded(this.room(write.room), write) > this.version;
   }
 
   /** A write reaches the server. All writers come through here. */
@@ -84,6 +86,7 @@ export class Model {
     if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');
     if (!isAccepted) return false;
     room.newestVersion = Math.max(room.newestVersion, version);
+    if (first !== undefined) this.resent.add(write.id);
     this.#acceptedAt.set(write.id, at);
     this.#data.writes.add(write.id);
     return true;
@@ -92,6 +95,7 @@ export class Model {
   enqueue(write: Write): void {
     this.seat(write.author!, write.room).outbox.push(write);
     this.outcomes.set(write.id, 'pending');
+    if (write.isTooLarge) this.cancel(write.id);
   }
 
   /** Returns whether it has come in time. */
@@ -100,7 +104,7 @@ export class Model {
     if (this.outcomes.get(id) === 'accepted') return false;
     if (seat === undefined) return true;
     seat.outbox = seat.outbox.filter((write) => write.id !== id);
-    seat.cancelled.push(id);
+    seat.doomed.push(id);
     this.outcomes.set(id, 'refused');
     return true;
   }
@@ -126,7 +130,7 @@ export class Model {
       if (seat.hasRight && this.mustWait(write)) break;
       if (this.admit(write, seat.hasRight)) seat.kept.push(write);
     }
-    if (seat.outbox.length === 0) seat.cancelled = [];
+    if (seat.outbox.length === 0) seat.doomed = [];
     markRead(this.room(seat.room), seat.user, seat.marked);
   }
 

@@ -130,11 +130,11 @@ export const READERS: Readonly<Record<string, Reader>> = {
   *outcome({ model, site }) {
     for (const [id, expected] of model.outcomes) {
       const { outcome, detail = '' } = site.outcomes.get(id)!;
-      if (outcome === 'pending' && model.seats.some((it) => it.cancelled.includes(id))) continue;
+      if (outcome === 'pending' && model.seats.some((it) => it.doomed.includes(id))) continue;
       yield { of: `#${id} ${detail}`, product: [outcome], model: [expected] };
     }
     for (const user of USERS) {
-      if (model.seats.some((seat) => seat.user === user && seat.cancelled.length > 0)) continue;
+      if (model.seats.some((seat) => seat.user === user && seat.doomed.length > 0)) continue;
       const { pending } = site.browser(user).front.getSnapshot();
       yield {
         of: `the outbox of ${user}`,
@@ -169,8 +169,9 @@ function* pagesOf({ model, site, room, visitor }: Reading): Iterable<OpenPage> {
   yield { ...guest, name: 'a new page', browser: visitor };
   yield { ...guest, name: 'a page that only reads', browser: site.browser(GUEST) };
   for (const [name, page] of model.pages) {
-    const { copy, outbox } = model.seat(name, room);
-    if (outbox.length === 0) yield { ...page, name, copy, browser: site.browser(name) };
+    const { copy, outbox, doomed } = model.seat(name, room);
+    if (outbox.length + doomed.length === 0)
+      yield { ...page, name, copy, browser: site.browser(name) };
   }
 }
 

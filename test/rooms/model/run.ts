@@ -11,8 +11,8 @@ import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
 const OPERATIONS_MAX = 70;
 const SHRINKING_RUNS_MAX = 300;
-/** A seed uses only some entries, so that these meet each other often. */
-const ENTRY_SHARE = 0.6;
+/** A seed multiplies each weight by one of these. So it leaves some entries out, and lets a few meet each other often. */
+const FACTORS = [0, 0, 0, 1, 1, 1, 4];
 /** Reading costs more than writing, and reading after each operation would keep all caches warm. */
 const COMPARED_SHARE = 0.3;
 /** They end every run, so that all that waits arrives and is compared. */
@@ -106,11 +106,11 @@ function commandsOf(
   seed: number,
   only: RunOptions['only'],
 ): fc.Arbitrary<Iterable<fc.AsyncCommand<Model, Run>>> {
-  const isUsed = (name: string): boolean =>
-    name === 'page' || REPAIRS.includes(name) || new SeededRandom(seed, name).happens(ENTRY_SHARE);
-  const names = Object.entries(OPERATIONS).flatMap(([name, { weight }]) =>
-    isUsed(name) ? Array.from({ length: weight }, () => name) : [],
-  );
+  const names = Object.entries(OPERATIONS).flatMap(([name, { weight }]) => {
+    const factor = new SeededRandom(seed, name).pick(FACTORS);
+    const isNeeded = name === 'page' || REPAIRS.includes(name);
+    return Array.from({ length: weight * (isNeeded ? 1 : factor) }, () => name);
+  });
   let generated = 0;
   const command = fc.constantFrom(...names).map((name): fc.AsyncCommand<Model, Run> => {
     const id = ++generated;

@@ -53,4 +53,4 @@ export async function settle({ model, site }: Pair): Promise<void> {
 
 /** At most so many writes of the user are pending. */
 export const pendingOf = ({ seats }: Model, user: string): number =>
-  seats.flatMap((seat) => (seat.user === user ? [...seat.outbox, ...seat.cancelled] : [])).length;
+  seats.flatMap((seat) => (seat.user === user ? [...seat.outbox, ...seat.doomed] : [])).length;

@@ -72,6 +72,8 @@ export interface Writer {
   readonly as: 'page' | 'user' | 'server' | 'kafka';
   readonly changes: readonly Change['type'][];
   readonly flaws: readonly (keyof typeof FLAWS)[];
+  /** The share of its writes that have a flaw. */
+  readonly flawedShare?: number;
   readonly isCall?: true;
   readonly dropsUnknownFields?: true;
   /** Adjusts the generated write. Undefined leaves it out. */
@@ -130,6 +132,7 @@ export const WRITERS = {
     },
   },
   'mutation of server code': {
+    flawedShare: 0.5,
     weight: 2,
     as: 'server',
     changes: ['set', 'update', 'delete', 'transfer'],
@@ -158,6 +161,7 @@ export const WRITERS = {
   stream: {
     weight: 3,
     as: 'user',
+    flawedShare: 0.5,
     changes: ['publish'],
     flaws: [
       ...OF_VALUES,
@@ -221,7 +225,7 @@ export async function writeWith(writer: Writer, step: Step): Promise<void> {
   const { model, site, id, user, room, random } = step;
   const version = writer.as === 'page' ? model.pages.get(user)!.version : model.version;
   const change = changeFor(writer, step, version);
-  const flawName = random.happens(FLAWED_SHARE)
+  const flawName = random.happens(writer.flawedShare ?? FLAWED_SHARE)
     ? random.shuffled(flawsFor(writer, change))[0]
     : undefined;
   const flaw: Flaw = flawName === undefined ? {} : FLAWS[flawName];
@@ -265,28 +269,30 @@ const flawsFor = (writer: Writer, change: Change): Writer['flaws'] =>
 /** Mostly a change of something that exists. */
 function changeFor(writer: Writer, step: Step, version: Version): Change {
   const { model, user, room, random } = step;
-  const { copy, outbox } =
-    writer.as === 'page' ? model.seat(user, room) : { copy: model.room(room), outbox: [] };
-  const events = [
-    ...eventsOf(copy).flatMap((event) => (isReadable(event, version) ? Number(event.name) : [])),
-    ...outbox.flatMap((it) =>
-      it.change.type === 'publish' && !it.isFaulty && it.version <= version ? it.id : [],
-    ),
-  ].filter(
-    (id) =>
-      !outbox.some(
-        ({ change, ...it }) =>
-          'event' in change &&
-          change.event === id &&
-          (change.type === 'remove' || it.isFaulty || it.version > version),
-      ),
-  );
+  const copy = writer.as === 'page' ? model.seat(user, room).copy : model.room(room);
+  const stored = eventsOf(copy).flatMap((it) => (isReadable(it, version) ? Number(it.name) : []));
+  const events = writer.as === 'page' ? changeableByPage(step, stored) : stored;
   const [type, key] = [random.pick(writer.changes), random.pick(KEYS)];
   const [event, mayMiss] = [events.at(-1 - random.below(2)) ?? events[0], random.happens(0.2)];
   if ((type === 'edit' || type === 'remove') && event === undefined) return CHANGES.publish(step);
   const needed = type === 'transfer' ? KEYS : type === 'update' || type === 'delete' ? [key] : [];
   const missing = needed.find((each) => !copy.rows.get(each)?.value);
   return missing && !mayMiss ? CHANGES.set(step, missing) : CHANGES[type](step, key, event!);
+}
+
+/** The events that the page's timeline is sure to show, with its pending writes. */
+function changeableByPage({ model, user, room }: Step, stored: readonly number[]): number[] {
+  const { version, isOnline } = model.pages.get(user)!;
+  const { outbox, doomed } = model.seat(user, room);
+  const events = new Set(doomed.length > 0 ? [] : stored);
+  for (const { id, change, ...write } of outbox) {
+    const isShown = !write.isFaulty && write.version <= version && change.type !== 'remove';
+    if (change.type === 'publish' && isShown) events.add(id);
+    else if ('event' in change && !isShown) events.delete(change.event);
+  }
+  // The manual admits that a change which waits through a second restore of its event is refused.
+  const mayWait = !isOnline || outbox.length > 0 || version > model.version;
+  return [...events].filter((id) => !(mayWait && model.resent.has(id)));
 }
 
 function describe({ author, room, version, change }: Write): string {
