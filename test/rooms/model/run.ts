@@ -6,7 +6,7 @@ import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
 import { READERS, type Reading } from './readers.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
-import { PATIENCE_MS, settle, type Operation, type Pair } from './step.ts';
+import { settle, type Operation, type Pair } from './step.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
 const OPERATIONS_MAX = 70;
@@ -15,6 +15,8 @@ const SHRINKING_RUNS_MAX = 300;
 const FACTORS = [0, 0, 0, 1, 1, 1, 4];
 /** Reading costs more than writing, and reading after each operation would keep all caches warm. */
 const COMPARED_SHARE = 0.3;
+/** Before each attempt to read. A reader may be late, as a handler is after a kill. */
+const WAITS_MS = [200, 2000, 20_000];
 /** They end every run, so that all that waits arrives and is compared. */
 const REPAIRS = ['new version', 'online', 'online', 'handler that works again'];
 
@@ -144,11 +146,10 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
 
 class Difference extends Error {}
 
-/** A reader may be late, as a handler is after a kill. */
 async function expectAgreement(pair: Pair): Promise<void> {
   const { site } = pair;
   const { world } = site;
-  for (let waitMs = 200; ; waitMs *= 5) {
+  for (const waitMs of WAITS_MS) {
     const visitor = site.newBrowser();
     await visitor.load(2);
     const readings = ROOMS.map((room) => ({
@@ -162,7 +163,7 @@ async function expectAgreement(pair: Pair): Promise<void> {
     visitor.close();
     if (world.violation !== undefined) throw new Difference(world.violation);
     if (differences.length === 0) return;
-    if (waitMs > PATIENCE_MS) throw new Difference(differences.join('\n'));
+    if (waitMs === WAITS_MS.at(-1)) throw new Difference(differences.join('\n'));
   }
 }
 

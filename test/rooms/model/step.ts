@@ -30,7 +30,8 @@ export interface Operation {
 
 /** Longer than a page takes to find out, after it has connected, whether writes were lost. */
 const QUIET_MS = 1500;
-export const PATIENCE_MS = 120_000;
+/** Enough for several writes on which a rule throws. */
+const PATIENCE_MS = 240_000;
 
 /** Runs the product until its pages have sent all that the model's have. The readers report it if they never do. */
 export async function settle({ model, site }: Pair): Promise<void> {
