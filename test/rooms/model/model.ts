@@ -56,6 +56,7 @@ export class Model {
   backup: Data | undefined;
   #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
   readonly #acceptedAt = new Map<number, number>();
+  readonly #ofPages = new Set<number>();
   #now = 0;
 
   constructor(version: Version) {
@@ -71,6 +72,13 @@ export class Model {
     return this.seats.find((seat) => seat.user === user && seat.room === room)!;
   }
 
+  /** Whether the user's page has yet to send something again. */
+  hasLostWrites(user: string): boolean {
+    return this.seats
+      .flatMap((seat) => (seat.user === user ? [...seat.kept, ...seat.outbox] : []))
+      .some(({ id }) => this.#acceptedAt.has(id) && !this.#data.writes.has(id));
+  }
+
   /** Whether the server's version is too old for the write. */
   mustWait(write: Write): boolean {
     return versionNeeded(this.room(write.room), write) > this.version;
@@ -82,7 +90,9 @@ export class Model {
     const at = first ?? ++this.#now;
     const version = write.isCall ? this.version : write.version;
     const room = this.room(write.room);
-    const isAccepted = hasRight && apply(room, { ...write, version }, at, first !== undefined);
+    const { change } = write;
+    const mayBeEarly = first !== undefined && 'event' in change && this.#ofPages.has(change.event);
+    const isAccepted = hasRight && apply(room, { ...write, version }, at, mayBeEarly);
     if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');
     if (!isAccepted) return false;
     room.newestVersion = Math.max(room.newestVersion, version);
@@ -93,6 +103,7 @@ export class Model {
   }
 
   enqueue(write: Write): void {
+    this.#ofPages.add(write.id);
     this.seat(write.author!, write.room).outbox.push(write);
     this.outcomes.set(write.id, 'pending');
     if (write.isTooLarge) this.cancel(write.id);
