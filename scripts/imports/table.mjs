@@ -51,11 +51,42 @@ export const PACKAGES = {
   demo: { imports: ['web', 'client', 'console', 'state'], uses: ['libraries'] },
 };
 
+/** The folders and files of a room server, from the top down. None imports from an earlier row. */
+const ROOM_SERVER = [
+  'index|room-server|create-services|suspension',
+  'operators',
+  'api|room-api|server-room|server-rows',
+  'connections|streams|handlers|bridges',
+  'readers|erasure',
+  'admission',
+  'services',
+  'peers',
+  'users',
+  'log',
+  'monitoring',
+];
+
 /**
  * Keeps apart the folders of a package that are loaded separately. `files` matches the path below packages/, and
  * `forbids` the text of an import. With `allowsTypes`, types may be imported all the same.
  */
 export const FOLDERS = [
+  ...ROOM_SERVER.slice(1).flatMap((row, at) => {
+    const above = `(${ROOM_SERVER.slice(0, at + 1).join('|')})(/|\\.ts$)`;
+    const reason = 'no import in a room server runs up';
+    return [
+      {
+        files: new RegExp(`^rooms/src/server/(${row})/`),
+        forbids: new RegExp(`^(\\.\\./)+${above}`),
+        reason,
+      },
+      {
+        files: new RegExp(`^rooms/src/server/(${row})\\.ts`),
+        forbids: new RegExp(`^\\./${above}`),
+        reason,
+      },
+    ];
+  }),
   {
     files: /^coordinator\/src\/(shards|transactions)\//,
     forbids: /\.\.\/(groups|offsets|classic-groups)\//,

@@ -2,7 +2,7 @@
 import type { Cluster } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
-import type { App, User } from '../app/rules.ts';
+import type { App } from '../app/rules.ts';
 import type { IndexStore } from '../index-store/partition-index.ts';
 import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './connections/saved-page.ts';
@@ -10,7 +10,17 @@ import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
 import type { ServerRoom } from './room-api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
+import type { RoomBudgets } from './log/budgets.ts';
+import type { RecheckOptions } from './peers/api.ts';
+import type { ListedRoom } from './readers/api.ts';
+import type { HandlerFailures } from './handlers/api.ts';
+import type { Identify, SuspendedPage } from './connections/api.ts';
 
+export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
+export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
+export type { ListedRoom } from './readers/api.ts';
+export type { RecheckOptions } from './peers/api.ts';
+export type { RoomBudgets } from './log/budgets.ts';
 export type * from './erasure/api.ts';
 export type * from './room-api.ts';
 
@@ -30,74 +40,6 @@ export interface RoomServerOptions {
   /** The bytes of one page's writes that may wait. At least four of the largest records always may. Default: 4 MiB. */
   readonly unansweredBytes?: number;
   readonly budgets?: RoomBudgets | undefined;
-}
-
-/** For a host with little memory. */
-export interface RoomBudgets {
-  /** For the latest records of each partition. 2 MiB by default. */
-  readonly recentBytes?: number;
-  /** For the older records of each partition that are in demand. 32 MiB by default. */
-  readonly stretchBytes?: number;
-  /** For the chunks of all streams that were read last. 16 MiB by default. */
-  readonly chunkBytes?: number;
-  /** For the unanswered writes of the app's server code. 64 MiB by default. */
-  readonly serverWriteBytes?: number;
-}
-
-export interface Identity {
-  readonly user: User;
-  /** When the token ends, on the wall clock. */
-  readonly expiresAtMs?: number | undefined;
-}
-
-/**
- * Finds the user of a connection with the app's `authenticate`. Undefined refuses. A rejection means that it cannot be
- * known now. The server checks the result, limits the time, and asks again on `recheck`.
- */
-export type Identify = (token: string | undefined) => Promise<Identity | undefined>;
-
-/** Whose rights may have changed. Without both, everybody's. */
-export interface RecheckOptions {
-  readonly user?: string;
-  /** Without a room, `authenticate` is asked again, too. */
-  readonly room?: string;
-}
-
-/** A room in one topic. */
-export interface ListedRoom {
-  readonly room: string;
-  /** Its events, or its rows. */
-  readonly count: number;
-  readonly lastTimestampMs: number;
-}
-
-/** A write that a handler has given up. */
-export interface FailedWrite {
-  /** The `id` that the handler has got. */
-  readonly id: string;
-  readonly room: string;
-  /** The message of the last error. */
-  readonly error: string;
-  readonly failedMs: number;
-}
-
-/** The writes that a handler has given up, on any server. */
-export interface HandlerFailures {
-  /** Oldest first. */
-  list(): Promise<FailedWrite[]>;
-  /**
-   * Calls the handler once more, on this server, with the present value. A write that is gone needs no call. If the handler
-   * throws, this rejects, and the failure stays. False if there is none.
-   */
-  retry(id: string): Promise<boolean>;
-  /** False if there is no such failure. */
-  discard(id: string): Promise<boolean>;
-}
-
-export interface SuspendedPage {
-  readonly connection: Connection;
-  readonly identify: Identify;
-  readonly saved: SavedPage;
 }
 
 /** For a host that stops its server while nothing happens, and keeps the pages' connections. All of it needs `ready`. */

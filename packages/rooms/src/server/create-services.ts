@@ -7,13 +7,12 @@ import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
 import { Counters } from './monitoring/counters.ts';
 import { Refusals } from './monitoring/refusals.ts';
-import { Outputs } from './connections/output.ts';
 import { pageLimitsOf } from './connections/page-writes.ts';
 import type { Services } from './services.ts';
-import { ControlChannel } from './peers/control-channel.ts';
+import { ControlChannel } from './log/control-channel.ts';
 import { Presence } from './peers/presence.ts';
 import { LeasedRechecks, localRechecks } from './peers/rechecks.ts';
-import { RightOfWay } from './peers/right-of-way.ts';
+import { RightOfWay } from './log/writes/right-of-way.ts';
 import { RareWarnings } from './rare-warnings.ts';
 import { Accounts } from './users/accounts.ts';
 import { Quotas, hasQuotas } from './users/quotas.ts';
@@ -65,7 +64,6 @@ export function createServices(
     refusals: new Refusals(counters, clock, logger),
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
-    outputs: new Outputs(clock),
     accounts: new Accounts(app.limits, clock),
     ruleCalls: new RuleCalls(app.limits, clock, counters),
   };

@@ -15,12 +15,12 @@ import {
   stateTopicOf,
   type TopicFacts,
 } from './log/create-topics.ts';
-import { Readiness } from './monitoring/readiness.ts';
-import { roomMetrics } from './monitoring/room-metrics.ts';
+import { Readiness } from './operators/readiness.ts';
+import { roomMetrics } from './operators/room-metrics.ts';
 import { answer } from './operators/answers.ts';
 import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './connections/pages.ts';
-import type { ControlChannel } from './peers/control-channel.ts';
+import type { ControlChannel } from './log/control-channel.ts';
 import type { RareWarnings } from './rare-warnings.ts';
 import { TrustedRoom, topicOf } from './server-room.ts';
 import { Streams } from './streams/streams.ts';

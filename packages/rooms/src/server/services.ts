@@ -14,7 +14,6 @@ import type { Quotas } from './users/quotas.ts';
 import type { RuleCalls } from './users/rule-calls.ts';
 import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
-import type { Outputs } from './connections/output.ts';
 
 export interface Services {
   readonly app: App;
@@ -31,7 +30,6 @@ export interface Services {
   readonly presence: Presence;
   readonly rechecks: Rechecks;
   readonly serverWriter: ServerWriter;
-  readonly outputs: Outputs;
   readonly accounts: Accounts;
   readonly ruleCalls: RuleCalls;
   /** Undefined if the app has none. */

@@ -1,7 +1,7 @@
 /** Takes a user's write through the gate, the app's rule and the quotas. The rule sees it in the server's version. */
 import { withVersion, type Valued } from '@odradek/client/versions';
 import type { AnyTopic, MatchedRules, User, Write } from '../../app/rules.ts';
-import { checkActorVersion } from '../connections/actor-records.ts';
+import { checkActorVersion } from './actor-version.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';

@@ -11,19 +11,11 @@ import { retryPauseMs, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import type { Page } from './page.ts';
 import { deny } from './refusing.ts';
-import type { SavedRequest, SavedRight } from './saved-page.ts';
+import type { SavedRight } from './saved-page.ts';
+import type { Request, RoomAccess } from '../readers/recipient.ts';
 
 const RETRY_MS_MAX = 10_000;
 const DESCRIBED_SUBSCRIPTIONS_MAX = 20;
-
-/** Something that a page has asked for in a room. */
-export interface Request {
-  end(): void;
-  /** Undefined while it has work to do. */
-  save(): SavedRequest | undefined;
-  /** Only a subscription has it. */
-  describe?(): JoinedRoom['subscriptions'][number];
-}
 
 export interface MembershipOwner {
   onDecided(membership: Membership): void;
@@ -53,10 +45,10 @@ function answerOf(
   }
 }
 
-export class Membership {
+export class Membership implements RoomAccess {
   readonly page: Page;
   readonly room: string;
-  state: 'checking' | 'granted' | 'denied' | 'dormant' | 'left' = 'checking';
+  state: RoomAccess['state'] = 'checking';
   /** By the id that the page has given them. */
   readonly requests = new SmallMap<number, Request>();
   /** Why the state is 'denied'. */

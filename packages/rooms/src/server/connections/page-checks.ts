@@ -6,7 +6,7 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
-import { failRequest } from './refusing.ts';
+import { failRequest } from '../readers/fail-request.ts';
 import { noSuchTopic } from '../admission/validate-form.ts';
 
 const CHECKS_MAX = 64;

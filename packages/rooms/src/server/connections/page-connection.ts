@@ -10,7 +10,7 @@ import {
   type MessageOf,
   type PublicUser,
 } from '../../wire/messages.ts';
-import type { Identify } from '../api.ts';
+import type { Identify } from './api.ts';
 import { writerKeyOf } from '../log/log-record.ts';
 import type { Account } from '../users/accounts.ts';
 import { Allowance } from '../users/allowance.ts';
@@ -18,7 +18,7 @@ import { Changes, fraction, type MaybePromise } from '../waiting.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { ALARM_STEP_MS, type Alarms, type Sleeper } from './alarms.ts';
 import { checkMessage } from './check-message.ts';
-import { Output } from './output.ts';
+import { Output, type Outputs } from './output.ts';
 import { PageLogin, type Bye, type LoginHost } from './page-login.ts';
 import { PageRooms } from './page-rooms.ts';
 import type { PageWrites } from './page-writes.ts';
@@ -48,6 +48,7 @@ export const frameLimitsOf = (recordBytes: number): FrameReader['limits'] => ({
 /** The server's list of its pages. */
 export interface PageList {
   readonly services: Services;
+  readonly outputs: Outputs;
   readonly ready: Promise<void>;
   readonly alarms: Alarms;
   readonly frameLimits: FrameReader['limits'];
@@ -87,11 +88,11 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   #recheckAtMs = Infinity;
 
   constructor(pages: PageList, connection: Connection, identify: Identify) {
-    const { clock, outputs } = (this.services = pages.services);
+    const { clock } = (this.services = pages.services);
     this.#pages = pages;
     this.connection = connection;
     this.identify = identify;
-    this.output = new Output(connection, outputs);
+    this.output = new Output(connection, pages.outputs);
     this.changes = new Changes(clock);
     this.#heardMs = clock.monotonicMs();
     this.#connectedMs = clock.wallTimeMs();

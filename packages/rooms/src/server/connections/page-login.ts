@@ -3,7 +3,7 @@ import type { TimerHandle } from '@odradek/ports';
 import { utf8Length } from '@odradek/protocol/core';
 import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
-import type { Identify, Identity } from '../api.ts';
+import type { Identify, Identity } from './api.ts';
 import { Asker } from '../users/asker.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';

@@ -2,14 +2,16 @@
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
-import type { Membership, Request } from './membership.ts';
+import type { Membership } from './membership.ts';
+import type { Request } from '../readers/recipient.ts';
 import type { Page } from './page.ts';
 import { OlderEvents } from '../readers/older-events.ts';
 import type { ReadOwner, ReadParts } from '../readers/room-read.ts';
 import { Subscription } from '../readers/subscription.ts';
 import { UnreadCount } from '../readers/unread-count.ts';
-import { failRequest, failUnknown } from './refusing.ts';
-import type { SavedRequest } from './saved-page.ts';
+import { failUnknown } from './refusing.ts';
+import { failRequest } from '../readers/fail-request.ts';
+import type { SavedRequest } from '../readers/saved-request.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
 

@@ -1,12 +1,14 @@
 /** All pages that are connected to a server, by user and by writer. */
 import type { Connection } from '@odradek/ports';
-import type { Identify, RecheckOptions, SuspendedPage } from '../api.ts';
+import type { Identify, SuspendedPage } from './api.ts';
+import type { RecheckOptions } from '../peers/api.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { Alarms } from './alarms.ts';
 import { PageConnection, frameLimitsOf, type PageList } from './page-connection.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
+import { Outputs } from './output.ts';
 
 /** Lets the pages return about as fast as the next server can admit them. */
 const RETURN_MS_PER_PAGE = 1;
@@ -14,6 +16,7 @@ const RETURN_MS_MIN = 1_000;
 
 export class Pages implements PageList {
   readonly services: Services;
+  readonly outputs: Outputs;
   readonly ready: Promise<void>;
   readonly alarms: Alarms;
   readonly frameLimits: PageList['frameLimits'];
@@ -29,6 +32,7 @@ export class Pages implements PageList {
 
   constructor(services: Services, serverId: string, ready: Promise<void>) {
     this.services = services;
+    this.outputs = new Outputs(services.clock);
     this.#serverId = serverId;
     this.ready = ready;
     this.alarms = new Alarms(services.clock);

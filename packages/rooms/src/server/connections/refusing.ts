@@ -2,22 +2,13 @@
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Page } from './page.ts';
 import { noSuchTopic } from '../admission/validate-form.ts';
+import { failRequest } from '../readers/fail-request.ts';
 
 type Fields<Type extends FromServer['type']> = Omit<MessageOf<FromServer, Type>, 'type'>;
 
 export function deny({ output, services, account }: Page, denial: Fields<'denied'>): void {
   services.refusals.note(account.id, { action: 'join', ...denial });
   output.send({ type: 'denied', ...denial });
-}
-
-export function failRequest(
-  { output, services, account }: Page,
-  { id, room, topic }: { readonly id: number; readonly room: string; readonly topic: string },
-  errorName: Fields<'failed'>['errorName'],
-  reason: string,
-): void {
-  services.refusals.note(account.id, { action: 'read', room, topic, errorName, reason });
-  output.send({ type: 'failed', id, errorName, reason });
 }
 
 /** For a topic that the app lacks. The page repeats the request if another version has the topic. Never rejects. */

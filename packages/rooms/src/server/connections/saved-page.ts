@@ -3,6 +3,7 @@
  * page's connection, and the page notices nothing.
  */
 import type { PublicUser } from '../../wire/messages.ts';
+import type { SavedRequest } from '../readers/saved-request.ts';
 
 export interface SavedPage {
   readonly user: PublicUser;
@@ -39,24 +40,4 @@ export interface SavedPresence {
   readonly state?: string | undefined;
   /** How many members the page knows, if it watches the room. */
   readonly knownMembers?: number | undefined;
-}
-
-export type SavedRequest = {
-  readonly id: number;
-  readonly topic: string;
-  /** The end of the partition. The page has everything of the room before it. */
-  readonly nextOffset: number;
-} & (
-  | {
-      readonly type: 'follow';
-      readonly last: number | undefined;
-      readonly changes?: boolean | undefined;
-    }
-  | { readonly type: 'count'; readonly unread: Unread }
-);
-
-export interface Unread {
-  readonly count: number;
-  readonly readOffset: number;
-  readonly lastOffset: number;
 }

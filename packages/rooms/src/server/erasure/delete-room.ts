@@ -1,7 +1,7 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { Cluster } from '@odradek/client';
 import type { RoomLog } from '../log/writes/appender.ts';
-import { removeActor } from '../remove-actor.ts';
+import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
 import { eraseErrors } from './stored-errors.ts';

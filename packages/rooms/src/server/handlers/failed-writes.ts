@@ -1,6 +1,6 @@
 /** The writes that a handler has given up. Each is a row of the state topic, without its content, which may be erased. */
 import { messageOf } from '@odradek/ports/errors';
-import type { FailedWrite, HandlerFailures } from '../api.ts';
+import type { FailedWrite, HandlerFailures } from './api.ts';
 import { requestErasure } from '../erasure/files.ts';
 import { eraseErrorsOf } from '../erasure/stored-errors.ts';
 import { ownerOf } from '../log/change-marks.ts';

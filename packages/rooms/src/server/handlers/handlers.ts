@@ -2,7 +2,7 @@
 import type { Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { HandlerContext } from '../../app/rules.ts';
-import type { HandlerFailures, RoomServerOptions } from '../api.ts';
+import type { HandlerFailures } from './api.ts';
 import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
@@ -15,6 +15,12 @@ import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
+
+interface HandlersOptions {
+  readonly logger: Logger;
+  readonly localBroker?: { readonly nodeId: number } | undefined;
+  readonly isAlone?: boolean | undefined;
+}
 
 export interface HandlersHost extends Pick<HandlerContext, 'room'> {
   readonly serverId: string;
@@ -31,7 +37,7 @@ export class Handlers {
   #abandoned = 0;
 
   constructor(
-    { logger, localBroker, isAlone }: RoomServerOptions,
+    { logger, localBroker, isAlone }: HandlersOptions,
     services: Services,
     host: HandlersHost,
   ) {

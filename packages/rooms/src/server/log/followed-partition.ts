@@ -6,7 +6,7 @@ import { Fetched } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@odradek/protocol';
 import { DamagedIndex, type PartitionIndex } from '../../index-store/partition-index.ts';
-import type { RoomBudgets } from '../api.ts';
+import type { RoomBudgets } from './budgets.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';

@@ -2,25 +2,16 @@
  * The identity that a write keeps for life. Moves and links keep its position, but a write that is sent again after a
  * restore gets a new one. Such a write is known by its writer and its sequence number.
  */
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
-import { utf8Encode } from '@odradek/protocol/utf8';
 import type { Position } from '../../records/room-record.ts';
 import { currentEvent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
-import { firstPositionKeyOf, isOfPage, type LogRecord } from './log-record.ts';
-
-const ID_BYTES = 16;
+import { firstPositionKeyOf, type LogRecord } from './log-record.ts';
+import { digestOf } from './write-digest.ts';
 
 /** A record without a seal is of a Kafka program or an earlier version, whose handlers knew it by its position. */
 export function idOf({ client, hasRows }: FollowedPartition, record: LogRecord): string {
-  const { room, key, writer, sequence, offset, timestampMs } = record;
-  const place = `${client.topic}/${client.partition}`;
-  if (!record.isSealed || writer === undefined || !isOfPage(writer))
-    return `${place}/${offset}@${Math.floor(timestampMs)}`;
-  // The rows of a mutation have one sequence number.
-  const digest = sha256(utf8Encode(JSON.stringify([room, writer, sequence, hasRows ? key : null])));
-  return `${place}/${bytesToHex(digest.subarray(0, ID_BYTES))}`;
+  const name = digestOf(record, hasRows) ?? `${record.offset}@${Math.floor(record.timestampMs)}`;
+  return `${client.topic}/${client.partition}/${name}`;
 }
 
 /** The event that has this position, or had it before a restore. */

@@ -1,6 +1,6 @@
 /** Reads single records of a partition by their offsets. The latest records, and those in demand, come from memory. */
 import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
-import type { RoomBudgets } from '../api.ts';
+import type { RoomBudgets } from './budgets.ts';
 import { LogRecord, type KafkaRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 import { STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';

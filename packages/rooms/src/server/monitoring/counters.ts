@@ -4,7 +4,7 @@ import type { ScalarSample } from '@odradek/ports/metric-types';
 import { Durations, Tally } from '@odradek/ports/metrics';
 import type { RefusedAction } from '../../operator/user-report.ts';
 import type { DelayName, FromServer, MessageOf, RefusalName } from '../../wire/messages.ts';
-import type { StreamProblem } from '../streams/api.ts';
+import type { StreamProblem } from '../../wire/stream-problem.ts';
 
 export type RuleKind = 'authenticate' | 'read' | 'write' | 'signal' | 'stream';
 /** 'Abandoned': the connection has ended first, so the page sends the write again. */

@@ -11,7 +11,7 @@ import {
 } from '../../operator/questions.ts';
 import { isTooLarge } from '../log/log-port.ts';
 import type { Services } from '../services.ts';
-import type { ControlChannel } from '../peers/control-channel.ts';
+import type { ControlChannel } from '../log/control-channel.ts';
 import { retryPauseMs } from '../waiting.ts';
 
 const QUESTION_BYTES_MAX = 8192;

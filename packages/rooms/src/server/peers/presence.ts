@@ -6,7 +6,7 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MemberState } from '../../wire/messages.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Audience, type AudienceServices } from './audience.ts';
-import type { ControlChannel, Sender } from './control-channel.ts';
+import type { ControlChannel, Sender } from '../log/control-channel.ts';
 import type { Signal } from './news.ts';
 import type { Rechecks } from './rechecks.ts';
 

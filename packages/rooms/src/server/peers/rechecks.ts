@@ -9,8 +9,8 @@
  */
 import { OutcomeUnknown } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
-import type { RecheckOptions } from '../api.ts';
-import type { ControlChannel } from './control-channel.ts';
+import type { RecheckOptions } from './api.ts';
+import type { ControlChannel } from '../log/control-channel.ts';
 
 const LEASE_MS = 500;
 /** For clocks that run at different speeds. */

@@ -1,5 +1,5 @@
 /** Lists the rooms of a topic. The index has only their hashes, so each name is read from the room's last record. */
-import type { ListedRoom } from '../api.ts';
+import type { ListedRoom } from './api.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 
 const COUNT_MAX = 1000;

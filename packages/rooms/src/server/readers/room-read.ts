@@ -3,10 +3,11 @@ import { readCurrent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { retryPauseMs, type MaybePromise } from '../waiting.ts';
-import { kindOfTopic, shownTo } from '../connections/actor-records.ts';
-import type { Membership, Request } from '../connections/membership.ts';
-import { failRequest } from '../connections/refusing.ts';
-import type { SavedRequest } from '../connections/saved-page.ts';
+import { shownTo } from './actor-records.ts';
+import { kindOfTopic } from '../admission/actor-version.ts';
+import type { Request, RoomAccess } from './recipient.ts';
+import { failRequest } from './fail-request.ts';
+import type { SavedRequest } from './saved-request.ts';
 
 const RETRY_MS_MAX = 2000;
 const OFFSETS_PER_READ = 500;
@@ -14,7 +15,7 @@ const FAILURES_BEFORE_WARNING = 5;
 
 export interface ReadParts {
   readonly id: number;
-  readonly membership: Membership;
+  readonly membership: RoomAccess;
   readonly partition: FollowedPartition;
   readonly owner: ReadOwner;
 }

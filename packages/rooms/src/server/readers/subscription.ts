@@ -11,8 +11,8 @@ import { asSent, changeIn } from '../log/change-marks.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomListener } from '../log/record-router.ts';
 import type { MaybePromise } from '../waiting.ts';
-import { failRequest } from '../connections/refusing.ts';
-import type { SavedRequest } from '../connections/saved-page.ts';
+import { failRequest } from './fail-request.ts';
+import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 
 /** What may arrive during the last step of catching up. With more there is another step. */

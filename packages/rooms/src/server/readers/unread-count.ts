@@ -3,7 +3,7 @@ import type { Position } from '../../records/room-record.ts';
 import { UNREAD_MAX } from '../../wire/messages.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { COSTS } from '../users/accounts.ts';
-import type { SavedRequest, Unread } from '../connections/saved-page.ts';
+import type { SavedRequest, Unread } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 import { ReadMarker } from './read-marker.ts';
 

@@ -1,27 +1,14 @@
 /** A room of one topic of events as a stream, with the meanings of the Durable Streams protocol, but without HTTP. */
 import type { User } from '../../app/rules.ts';
 import type { StreamProducer } from '../log/log-record.ts';
+import type { StreamProblem } from '../../wire/stream-problem.ts';
+
+export type { StreamProblem } from '../../wire/stream-problem.ts';
 
 export type { StreamProducer };
 
 /** Of one request. Each is an object in memory, and a record with a key and headers. */
 export const MESSAGES_MAX = 10_000;
-
-export type StreamProblem =
-  | 'Unauthenticated'
-  | 'NotAllowed'
-  | 'Invalid'
-  | 'TooLarge'
-  | 'RateLimited'
-  | 'Missing'
-  /** The stream, or the records at an offset, were deleted. */
-  | 'Gone'
-  | 'Conflict'
-  | 'Closed'
-  | 'StaleEpoch'
-  | 'SequenceGap'
-  /** A write may have been appended or not. */
-  | 'Unavailable';
 
 export interface StreamErrorFacts {
   /** Of a closed stream. */

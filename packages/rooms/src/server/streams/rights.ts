@@ -1,13 +1,14 @@
 /** Who has sent a request, and what the app's rules let that user do. */
 import type { MatchedRules, NewStream, StreamRules, User } from '../../app/rules.ts';
-import type { RecheckOptions } from '../api.ts';
+import type { RecheckOptions } from '../peers/api.ts';
 import { authorizeMessage } from '../admission/authorize-message.ts';
 import type { Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { Asker } from '../users/asker.ts';
 import { Late } from '../waiting.ts';
-import { StreamError, type StreamProblem, type VisitOptions } from './api.ts';
+import { StreamError, type VisitOptions } from './api.ts';
+import type { StreamProblem } from '../../wire/stream-problem.ts';
 
 const PROBLEMS: Readonly<Record<string, StreamProblem>> = {
   NotAllowed: 'NotAllowed',

@@ -15,7 +15,7 @@ import type { FollowedPartition } from '../followed-partition.ts';
 import { isTooLarge } from '../log-port.ts';
 import { changeIn } from '../change-marks.ts';
 import { claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
-import type { RightOfWay, Traffic } from '../../peers/right-of-way.ts';
+import type { RightOfWay, Traffic } from './right-of-way.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
 import { SmallMap } from '../../small-map.ts';
 import { Later, retryPauseMs } from '../../waiting.ts';

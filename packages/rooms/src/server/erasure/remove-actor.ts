@@ -1,8 +1,8 @@
 /** A host may have an actor in memory, and would write it again. So the host has to remove it before its room is deleted. */
 import { OutcomeUnknown } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { ACTOR_TOPICS, REMOVED_HEADER, REMOVE_ACTOR } from '../records/actors.ts';
-import type { Services } from './services.ts';
+import { ACTOR_TOPICS, REMOVED_HEADER, REMOVE_ACTOR } from '../../records/actors.ts';
+import type { Services } from '../services.ts';
 
 const HOST_WAIT_MS = 10_000;
 

@@ -5,7 +5,7 @@ import { messageOf } from '@odradek/ports/errors';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { DescribedTopic } from '../log/leader-watch.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
-import type { ControlChannel } from '../peers/control-channel.ts';
+import type { ControlChannel } from '../log/control-channel.ts';
 import { inTime } from '../waiting.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 

@@ -6,9 +6,9 @@ import { BrokerError } from '@odradek/client';
 import { Fetched } from '@odradek/client/internals';
 import { batchesIn } from '@odradek/protocol';
 import { ErrorCode, utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { MarkOfBatch, NOTHING_READ, isInLog, type Checkpoint } from '../log/checkpoint.ts';
-import { isTooLarge } from '../log/log-port.ts';
-import type { PartitionClient } from '../log/partition-client.ts';
+import { MarkOfBatch, NOTHING_READ, isInLog, type Checkpoint } from './checkpoint.ts';
+import { isTooLarge } from './log-port.ts';
+import type { PartitionClient } from './partition-client.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 

@@ -7,7 +7,7 @@
  *   times in a row asks the others to pause for a moment.
  */
 import type { Clock } from '@odradek/ports';
-import type { ControlChannel } from './control-channel.ts';
+import type { ControlChannel } from '../control-channel.ts';
 
 const PAUSE_MS_MAX = 500;
 /** Each batch costs every server a fetch, so turns are not shorter even if the cluster is fast. */

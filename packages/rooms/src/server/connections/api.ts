@@ -1,0 +1,22 @@
+/** What a host tells a room server about a connection. */
+import type { Connection } from '@odradek/ports';
+import type { User } from '../../app/rules.ts';
+import type { SavedPage } from './saved-page.ts';
+
+export interface Identity {
+  readonly user: User;
+  /** When the token ends, on the wall clock. */
+  readonly expiresAtMs?: number | undefined;
+}
+
+/**
+ * Finds the user of a connection with the app's `authenticate`. Undefined refuses. A rejection means that it cannot be
+ * known now. The server checks the result, limits the time, and asks again on `recheck`.
+ */
+export type Identify = (token: string | undefined) => Promise<Identity | undefined>;
+
+export interface SuspendedPage {
+  readonly connection: Connection;
+  readonly identify: Identify;
+  readonly saved: SavedPage;
+}

@@ -1,0 +1,54 @@
+/** What readers need of the page to which they send. */
+import type { JoinedRoom } from '../../operator/user-report.ts';
+import type { FromServer, PublicUser } from '../../wire/messages.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { Services } from '../services.ts';
+import type { Account } from '../users/accounts.ts';
+import type { Allowance } from '../users/allowance.ts';
+import type { Asking } from '../users/asker.ts';
+import type { Changes } from '../waiting.ts';
+import type { SavedRequest } from './saved-request.ts';
+import type { SmallMap } from '../small-map.ts';
+
+/** Something that a page has asked for in a room. */
+export interface Request {
+  end(): void;
+  /** Undefined while it has work to do. */
+  save(): SavedRequest | undefined;
+  /** Only a subscription has it. */
+  describe?(): JoinedRoom['subscriptions'][number];
+}
+
+export interface RecordOutput {
+  /** The key of the page's writer. */
+  readonly writer: string | undefined;
+  readonly isBlocked: boolean;
+  send(message: FromServer): void;
+  sendRecord(id: number, record: LogRecord): void;
+  sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void;
+}
+
+/** `user` is the latest result of `authenticate`, and waits while that is asked again. */
+export interface Recipient extends Asking {
+  readonly services: Services;
+  readonly publicUser: PublicUser;
+  readonly output: RecordOutput;
+  readonly account: Account;
+  /** The connection's, which also charges the account. */
+  readonly allowance: Allowance;
+  /** Notified when the output drains, a right is decided, or a write is answered. It closes with the connection. */
+  readonly changes: Changes;
+}
+
+/** A page's right to read a room. */
+export interface RoomAccess {
+  readonly page: Recipient;
+  readonly room: string;
+  readonly state: 'checking' | 'granted' | 'denied' | 'dormant' | 'left';
+  readonly maySend: boolean;
+  readonly wasGranted: boolean;
+  /** By the id that the page has given them. */
+  readonly requests: SmallMap<number, Request>;
+  /** Has the rule asked if the state is 'dormant'. */
+  rouse(): void;
+}
