@@ -81,7 +81,13 @@ export class Model {
 
   /** Whether the server's version is too old for the write. */
   mustWait(write: Write): boolean {
-    return versionNeeded(this.room(write.room), write) > this.version;
+    return !this.#isEarly(write) && versionNeeded(this.room(write.room), write) > this.version;
+  }
+
+  /** A lost change that is back before its event, which a page will bring. It was checked before, and is only put aside. */
+  #isEarly({ id, room, change }: Write): boolean {
+    if (!this.#acceptedAt.has(id) || !('event' in change)) return false;
+    return this.#ofPages.has(change.event) && !this.room(room).events.has(change.event);
   }
 
   /** A write reaches the server. All writers come through here. */
@@ -90,9 +96,8 @@ export class Model {
     const at = first ?? ++this.#now;
     const version = write.isCall ? this.version : write.version;
     const room = this.room(write.room);
-    const { change } = write;
-    const mayBeEarly = first !== undefined && 'event' in change && this.#ofPages.has(change.event);
-    const isAccepted = hasRight && apply(room, { ...write, version }, at, mayBeEarly);
+
+    const isAccepted = hasRight && apply(room, { ...write, version }, at, this.#isEarly(write));
     if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');
     if (!isAccepted) return false;
     room.newestVersion = Math.max(room.newestVersion, version);

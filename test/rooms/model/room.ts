@@ -81,8 +81,8 @@ export const emptyRoom = (deletedAt = 0): Room => ({
   newestVersion: 1,
 });
 
-/** Returns false, and changes nothing, if the write is refused. With `mayBeEarly`, its event need not be back yet. */
-export function apply(room: Room, write: Write, at: number, mayBeEarly: boolean): boolean {
+/** Returns false, and changes nothing, if the write is refused. With `isEarly`, its event is not back yet. */
+export function apply(room: Room, write: Write, at: number, isEarly: boolean): boolean {
   const { id, author, version, change } = write;
   if (write.isFaulty || at < Math.max(room.deletedAt, room.erasedAt.get(author) ?? 0)) return false;
   if (change.type === 'publish') {
@@ -91,7 +91,7 @@ export function apply(room: Room, write: Write, at: number, mayBeEarly: boolean)
   }
   if (change.type === 'edit' || change.type === 'remove') {
     const { event } = change;
-    if (room.removed.has(event) || !(room.events.has(event) || mayBeEarly)) return false;
+    if (room.removed.has(event) || !(room.events.has(event) || isEarly)) return false;
     if (change.type === 'remove') room.removed.add(event);
     else if (at < (room.edits.get(event)?.at ?? 0)) return false;
     else room.edits.set(event, { value: change.value, version, author, at });

@@ -28,16 +28,18 @@ export interface Operation {
   run(step: Step): Promise<void> | void;
 }
 
-/** Longer than a page takes to find out, after it has connected, whether writes were lost. */
 const QUIET_MS = 1500;
+/** Longer than a page takes to find out, after it has connected, which writes were lost. */
+const RECOVERY_MS = 8000;
 /** Enough for several writes on which a rule throws. */
 const PATIENCE_MS = 240_000;
 
 /** Runs the product until its pages have sent all that the model's have. The readers report it if they never do. */
 export async function settle({ model, site }: Pair): Promise<void> {
-  model.settle();
   const { scheduler } = site.world;
   const online = [...site.browsers].filter(([user]) => model.pages.get(user)?.isOnline ?? true);
+  const quietMs = online.some(([user]) => model.hasLostWrites(user)) ? RECOVERY_MS : QUIET_MS;
+  model.settle();
   const isDone = (): boolean =>
     online.every(([user, { front }]) => {
       const { connection, pending } = front.getSnapshot();
@@ -47,7 +49,7 @@ export async function settle({ model, site }: Pair): Promise<void> {
   const endMs = scheduler.nowMs + PATIENCE_MS;
   while (scheduler.nowMs < endMs && (await scheduler.run(endMs, isDone))) {
     const before = dials();
-    await scheduler.run(scheduler.nowMs + QUIET_MS);
+    await scheduler.run(scheduler.nowMs + quietMs);
     if (isDone() && dials() === before) return;
   }
 }
