@@ -127,6 +127,16 @@ describe('after a restore', () => {
     },
   );
 
+  it('the lost writes of an author who was erased since stay away', async () => {
+    const { world, open, sent, restore, comeBack, texts } = await start();
+    const ann = await open('ann');
+    await sent(ann.room.publish(notes, { value: 'private' }));
+    await restore();
+    await world.result(world.servers[0]!.server!.eraseAuthor('ann'));
+    await comeBack(ann);
+    expect([await texts(), ann.shown()]).toEqual([['new'], ['new']]);
+  });
+
   it('a proof counts only for its own change', async () => {
     const { open, sent, restore, comeBack, texts } = await start();
     const [ann, mod] = [await open('ann'), await open('mod')];

@@ -46,10 +46,10 @@ export function claimOfResent(sender: Changer & Prover, write: PageWrite): strin
 
 export async function decideResent(it: Resent): Promise<Verdict> {
   const { sender, partition, write } = it;
-  const { room, acceptedMs, origin } = write;
+  const { acceptedMs, origin } = write;
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
-  if (acceptedMs <= ((await deletedMs(partition, room, sender.author)) ?? -1))
+  if (acceptedMs <= ((await deletedMs(sender.services.logs, write, sender.author)) ?? -1))
     return superseded('the room or your records were deleted');
   // It runs again, on the rows as they are now. See `rowsOfLostCall`.
   if (write.call !== undefined) return it.authorize();

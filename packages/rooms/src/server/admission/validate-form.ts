@@ -10,6 +10,7 @@ import type { Content, Position } from '../../records/room-record.ts';
 import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
 import type { Refused } from '../log/writes/write.ts';
 
+export const HEADERS_MAX = 64;
 /** These names wait in memory with the write, but do not count among the unanswered bytes. */
 const REMOVED_CHARACTERS_MAX = 8 * 1024;
 
@@ -48,6 +49,8 @@ export const noSuchTopic = (name: string): string => `the app has no topic ${JSO
 /** For a topic of the app. */
 export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
   const topic = app.topics.get(write.topic)!;
+  if (write.headers.length > HEADERS_MAX)
+    return refused('InvalidRecord', `a record may have ${HEADERS_MAX} headers`);
   if (write.call !== undefined) return problemOfCall(app, topic, write);
   if (write.target !== undefined && topic.keep === 'latest')
     return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);

@@ -18,6 +18,7 @@ import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import { RoomOrder } from './room-order.ts';
 import {
+  HEADERS_MAX,
   noSuchTopic,
   problemOfWrite,
   refused,
@@ -25,7 +26,6 @@ import {
   type PageWrite,
 } from '../admission/validate-form.ts';
 
-const HEADERS_MAX = 64;
 /** What a header, or the name of a removed field, needs in memory besides its text. */
 const NAME_BYTES = 160;
 const DESCRIBED_WRITES_MAX = 10;
@@ -167,13 +167,7 @@ export class PageWrites implements WriteOwner {
     unanswered.set(sequence, entry);
     this.#bytes += entry.bytes;
     if (!app.topics.has(topic)) return void this.#holdOrRefuse(entry);
-    const problem =
-      headers.length > HEADERS_MAX
-        ? ({
-            errorName: 'InvalidRecord',
-            reason: `a record may have ${HEADERS_MAX} headers`,
-          } as const)
-        : problemOfWrite(app, write);
+    const problem = problemOfWrite(app, write);
     if (problem !== undefined) {
       this.page.allowance.take('requestsPerSecond', Math.ceil(entry.bytes / BYTES_PER_RECORD));
       return this.answer(sequence, problem);
@@ -255,7 +249,7 @@ export class PageWrites implements WriteOwner {
         : { type: 'refused', sequence, ...outcome },
     );
     this.page.changes.notify();
-    if (this.#order !== undefined) for (const next of this.#order.remove(entry)) this.#judge(next);
+    if (this.#order !== undefined) for (const next of this.#order.remove(entry)) this.#submit(next);
   }
 
   /** Never rejects. */
@@ -290,11 +284,11 @@ export class PageWrites implements WriteOwner {
       const entry = waiting.shift()!;
       allowance.take('recordsPerSecond', Math.ceil(entry.bytes / BYTES_PER_RECORD));
       entry.isAdmitted = true;
-      this.#judge(entry);
+      this.#submit(entry);
     }
   }
 
-  #judge(entry: Unanswered): void {
+  #submit(entry: Unanswered): void {
     if (!entry.isAdmitted || this.#order?.isWaiting(entry)) return;
     entry.admission = new PageAdmission(this, entry.write, entry.isCancelled);
   }

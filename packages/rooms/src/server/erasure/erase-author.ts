@@ -13,6 +13,7 @@ import { RowPlan, type RowPolicy } from './row-plan.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { surveyOf, type Survey } from './survey.ts';
+import { noteErasure } from '../log/history.ts';
 
 const OPTIONS = ['except', 'rows', 'dryRun'];
 const SMALL_WRITES_PER_STEP = 500;
@@ -52,6 +53,9 @@ export async function eraseAuthor(
     return { isErased: false, records, remaining: [], rows };
   }
   rejectUnclear(plans);
+  await inSteps(plans, ({ topic }) =>
+    noteErasure(services.logs, services.serverWriter, topic, author),
+  );
 
   const remaining: Remaining[] = [];
   for (const plan of plans) remaining.push(...(await carryOut(services, cluster, plan)));

@@ -1,7 +1,12 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
+import { utf8Encode } from '@odradek/protocol/utf8';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { RoomLogs } from './room-logs.ts';
+import type { ServerWriter } from './writes/server-writer.ts';
+
+/** A room of the state topic that no page can name. Its rows have the times of erasures, by `TOPIC|AUTHOR`. */
+const ERASURES = '\u0000erasures';
 
 export type Verification = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'>;
 
@@ -20,7 +25,7 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
   const { partition } = logs.of(claim.topic, claim.room);
   // Only once, because the proof that the log lacks an offset can take a second.
   await partition.reach(Math.max(-1, ...claim.receipts.map(([, offset]) => offset)));
-  const voidUpToMs = await deletedMs(partition, claim.room, claim.author);
+  const voidUpToMs = await deletedMs(logs, claim, claim.author);
   let lost = 0;
   for (const receipt of claim.receipts) {
     if (receipt[2] <= (voidUpToMs ?? -1) || !(await isLost(partition, claim, receipt))) break;
@@ -32,16 +37,28 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
 
 /** Offsets repeat after a restore, so only the time tells whether a deletion, or an erasure of the author, has come after a write. */
 export async function deletedMs(
-  partition: FollowedPartition,
-  room: string,
+  logs: RoomLogs,
+  { topic, room }: Pick<Claim, 'topic' | 'room'>,
   author: string,
 ): Promise<number | undefined> {
+  const { partition } = logs.of(topic, room);
   const [deletedAt, { erasedAt }] = await partition.ask((index) =>
     Promise.all([index.deletedAt(room), index.lastChanges(room, author)]),
   );
   const offset = Math.max(deletedAt, erasedAt);
-  return offset < 0 ? undefined : (await partition.read(room, [offset])).records[0]?.timestampMs;
+  const [mark] = offset < 0 ? [] : (await partition.read(room, [offset])).records;
+  const erasure = await logs.state.partition.row(ERASURES, `${topic}|${author}`);
+  return (mark || erasure) && Math.max(mark?.timestampMs ?? 0, erasure?.timestampMs ?? 0);
 }
+
+/** An erasure leaves no mark in a room where a restore has lost all of the author's records. Pages still have these. */
+export const noteErasure = (
+  logs: RoomLogs,
+  writer: ServerWriter,
+  topic: string,
+  author: string,
+): Promise<void> =>
+  writer.change(logs.state, ERASURES, `${topic}|${author}`, () => utf8Encode('{}'));
 
 async function isLost(
   partition: FollowedPartition,

@@ -246,7 +246,7 @@ export class Lane {
     const { write, wasSent } = pending;
     if (write.isRepeated || write.writer.mayBeRepeated || write.needsOwnId)
       return this.#decideRepeated(pending, version);
-    return andThen(this.#judge(pending, version), wasSent, concluded);
+    return andThen(this.#admit(pending, version), wasSent, concluded);
   }
 
   async #decideRepeated(pending: Pending, version: number): Promise<Decision> {
@@ -263,21 +263,21 @@ export class Lane {
       };
     }
     if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
-    const verdict = await this.#judge(pending, version);
+    const verdict = await this.#admit(pending, version);
     const mayBeOnItsWay = pending.wasSent || pending.write.isRepeated || writer.mayBeRepeated;
     if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);
     // The rules were asked only for the reason. To accept the write now would put it behind later ones.
     return 'reason' in verdict ? verdict : REFUSED_EARLIER;
   }
 
-  #judge(pending: Pending, version: number): MaybePromise<Verdict> {
+  #admit(pending: Pending, version: number): MaybePromise<Verdict> {
     const forbidden = pending.write.refusal ?? pending.write.whyForbidden?.();
     return forbidden instanceof Promise
-      ? forbidden.then(this.#judgeUnless.bind(this, pending, version))
-      : this.#judgeUnless(pending, version, forbidden);
+      ? forbidden.then(this.#admitUnless.bind(this, pending, version))
+      : this.#admitUnless(pending, version, forbidden);
   }
 
-  #judgeUnless(
+  #admitUnless(
     pending: Pending,
     version: number,
     forbidden: Refused | undefined,
@@ -285,11 +285,11 @@ export class Lane {
     if (forbidden !== undefined) return forbidden;
     const { hasRows } = this.#options.partition;
     return (hasRows && pending.write.scope !== 'outside') || pending.write.claim !== undefined
-      ? this.#judgeRow(pending, version)
+      ? this.#admitInTurn(pending, version)
       : pending.write.decide(undefined);
   }
 
-  async #judgeRow(pending: Pending, version: number): Promise<Verdict> {
+  async #admitInTurn(pending: Pending, version: number): Promise<Verdict> {
     const { partition } = this.#options;
     const { write, wasSent } = pending;
     const decide = async (): Promise<Verdict> => {
