@@ -45,8 +45,6 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
   erasure: {
     weight: 2,
     async run({ model, site, user, say }) {
-      // They would come back, unless the user's rights are withdrawn first, as the manual demands.
-      if (model.hasLostWrites(user)) return;
       say(`${user}, without options`);
       const unclear = ROOMS.flatMap((room) => unclearRows(model.room(room), user));
       try {
@@ -65,7 +63,6 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
   'erasure with a decision': {
     weight: 1,
     async run({ model, site, user, random, say }) {
-      if (model.hasLostWrites(user)) return;
       const decision = random.pick(['keep', 'erase', 'erase'] as const);
       say(`${user}, and ${decision} the rows that ${user} has written last`);
       model.erase(user, decision === 'keep');

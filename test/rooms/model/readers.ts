@@ -1,8 +1,9 @@
 /** The table of readers. Each must agree with the model in each room. */
+import { isDeepStrictEqual } from 'node:util';
 import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import { checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';
-import { TOPICS, asWritten, readerTopics, topicsOf, type TopicName } from './app.ts';
+import { TOPICS, asWritten, inVersion, readerTopics, topicsOf, type TopicName } from './app.ts';
 import type { Browser } from './browser.ts';
 import { USERS } from './model.ts';
 import { eventsOf, firstValuesOf, isReadable, rowsOf, unreadOf } from './room.ts';
@@ -193,7 +194,7 @@ function compare(
       (it) =>
         it.version > version &&
         it.name === (key ?? eventOf(value)) &&
-        it.value.write !== value.write,
+        !isDeepStrictEqual(value, inVersion(it.value, it.version)),
     );
   const product = seen.filter((it) => !isEarlier(it)).map((it) => lineOf(it, version));
   const model = items.filter((it) => isReadable(it, version)).map(lineOfItem);
