@@ -45,12 +45,20 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     replace: 'versionOf(record) === version || PLANTED) return value;',
   },
   {
+    name: 'rooms.transformedTwice',
+    what: "a row that a mutation reads and writes back passes the schema's transform again",
+    seed: 1,
+    file: `${ROOMS}/mutations/draft.ts`,
+    find: 'this.#codec.encode(key, value)',
+    replace: '(PLANTED ? this.#topic.value.encode(value) : this.#codec.encode(key, value))',
+  },
+  {
     name: 'rooms.idByOffset',
     what: 'a handler knows a write by its offset, so a resent write has a new id',
     seed: 1,
     file: `${ROOMS}/server/log/identity.ts`,
-    find: 'if (!record.isSealed ||',
-    replace: 'if (PLANTED || !record.isSealed ||',
+    find: 'digestOf(record, hasRows) ??',
+    replace: '(PLANTED ? undefined : digestOf(record, hasRows)) ??',
   },
   {
     name: 'rooms.removalBeforeEvent',
