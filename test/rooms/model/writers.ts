@@ -185,7 +185,12 @@ export const WRITERS = {
     as: 'kafka',
     changes: ['publish', 'set', 'delete'],
     flaws: [],
-    prepare: (_, write) => ({ ...write, author: null }),
+    // It is deployed by itself, so it may be ahead of the servers or behind them.
+    prepare: ({ random }, write) => ({
+      ...write,
+      author: null,
+      version: random.pick([1, 2] as const),
+    }),
     send: (step, write) =>
       produce(step, write, [{ key: 'odradek.version', value: utf8Encode(`${write.version}`) }]),
   },

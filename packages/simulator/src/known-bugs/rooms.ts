@@ -15,7 +15,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.unknownFields',
     what: 'updates of server code, backends and mutations store fields that the schema lacks',
-    seed: 1,
+    seed: 2112,
     file: `${ROOMS}/server/admission/gate.ts`,
     find: 'if (!showsAll(written, seen)) {',
     replace: 'if (!PLANTED && !showsAll(written, seen)) {',
@@ -23,7 +23,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.oversizedRow',
     what: 'server code and backends store rows that are too large for a page to update',
-    seed: 1,
+    seed: 1566,
     file: `${ROOMS}/server/admission/gate.ts`,
     find: '!(grows && hasSharedRows(',
     replace: '!(!PLANTED && grows && hasSharedRows(',
@@ -31,7 +31,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.streamBurst',
     what: 'one POST to a stream stores more messages than the rate allows',
-    seed: 1,
+    seed: 1043,
     file: `${ROOMS}/server/admission/metering.ts`,
     find: "allowance.waitMs('recordsPerSecond', others + 1)",
     replace: "allowance.waitMs('recordsPerSecond', PLANTED ? 1 : others + 1)",
@@ -39,7 +39,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.streamVersions',
     what: 'a stream delivers the values of all versions as they are stored',
-    seed: 1,
+    seed: 1632,
     file: `${ROOMS}/server/streams/stream-reader.ts`,
     find: 'versionOf(record) === version) return value;',
     replace: 'versionOf(record) === version || PLANTED) return value;',
@@ -47,7 +47,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.transformedTwice',
     what: "a row that a mutation reads and writes back passes the schema's transform again",
-    seed: 1,
+    seed: 7630,
     file: `${ROOMS}/mutations/draft.ts`,
     find: 'this.#codec.encode(key, value)',
     replace: '(PLANTED ? this.#topic.value.encode(value) : this.#codec.encode(key, value))',
@@ -55,7 +55,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.idByOffset',
     what: 'a handler knows a write by its offset, so a resent write has a new id',
-    seed: 1,
+    seed: 1481,
     file: `${ROOMS}/server/log/identity.ts`,
     find: 'digestOf(record, hasRows) ??',
     replace: '(PLANTED ? undefined : digestOf(record, hasRows)) ??',
@@ -63,7 +63,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.removalBeforeEvent',
     what: 'after a restore, an edit or a removal that returns before its event is lost',
-    seed: 1,
+    seed: 8017,
     file: `${ROOMS}/server/admission/lost-writes.ts`,
     find: 'return change ? withEarlyChange(',
     replace: 'return change && !PLANTED ? withEarlyChange(',
@@ -71,7 +71,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.resentCallIsNew',
     what: 'the rows of a resent call count as new, so they undo the changes that have followed it',
-    seed: 1,
+    seed: 1648,
     file: `${ROOMS}/server/admission/lost-writes.ts`,
     find: 'const kept: GroupMember[] = [];',
     replace: 'if (PLANTED) return [...rows]; const kept: GroupMember[] = [];',
@@ -79,7 +79,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.moveIsNewTopic',
     what: 'a topic that has moved counts as created again, so handlers repeat its writes',
-    seed: 1,
+    seed: 792,
     file: `${ROOMS}/server/log/lineage.ts`,
     find: '|| last.stateId !== stateId',
     replace: '|| (!PLANTED && last.stateId !== stateId)',
@@ -87,7 +87,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.moveChangesOffsets',
     what: 'a move gives the records of an app new offsets',
-    seed: 1,
+    seed: 8855,
     file: 'packages/client/src/move/copier.ts',
     find: 'if (options.withSameOffsets.has(each.topic))',
     replace: 'if (!PLANTED && options.withSameOffsets.has(each.topic))',
@@ -95,7 +95,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.passedHeaders',
     what: "the servers' headers count in any record to which a Kafka program passes them on",
-    seed: 1,
+    seed: 2208,
     file: `${ROOMS}/records/passed-headers.ts`,
     find: 'if (scope === undefined ||',
     replace: 'if (PLANTED || scope === undefined ||',
@@ -103,7 +103,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.forgottenAwait',
     what: 'a mutation that returns with a read under way stores a part of its changes',
-    seed: 1,
+    seed: 1075,
     file: `${ROOMS}/mutations/steps.ts`,
     find: "else if (kind === 'read' || step.isAwaited)",
     replace: "else if (!PLANTED && (kind === 'read' || step.isAwaited))",
@@ -111,7 +111,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.noStepBudget',
     what: 'a mutation may loop for ever',
-    seed: 1,
+    seed: 524,
     file: `${ROOMS}/mutations/steps.ts`,
     find: 'if (++this.#spent > CALLS_MAX)',
     replace: 'if (PLANTED) this.#spent = 0; if (++this.#spent > CALLS_MAX)',
@@ -119,7 +119,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.ruleAskedForEver',
     what: 'a write on which a rule always throws waits for ever',
-    seed: 1,
+    seed: 170,
     file: `${ROOMS}/server/failure-policy.ts`,
     find: 'if (isOutage(error)) {',
     replace: 'if (PLANTED || isOutage(error)) {',
@@ -127,7 +127,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.rollbackStopsHandler',
     what: 'after a rollback, one write of the newer version stops a handler in all rooms',
-    seed: 1,
+    seed: 2967,
     file: `${ROOMS}/server/handlers/open-writes.ts`,
     find: '#start(room: string): void {',
     replace: '#start(room: string): void { if (PLANTED && this.#parked.size > 0) return;',
@@ -135,7 +135,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.unheardErasure',
     what: 'handlers do not hear of erasures and deleted rooms',
-    seed: 1,
+    seed: 1122,
     file: `${ROOMS}/server/handlers/handler-calls.ts`,
     find: 'if (onErased === undefined) return',
     replace: 'if (PLANTED || onErased === undefined) return',
@@ -143,7 +143,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.erasesSharedRows',
     what: 'an erasure deletes each row that the user has written last, whoever else has written it',
-    seed: 1,
+    seed: 336,
     file: `${ROOMS}/server/erasure/erase-author.ts`,
     find: 'policies.get(topic)',
     replace:
@@ -152,7 +152,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.errorsStay',
     what: 'an erased text stays in the stored error of a handler',
-    seed: 1,
+    seed: 4052,
     file: `${ROOMS}/server/erasure/stored-errors.ts`,
     find: 'if (!(await isAffected(',
     replace: 'if (PLANTED || !(await isAffected(',
