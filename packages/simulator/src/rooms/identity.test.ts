@@ -191,6 +191,37 @@ describe('after a restore', () => {
     },
   );
 
+  it('what was read stays read if the user reads on before it returns', async () => {
+    const { world, open, sent, restore, comeBack } = await start();
+    const [ann, bob] = [await open('ann'), await open('bob')];
+    for (const value of ['one', 'two']) await sent(ann.room.publish(notes, { value }));
+    bob.room.unread(notes).markRead();
+    await world.wait(1000);
+    await restore();
+    await comeBack(bob);
+    bob.room.unread(notes).markRead();
+    await world.wait(1000);
+    await comeBack(ann);
+    expect([bob.shown(), bob.unread()]).toEqual([['new', 'one', 'two'], 0]);
+  });
+
+  it('new events stay unread if the record at a lost marker is erased', async () => {
+    const { world, open, sent, restore, comeBack, onServer } = await start();
+    const [ann, bob] = [await open('ann'), await open('bob')];
+    for (const value of ['one', 'two']) await sent(ann.room.publish(notes, { value }));
+    bob.room.unread(notes).markRead();
+    await world.wait(1000);
+    await restore();
+    await world.result(onServer('team/2').publish(notes, { value: 'erased', author: 'cy' }));
+    await world.result(world.servers[0]!.server!.eraseAuthor('cy'));
+    await world.wait(120_000);
+    for (const server of world.servers) server.kill();
+    for (const server of world.servers) await world.result(Promise.resolve(server.start()));
+    await world.wait(RECOVERY_MS);
+    await comeBack(bob);
+    expect([bob.shown(), bob.unread()]).toEqual([['new'], 1]);
+  });
+
   it.each(['earlier', 'later'])(
     'a mutation undoes no later write, if the %s page returns first',
     async (first) => {
@@ -200,10 +231,16 @@ describe('after a restore', () => {
       for (const { room } of [ann, bob]) await sent(room.mutate(add, 'sum'));
       await sent(bob.room.publish(counts, { key: 'set', value: 7 }));
       await sent(bob.room.publish(counts, { key: 'deleted', value: null }));
-      await restore();
-      for (const user of first === 'earlier' ? [ann, bob] : [bob, ann]) await comeBack(user);
-      const rows = await world.result(onServer().read(counts));
-      expect(Object.fromEntries(rows.map((it) => [it.key, it.value]))).toEqual({ set: 7, sum: 2 });
+      const users = first === 'earlier' ? [ann, bob] : [bob, ann];
+      for (const order of [users, users.toReversed()]) {
+        await restore();
+        for (const user of order) await comeBack(user);
+        const rows = await world.result(onServer().read(counts));
+        expect(Object.fromEntries(rows.map((it) => [it.key, it.value]))).toEqual({
+          set: 7,
+          sum: 2,
+        });
+      }
     },
   );
 });

@@ -242,7 +242,8 @@ export class PageWrites implements WriteOwner {
             type: 'written',
             sequence,
             offset: outcome.offset,
-            acceptedMs: outcome.acceptedMs,
+            // The last record of a lost call may have the time of a later write.
+            acceptedMs: outcome.acceptedMs && (entry.write.acceptedMs ?? outcome.acceptedMs),
             value: outcome.value,
             proof: outcome.proof,
           }

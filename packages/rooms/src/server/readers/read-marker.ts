@@ -9,6 +9,8 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
 
 const OFFSETS_PER_READ = 500;
+/** Lost events return with their authors' browsers. To count by time takes reads of the log, so it has to end. */
+const RETURN_MS = 7 * 24 * 3600 * 1000;
 
 const numberIn = (value: Uint8Array | null | undefined): number =>
   value == null ? -1 : Number(utf8Decode(value));
@@ -30,12 +32,12 @@ export class ReadMarker {
     return key === this.#keyOf('offset') || key === this.#keyOf('timestampMs');
   }
 
-  /** Each is -1 if there is none. The time counts until the user reads on. */
+  /** Each is -1 if there is none. The time counts until the user reads on after `RETURN_MS`. */
   async read(): Promise<Position> {
     const { partition } = this.#services.logs.state;
     const byOffset = await partition.row(this.#room, this.#keyOf('offset'));
     const byTime = await partition.row(this.#room, this.#keyOf('timestampMs'));
-    const counts = byTime !== undefined && byTime.offset > (byOffset?.offset ?? -1);
+    const counts = byTime && (byOffset?.timestampMs ?? 0) < byTime.timestampMs + RETURN_MS;
     return { offset: numberIn(byOffset?.value), timestampMs: counts ? numberIn(byTime.value) : -1 };
   }
 
@@ -49,7 +51,11 @@ export class ReadMarker {
   /** Whether the offset of a device's marker still means what it did. */
   async isInLog({ offset, timestampMs }: Position): Promise<boolean> {
     if (!(await this.#partition.reach(offset))) return false;
-    const [record] = await this.#partition.readAll([offset]);
+    // The record at the offset may be erased. Then the room's event in front of it tells.
+    const earlier = await this.#partition.ask((index) =>
+      index.events(this.#room, { after: -1, before: offset }, 1, 'newest'),
+    );
+    const record = (await this.#partition.readAll([...earlier, offset])).at(-1);
     return record === undefined || record.timestampMs <= timestampMs;
   }
 
