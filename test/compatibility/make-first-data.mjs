@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|dead-letters|erasure|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -36,6 +36,140 @@ async function writeProgram(contents) {
 
 const runProgram = async (contents) =>
   execFileSync(process.execPath, [await writeProgram(contents)], { stdio: 'inherit' });
+
+async function until(isTrue) {
+  while (!(await isTrue())) await pause(50);
+}
+
+const sent = async (write) => (await write).settled();
+
+/** The app of identities.test.ts on a broker that has been backed up while it was empty. Its handlers note their calls. */
+async function startChat() {
+  const product = await import(
+    await writeProgram(`
+      export { Cluster } from '@odradek/client';
+      export { Transactions } from '@odradek/client/transactions';
+      export { Move } from './packages/client/src/move/move.ts';
+      export { createClientHost } from './packages/node/src/client-host.ts';
+      export { startBroker } from './packages/node/src/entries/broker.ts';
+      export { connect } from './packages/node/src/entries/index.ts';
+      export { defineApp, topic } from './packages/rooms/src/entry.ts';
+    `)
+  );
+  const calls = [];
+  const handle = (write) => {
+    calls.push(write);
+    if (write.value === 'failed') throw new Error('no mail');
+  };
+  const notes = () => true;
+  const app = product.defineApp({
+    topics: [
+      product.topic('notes', { keep: 'forever', partitions: 1 }),
+      product.topic('tasks', { keep: 'latest', partitions: 1 }),
+    ],
+    authenticate: (_, { token }) => ({ id: token ?? 'ada' }),
+    origins: ['http://127.0.0.1:*'],
+    rooms: {
+      chat: {
+        read: () => true,
+        write: { notes, tasks: () => true },
+        edit: { notes },
+        remove: { notes },
+      },
+    },
+    handlers: { notes: { topic: 'notes', attempts: 1, handle }, tasks: { topic: 'tasks', handle } },
+  });
+  const site = createServer();
+  await once(site.listen(0, '127.0.0.1'), 'listening');
+  const url = `ws://127.0.0.1:${site.address().port}/bus`;
+  const folder = await mkdtemp(join(tmpdir(), 'chat-'));
+  const [dataDir, backup] = [join(folder, 'data'), join(folder, 'backup')];
+  const clients = new Map();
+  let detach;
+  const start = async () => {
+    chat.broker = await product.startBroker({ app, port: 0, dataDir });
+    chat.room = chat.broker.room('chat');
+    detach = chat.broker.attach(site);
+    // The handlers take their places.
+    await pause(1000);
+  };
+  const stop = () => (detach(), chat.broker.stop());
+  const chat = {
+    ...{ product, url, calls, clients },
+    async open(user) {
+      clients.set(user, await product.connect({ rooms: url, credentials: async () => user }));
+      return clients.get(user).room('chat');
+    },
+    async handled(write) {
+      const count = calls.length;
+      await write;
+      await until(() => calls.length > count);
+    },
+    async event(room, value) {
+      const timeline = room.timeline('notes');
+      timeline.subscribe(() => {});
+      const find = () =>
+        timeline.getSnapshot().messages.find((it) => it.value === value && !it.isPending);
+      await until(find);
+      return find();
+    },
+    async restore() {
+      await stop();
+      await rm(dataDir, { recursive: true });
+      await cp(backup, dataDir, { recursive: true });
+      const alone = await product.startBroker({ app, port: 0, dataDir });
+      await alone.room('chat').publish('notes', { value: 'new' });
+      await alone.stop();
+      await start();
+    },
+    async finish() {
+      for (const client of clients.values()) await client.close();
+      await stop();
+      site.close();
+      const server = await takeFiles(dataDir);
+      await rm(folder, { recursive: true });
+      return { server, calls };
+    },
+  };
+  await start();
+  await stop();
+  await cp(dataDir, backup, { recursive: true });
+  await start();
+  return chat;
+}
+
+/** Runs `code` in Ada's browser, and returns its storage. */
+const fillChat = (url, code) =>
+  fillBrowser(
+    checkout,
+    `
+      import { BusNetwork, openBus } from '@odradek/web/bus';
+      const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+      globalThis.fill = async (rooms) => {
+        const network = new BusNetwork();
+        const bus = await openBus({ name: 'chat', user: 'ada', rooms, network });
+        const room = bus.room('chat');
+        ${code}
+        // Copies are stored after a delay.
+        await pause(3000);
+      };
+    `,
+    [[url]],
+  );
+
+/** Bob's page writes an event with a key, edits it, removes another, and writes a row. The handler fails on his last event. */
+async function writeEachKind(chat) {
+  const bob = await chat.open('bob');
+  await chat.handled(bob.publish('notes', { key: 'k', value: 'first' }));
+  await chat.handled(bob.edit('notes', await chat.event(bob, 'first'), 'edited'));
+  await chat.handled(bob.publish('notes', { key: 'k', value: 'removed' }));
+  await chat.handled(bob.remove('notes', await chat.event(bob, 'removed')));
+  await chat.handled(chat.room.publish('notes', { value: 'of the server' }));
+  await chat.handled(bob.publish('tasks', { key: 'a', value: 'of bob' }));
+  await chat.handled(bob.publish('notes', { value: 'failed' }));
+  await until(async () => (await chat.broker.failures('notes').list()).length > 0);
+  return bob;
+}
 
 const MAKERS = {
   /** The order 1 has a timer, a running promise, a child and tagged values, and is in a checkpoint. The order 2 is newer. */
@@ -681,6 +815,124 @@ const MAKERS = {
       };
     `;
     return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };
+  },
+
+  async 'handler-ids'() {
+    const chat = await startChat();
+    await writeEachKind(chat);
+    return chat.finish();
+  },
+
+  /** As `handler-ids`. Then Cy has written three of Bob's rows, and was erased. Bob wrote one of them last. */
+  async 'erased-rows'() {
+    const chat = await startChat();
+    const [bob, cy] = [await writeEachKind(chat), await chat.open('cy')];
+    for (const key of ['erase', 'keep', 'replace']) {
+      await chat.handled(bob.publish('tasks', { key, value: `${key} of bob` }));
+      await chat.handled(cy.publish('tasks', { key, value: `${key} of cy` }));
+    }
+    await chat.handled(bob.publish('tasks', { key: 'erase', value: 'quotes cy' }));
+    const tasks = ({ key }) => (key === 'replace' ? { value: 'replaced' } : key);
+    await chat.broker.eraseAuthor('cy', { rows: { tasks } });
+    await pause(1000);
+    return chat.finish();
+  },
+
+  /**
+   * A restore has lost an event each of Bob, Cy and Ada, Ada's edit of Cy's, Bob's edit of Ada's, and the read markers of
+   * both. Only Bob has returned. Ada's browser keeps her part.
+   */
+  async identities() {
+    const chat = await startChat();
+    const [bob, cy] = [await chat.open('bob'), await chat.open('cy')];
+    await sent(bob.publish('notes', { value: 'of bob' }));
+    await sent(cy.publish('notes', { value: 'of cy' }));
+    await chat.clients.get('cy').close();
+    const storage = await fillChat(
+      chat.url,
+      `
+        const [timeline, unread] = [room.timeline('notes'), room.unread('notes')];
+        for (const store of [timeline, unread]) store.subscribe(() => {});
+        while (timeline.getSnapshot().messages.length < 2 || unread.getSnapshot() < 2) await pause(50);
+        unread.markRead();
+        await room.edit('notes', timeline.getSnapshot().messages[1], 'edited by ada');
+        await room.publish('notes', { value: 'of ada' });
+        await bus.flush();
+      `,
+    );
+    await chat.handled(bob.edit('notes', await chat.event(bob, 'of ada'), 'edited by bob'));
+    bob.unread('notes').subscribe(() => {});
+    await until(() => bob.unread('notes').getSnapshot() === 2);
+    bob.unread('notes').markRead();
+    await pause(1000);
+    await chat.restore();
+    await until(async () => (await chat.room.read('notes')).length === 2);
+    await pause(3000);
+    return { storage, ...(await chat.finish()) };
+  },
+
+  /** A restore has lost Ada's event, and then she was erased. Her browser keeps the event. */
+  async 'erasure-times'() {
+    const chat = await startChat();
+    const storage = await fillChat(
+      chat.url,
+      `await (await room.publish('notes', { value: 'private' })).settled();`,
+    );
+    await chat.restore();
+    await chat.broker.eraseAuthor('ada');
+    return { storage, ...(await chat.finish()) };
+  },
+
+  /** Ada has cancelled a write in time. Another may have been sent, so its cancellation waits in front of a third write. */
+  async cancelled() {
+    const chat = await startChat();
+    const storage = await fillChat(
+      chat.url,
+      `
+        await (await room.publish('notes', { value: 'sent' })).settled();
+        WebSocket.prototype.send = () => {};
+        const doubtful = await room.publish('notes', { value: 'doubtful' });
+        await pause(500);
+        network.cut('server');
+        await pause(500);
+        void doubtful.cancel();
+        await (await room.publish('notes', { value: 'in time' })).cancel();
+        await room.publish('notes', { value: 'wanted' });
+        if ((await room.pendingWrites()).length !== 2) throw new Error('no cancellation waits');
+      `,
+    );
+    return { storage, ...(await chat.finish()) };
+  },
+
+  /** The target of a move. In both topics an aborted transaction has left a gap in front of the writes of `handler-ids`. */
+  async gaps() {
+    const chat = await startChat();
+    const { Cluster, Move, Transactions, createClientHost } = chat.product;
+    const dataDir = await mkdtemp(join(tmpdir(), 'gaps-'));
+    const target = await chat.product.startBroker({
+      port: 0,
+      dataDir,
+      config: { 'transaction.state.log.num.partitions': 1, 'offsets.topic.num.partitions': 1 },
+    });
+    const [from, to] = [chat.broker, target].map(({ brokers }) => {
+      const [host, port] = String(brokers).split(':');
+      return new Cluster(createClientHost(), { bootstrap: [{ host, port: Number(port) }] });
+    });
+    const topics = ['notes', 'tasks'];
+    const transaction = await new Transactions(from, { id: 'job' }).begin();
+    for (const topic of topics)
+      await transaction.sendRecord(topic, {
+        key: Buffer.from('chat|aborted'),
+        value: Buffer.from('1'),
+      });
+    await transaction.abort();
+    await writeEachKind(chat);
+    const { signal } = new AbortController();
+    const move = await Move.start(from, to, { topics, isWanted: () => false, notify() {}, signal });
+    await move.follow(() => move.lag === 0);
+    for (const each of [move, from, to]) await each.close();
+    await target.stop();
+    return { ...(await chat.finish()), server: await takeFiles(dataDir) };
   },
 };
 
