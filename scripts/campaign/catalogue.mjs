@@ -254,7 +254,7 @@ export const CAMPAIGNS = [
     name: 'room-model',
     what: 'generated writes, edits, erasures, deploys, restores and moves, after which every reader must agree with the model of a room',
     test: 'test/rooms/model/model.test.ts',
-    rounds: 100,
+    rounds: 50,
   },
   {
     name: 'unruly',

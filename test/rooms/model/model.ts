@@ -2,7 +2,7 @@
  * The second half of the model: when a write reaches its room. A cut connection, a kill, a move, a promoted link and
  * compaction do not occur here, because they change nothing.
  */
-import { apply, emptyRoom, erase, markRead, textsOf, versionNeeded } from './room.ts';
+import { apply, emptyRoom, erase, isSuperseded, markRead, textsOf, versionNeeded } from './room.ts';
 import type { Room, Version, Write } from './room.ts';
 
 export const ROOMS = ['red', 'blue'] as const;
@@ -81,7 +81,9 @@ export class Model {
 
   /** Whether the server's version is too old for the write. */
   mustWait(write: Write): boolean {
-    return !this.#isEarly(write) && versionNeeded(this.room(write.room), write) > this.version;
+    const [room, at = Infinity] = [this.room(write.room), this.#acceptedAt.get(write.id)];
+    if (this.#isEarly(write) || isSuperseded(room, write, at)) return false;
+    return versionNeeded(room, write) > this.version;
   }
 
   /** A lost change that is back before its event, which a page will bring. It was checked before, and is only put aside. */

@@ -84,7 +84,7 @@ export const emptyRoom = (deletedAt = 0): Room => ({
 /** Returns false, and changes nothing, if the write is refused. With `isEarly`, its event is not back yet. */
 export function apply(room: Room, write: Write, at: number, isEarly: boolean): boolean {
   const { id, author, version, change } = write;
-  if (write.isFaulty || at < Math.max(room.deletedAt, room.erasedAt.get(author) ?? 0)) return false;
+  if (write.isFaulty || isSuperseded(room, write, at)) return false;
   if (change.type === 'publish') {
     room.events.set(id, { value: change.value, version, author, at });
     return true;
@@ -93,17 +93,15 @@ export function apply(room: Room, write: Write, at: number, isEarly: boolean): b
     const { event } = change;
     if (room.removed.has(event) || !(room.events.has(event) || isEarly)) return false;
     if (change.type === 'remove') room.removed.add(event);
-    else if (at < (room.edits.get(event)?.at ?? 0)) return false;
     else room.edits.set(event, { value: change.value, version, author, at });
     return true;
   }
   const rows = changedRows(room, id, change);
   if (rows === undefined) return false;
-  // Of two changes of a row the later one wins.
-  if (!write.isCall && at < (room.rows.get(change.key)?.at ?? 0)) return false;
+
   for (const [key, value] of rows) {
     const before = room.rows.get(key);
-    // But a lost call runs again, so it may change a later row that it has read.
+    // A lost call runs again, so it may change a later row that it has read.
     if (before && at < before.at && (change.type === 'set' || !before.value)) continue;
     const existing = before?.value ? before : undefined;
     const isNewer = change.type === 'update' && before!.version > version;
@@ -117,6 +115,13 @@ export function apply(room: Room, write: Write, at: number, isEarly: boolean): b
     });
   }
   return true;
+}
+
+/** A write that a restore has lost undoes nothing that was accepted after it. */
+export function isSuperseded(room: Room, { author, change, isCall }: Write, at: number): boolean {
+  if (at < Math.max(room.deletedAt, room.erasedAt.get(author) ?? 0)) return true;
+  if (change.type === 'edit') return at < (room.edits.get(change.event)?.at ?? 0);
+  return 'key' in change && !isCall && at < (room.rows.get(change.key)?.at ?? 0);
 }
 
 /** Undefined if the change needs a row that is missing or unfit. */
