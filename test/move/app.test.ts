@@ -140,7 +140,9 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
 
     // A call that ends during the switch would come again, with the same id.
     await until(() => isHandlerIdle(first.brokers));
-    await new MoveProcess(first.brokers, to, 'messages', 'tasks', '--yes').finished();
+    const moving = new MoveProcess(first.brokers, to, 'messages', 'tasks', '--yes');
+    await moving.finished();
+    expect(moving.output).toContain('odradek gateway --app');
     site.detach();
     await first.stop();
     await ann.room.edit(messages, ann.event('at 6'), 'at 7');

@@ -15,6 +15,7 @@ export interface MovedTopics {
   /** Those that were named, and the state topics of the apps that move. */
   readonly topics: readonly string[];
   readonly withSameOffsets: ReadonlySet<string>;
+  readonly hasApp: boolean;
 }
 
 interface Choice {
@@ -44,7 +45,11 @@ export async function movedTopics(
         : `only a part of an app moves, without its read markers and the progress of its handlers. To move the app, add: ${[...left, state].join(' ')}`,
     );
   }
-  return { topics: [...topics], withSameOffsets };
+  return {
+    topics: [...topics],
+    withSameOffsets,
+    hasApp: [...topics].some((name) => STATE_TOPIC.test(name)),
+  };
 }
 
 async function topicsOfApp(

@@ -38,6 +38,8 @@ export interface MoveOptions {
 }
 
 export class Move {
+  /** Whether an app with rooms moves. */
+  readonly hasApp: boolean;
   readonly #source: Cluster;
   readonly #target: Cluster;
   readonly #options: MoveOptions;
@@ -88,6 +90,7 @@ export class Move {
     partitions: readonly TopicPartition[],
   ) {
     const index = new OffsetIndex(target, name);
+    this.hasApp = options.hasApp;
     this.#source = source;
     this.#target = target;
     this.#options = options;

@@ -12,6 +12,10 @@ import { startClient } from '../workload/client-host.ts';
 const STATE = 'odradek.rooms.app.state';
 const cards = topic('cards', { keep: 'latest', partitions: 1, value: z.string() });
 const mails = topic('mails', { keep: 'forever', partitions: 1 });
+const lots = topic('lots', {
+  keep: 'latest',
+  value: z.object({ bidder: z.string(), price: z.number().transform((euros) => 100 * euros) }),
+});
 const texts = {
   ...topic('texts', { keep: 'latest', partitions: 1, merge: 'fields' }),
   hasSets: true,
@@ -30,7 +34,7 @@ const take = mutation('take', {
 async function start() {
   const hooks = { before: (): unknown => undefined };
   const app = defineApp({
-    topics: [mails, cards, texts],
+    topics: [mails, cards, texts, lots],
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: {
       ':name': { read: () => true, write: { cards: () => true }, mutations: [count, take] },
@@ -106,7 +110,18 @@ describe('eraseAuthor', () => {
         problem,
       );
     await expect(erase({ dryrun: true } as EraseOptions)).rejects.toThrow('unknown');
+    await expect(erase(true as never)).rejects.toThrow('must be an object');
+    await expect(erase({ except: 'cards' } as never)).rejects.toThrow('must be a list');
     expect(await logged('mails', 'cards', 'texts')).toBe(before);
+  });
+
+  it('does not convert the fields again that a function passes back', async () => {
+    const { room, run, erase } = await start();
+    await run(room.publish(lots, { key: 'a', value: { bidder: 'bob', price: 5 }, author: 'bob' }));
+    await erase({
+      rows: { lots: ({ value }) => ({ value: { ...(value as object), bidder: '' } }) },
+    });
+    expect((await run(room.get(lots, 'a')))!.value).toEqual({ bidder: '', price: 500 });
   });
 
   it('keeps, replaces and erases rows as it is told, in pages and in the log', async () => {

@@ -149,12 +149,17 @@ async function printNextSteps(
   to: string,
 ): Promise<void> {
   const { host, port } = endpoints[0] ?? { host: '127.0.0.1', port: KAFKA_PORT };
+  const steps = moving.hasApp
+    ? `Stop the app's servers now, and start them in front of the target:
+  startGateway({ app, brokers: '${to}' })
+  or: odradek gateway --app FILE --brokers ${to}`
+    : `Stop the broker at ${host}:${port} now, and start a gateway at its address:
+  odradek gateway --brokers ${to} --host ${host} --port ${port} --http-port 9094`;
   await printMessage(
     world,
     `All records and ${plural(moving.groupCount, 'group')} are at ${to}.
 
-Stop the broker at ${host}:${port} now, and start a gateway at its address:
-  odradek gateway --brokers ${to} --host ${host} --port ${port} --http-port 9094
+${steps}
 
 To stay with the old broker instead, for each topic:
   odradek topic alter TOPIC --unset odradek.paused`,

@@ -30,14 +30,18 @@ export async function admitMessage(
     value: valueIn(given),
     headers: named,
   });
-  const write = {
+  return admitEncoded(services, {
     topic: topic.name,
     room,
     key,
     value: exact(topic, given, value),
     headers,
-    isEncoded: true,
-  };
+  });
+}
+
+/** As `admitMessage`, for a value that the topic's codec has made. */
+export async function admitEncoded(services: Services, encoded: Candidate): Promise<Accepted> {
+  const write = { ...encoded, isEncoded: true };
   const verdict = await validate(WRITERS.app, { services, isUntimed: true }, write);
   if ('reason' in verdict)
     throw new (verdict.errorName === 'RecordTooLarge' ? RecordTooLarge : SchemaMismatch)(

@@ -77,7 +77,10 @@ function checkedOptions(
   options: EraseOptions,
 ): { readonly spared: readonly string[]; readonly policies: ReadonlyMap<string, RowPolicy> } {
   const invalid = (problem: string): RangeError => new RangeError(`eraseAuthor: ${problem}`);
+  if (typeof options !== 'object' || options === null)
+    throw invalid('the options must be an object such as { dryRun: true }');
   const { except = [], rows = {}, dryRun = false } = options;
+  if (!Array.isArray(except)) throw invalid('`except` must be a list of topics');
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined) throw invalid(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
   if (typeof dryRun !== 'boolean') throw invalid('`dryRun` must be true or false');

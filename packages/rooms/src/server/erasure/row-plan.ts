@@ -1,7 +1,10 @@
 /** Decides what becomes of one row of an erased author, and later writes that. */
-import { VERSION_HEADER, lifted, versionOf } from '@odradek/client/versions';
+import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
+import { RowCodec } from '../../mutations/row-codec.ts';
 import { RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
-import { admitMessage } from '../admission/app-writes.ts';
+import { admitEncoded } from '../admission/app-writes.ts';
+import { withNumbersOf } from '../admission/exact-numbers.ts';
+import { isJson } from '../admission/validate-form.ts';
 import { rewriteHeader } from '../log/change-marks.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Accepted } from '../log/writes/write.ts';
@@ -52,9 +55,19 @@ export class RowPlan {
       this.action = policy ?? (this.#history.doubt === undefined ? 'erase' : 'unclear');
       return;
     }
-    const answer = await policy({ ...this.row, value: await this.#value() });
+    const topic = this.#services.app.topics.get(this.#place.topic);
+    // As in a mutation, what the function passes back unchanged is not converted again.
+    const codec = topic && new RowCodec(topic.value);
+    const [row] = await this.#survey.log.partition.readAll([this.#history.offset]);
+    const value = await this.#valueOf(row, codec);
+    const answer = await policy({ ...this.row, value });
+    const readable = value === undefined ? undefined : row;
     if (answer === 'erase' || answer === 'keep') this.action = answer;
-    else [this.#replacement, this.action] = [await this.#encoded(answer?.value), 'replace'];
+    else
+      [this.#replacement, this.action] = [
+        await this.#encoded(answer?.value, readable, codec),
+        'replace',
+      ];
   }
 
   /** A row that has changed since `decide` is decided again. Resolves with false if that leaves it unclear. */
@@ -103,19 +116,22 @@ export class RowPlan {
     return { value, headers: [...own, rewriteHeader({ action, offset })] };
   }
 
-  async #value(): Promise<unknown> {
+  async #valueOf(row: LogRecord | undefined, codec: RowCodec | undefined): Promise<unknown> {
     const topic = this.#services.app.topics.get(this.#place.topic);
-    const [row] = await this.#survey.log.partition.readAll([this.#history.offset]);
     if (!topic || !row || versionOf(row) > (topic.version ?? 1)) return undefined;
     try {
-      return await topic.value.decode(lifted(topic, row).value!);
+      return await codec!.decode(this.#place.key, lifted(topic, row).value!);
     } catch {
       // A row that does not fit its topic must be erasable, too.
       return undefined;
     }
   }
 
-  async #encoded(given: unknown): Promise<Accepted> {
+  async #encoded(
+    given: unknown,
+    row: LogRecord | undefined,
+    codec: RowCodec | undefined,
+  ): Promise<Accepted> {
     const { app } = this.#services;
     const { topic: name, room, key } = this.#place;
     const topic = app.topics.get(name);
@@ -123,6 +139,9 @@ export class RowPlan {
       throw new RangeError(
         `rows.${name} must return 'keep', 'erase' or, for a topic of this app, { value }`,
       );
-    return admitMessage(this.#services, topic, room, { key, value: given });
+    const bytes = await codec!.encode(key, given);
+    const value = row?.value && isJson(topic) ? withNumbersOf(row.value, bytes) : bytes;
+    const headers = withVersion([], topic.version ?? 1);
+    return admitEncoded(this.#services, { topic: topic.name, room, key, value, headers });
   }
 }
