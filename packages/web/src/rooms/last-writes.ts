@@ -1,6 +1,6 @@
 /**
- * A page that is closed or reloaded cannot finish a transaction of IndexedDB. So it leaves its last writes in
- * localStorage, which is synchronous, and another tab or the next page moves them into the outbox.
+ * A page that is closed or reloaded cannot finish a transaction of IndexedDB. So it leaves its last writes and
+ * cancellations in localStorage, which is synchronous, and another tab or the next page moves them into the outbox.
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/base64';
@@ -38,11 +38,16 @@ export class LastWrites {
     this.#report = report;
     this.#storage = storage;
     this.#watching.signal.onabort = onPageEvents(['pagehide', 'pageshow', 'storage'], (event) => {
-      if ('key' in event) return this.#adopt(event.key as string | null);
+      if ('key' in event) return void this.#adopt(event.key as string | null);
       this.#isLeaving = event.type === 'pagehide';
       this.#save();
     });
-    for (const key of Object.keys(this.#storage)) this.#adopt(key);
+    void this.adoptAll();
+  }
+
+  /** Resolves when what pages have left is in the outbox, or its failure is reported. */
+  async adoptAll(): Promise<void> {
+    await Promise.all(Object.keys(this.#storage).map((key) => this.#adopt(key)));
   }
 
   /** The front's unstored writes have changed. Listeners of `pagehide` may still add some. */
@@ -61,7 +66,7 @@ export class LastWrites {
     const key = this.#prefix + unstored.front;
     this.#isSaveDue = false;
     try {
-      if (this.#isLeaving && unstored.writes.length > 0)
+      if (this.#isLeaving && unstored.writes.length + unstored.cancelled!.length > 0)
         this.#storage.setItem(key, toText(unstored));
       else this.#storage.removeItem(key);
     } catch (error) {
@@ -69,7 +74,7 @@ export class LastWrites {
     }
   }
 
-  #adopt(key: string | null): void {
+  async #adopt(key: string | null): Promise<void> {
     const storage = this.#storage;
     const text = key?.startsWith(this.#prefix) ? storage.getItem(key) : null;
     if (text === null) return;
@@ -78,7 +83,7 @@ export class LastWrites {
       // The page may have left more meanwhile.
       if (storage.getItem(key!) === text) storage.removeItem(key!);
     };
-    adopt().catch((error: unknown) =>
+    await adopt().catch((error: unknown) =>
       this.#watching.signal.aborted ? undefined : this.#fail(error),
     );
   }

@@ -143,6 +143,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
         }
         this.#session ??= new SharedSession({
           ...{ clock: this.#host.clock, lobby: `odradek/${storageName}/rooms`, database, front },
+          prepare: () => this.#lastWrites?.adoptAll(),
           session: () => this.#sessionOptions(),
           onSession: (problem) => {
             this.#storageProblem = problem;

@@ -18,6 +18,8 @@ export interface SharedSessionOptions {
   readonly lobby: string;
   readonly database: string;
   readonly front: RoomFront;
+  /** A session sends what it finds in the storage, so it opens after this. */
+  readonly prepare: () => Promise<void> | undefined;
   readonly session: () => Omit<SessionOptions, 'storage' | 'onFenced'>;
   /** This tab has found a session, or with a `problem` has failed to open one. */
   readonly onSession: (problem?: string) => void;
@@ -78,6 +80,7 @@ export class SharedSession {
     });
     try {
       await holdLock(name, signal);
+      if (!signal.aborted) await this.#options.prepare();
       if (signal.aborted) return;
       const onFenced = (): void => this.#election.resign();
       lead.session = await RoomSession.open({ ...session(), storage, onFenced });

@@ -6,7 +6,7 @@ import type { Random } from '@odradek/ports';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
-import type { Head, NewWrite, StoredWrite, Unstored } from '../storage/format.ts';
+import type { Head, NewWrite, StoredWrite, Unstored, WriteName } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { append, storedUpTo, withStored } from './append.ts';
 import { idOf } from './messages.ts';
@@ -41,6 +41,7 @@ export class Publisher {
   /** Names this front in the storage. Undefined without `onUnstored`. */
   readonly #id: string | undefined;
   readonly #unstored = new Map<number, NewWrite>();
+  readonly #cancelling = new Set<WriteName>();
   #count = 0;
   /** Settles when all that was asked for so far is stored. */
   #last: Promise<unknown> = Promise.resolve();
@@ -66,14 +67,19 @@ export class Publisher {
     });
   }
 
-  /** What `publish` has taken, and has not stored yet. It needs the option `onUnstored`. */
+  /** What `publish` and `cancel` have taken, and have not stored yet. It needs the option `onUnstored`. */
   unstored(): Unstored {
-    return { front: this.#id!, writes: [...this.#unstored].sort(([one], [other]) => one - other) };
+    return {
+      front: this.#id!,
+      writes: [...this.#unstored].sort(([one], [other]) => one - other),
+      cancelled: [...this.#cancelling],
+    };
   }
 
   /** Stores what another front has left, unless that has done so after all. Later writes of this front come behind. */
-  adopt({ front, writes }: Unstored): Promise<void> {
+  adopt({ front, writes, cancelled = [] }: Unstored): Promise<void> {
     const adopted = this.#last.then(async () => {
+      await Promise.all(cancelled.map((name) => this.#markCancelled(name)));
       await this.#transact(async (transaction, head) => {
         const rest = writes.flatMap(([number, it]) => (number > storedUpTo(head, front) ? it : []));
         append(transaction, withStored(head, front, writes.at(-1)?.[0] ?? 0), rest);
@@ -205,21 +211,31 @@ export class Publisher {
   #handleOf(writer: string, sequence: number, settled: RoomWrite['settled']): RoomWrite {
     const cancel: RoomWrite['cancel'] = async (options) => {
       if (this.#isClosed) throw new ClientClosed('the client is closed');
-      const marking = this.#transact(async (transaction, head) => {
-        const write = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
-        // A write that is sent again after a restore has been accepted.
-        if (head.writer !== writer || !write || write.outcome || write.acceptedMs) return false;
-        transaction.put(WRITES, sequence, { ...write, isCancelled: true });
-        return true;
-      });
+      const name = [writer, sequence] as const;
+      this.#cancelling.add(name);
+      this.#options.onUnstored?.();
+      const marking = this.#markCancelled(name);
       this.#last = Promise.allSettled([this.#last, marking]).then(() => {});
-      if (await marking) this.#mirror.cancelled(sequence);
+      // After a failure the page's last note must stay, as in `#store`.
+      await marking.finally(() => this.#cancelling.delete(name));
+      this.#options.onUnstored?.();
       const outcome = await settled(options);
       if (outcome.state === 'sent') return false;
       if (outcome.errorName === 'StorageCleared') throw new OutcomeUnknown(outcome.reason);
       return true;
     };
     return { id: idOf(writer, sequence), settled, cancel };
+  }
+
+  async #markCancelled([writer, sequence]: WriteName): Promise<void> {
+    const marking = this.#transact(async (transaction, head) => {
+      const write = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
+      // A write that is sent again after a restore has been accepted.
+      if (head.writer !== writer || !write || write.outcome || write.acceptedMs) return false;
+      transaction.put(WRITES, sequence, { ...write, isCancelled: true });
+      return true;
+    });
+    if (await marking) this.#mirror.cancelled(sequence);
   }
 
   #transact<T>(work: (transaction: StorageTransaction, head: Head) => Promise<T>): Promise<T> {

@@ -69,7 +69,11 @@ export const CANCELLED: WriteOutcome = {
 export interface Unstored {
   readonly front: string;
   readonly writes: readonly (readonly [number: number, write: NewWrite])[];
+  /** Stored writes whose `isCancelled` has not reached the storage. */
+  readonly cancelled?: readonly WriteName[];
 }
+
+export type WriteName = readonly [writer: string, sequence: number];
 
 /** An accepted write, which is kept in case the server is restored from a backup. */
 export interface KeptWrite extends NewWrite {
