@@ -25,15 +25,16 @@ const cards = topic('cards', {
   migrate: { 2: { convert: { tags: (text) => text.split(',') } } },
 });
 
-function start(run: Run, stored = STORED) {
+function start(run: Run, stored = STORED, nowMs = () => 0) {
   const lateUses: Error[] = [];
   const timers: (() => void)[] = [];
   const clock = {
     setTimeout: (fire: () => void) => timers.push(fire),
     clearTimeout() {},
+    monotonicMs: () => nowMs(),
   } as unknown as Clock;
   const context = { user: { id: 'ann' }, room: 'r', params: {}, isServer: true, timestampMs: 0 };
-  const host = { clock, timeoutMs: 1, onLateUse: (error: Error) => lateUses.push(error) };
+  const host = { clock, timeoutMs: 1000, onLateUse: (error: Error) => lateUses.push(error) };
   const verdict = runDraft(mutation('m', { topic: cards, run }), undefined, context, stored, host);
   return { verdict, lateUses, timers };
 }
@@ -140,6 +141,21 @@ describe('a mutation', () => {
     });
     const away = { ...STORED, get: () => Promise.reject(new Error('away')) };
     await expect(start(run, away).verdict).rejects.toThrow('away');
+  });
+
+  it('lets others go on, and reaches the end of its steps before a timer can end it', async () => {
+    let nowMs = 0;
+    const run: Run = async (tx) => {
+      for (; ; nowMs += 1 / 8) await tx.get('none');
+    };
+    const { verdict, timers } = start(run, STORED, () => nowMs);
+    let pauseCount = 0;
+    timers.push = (resume) => {
+      queueMicrotask(nowMs < 1000 ? resume : timers[0]!);
+      return ++pauseCount;
+    };
+    expect(await verdict).toMatchObject(failure('endless loop'));
+    expect(pauseCount).toBeGreaterThan(40);
   });
 
   it('ends at its timeout', async () => {

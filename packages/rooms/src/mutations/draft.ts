@@ -8,6 +8,7 @@ import { problemOfKey } from '../records/keys.ts';
 import { applyPatch } from '../records/patch.ts';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Mutation, MutationContext, RowTransaction } from './api.ts';
+import { pacing } from './pacing.ts';
 import { RowCodec } from './row-codec.ts';
 import { Steps } from './steps.ts';
 
@@ -74,7 +75,8 @@ export async function runDraft(
   stored: StoredRows,
   host?: DraftHost,
 ): Promise<Drafted | DraftRefused> {
-  const steps = new Steps((error) => host?.onLateUse(error));
+  const pace = host && context.isServer ? pacing(host.clock, host.timeoutMs) : undefined;
+  const steps = new Steps((error) => host?.onLateUse(error), pace);
   const draft = new Draft(topic, stored, steps);
   const timer = host?.clock.setTimeout(() => {
     const late = new Error(`${name} has not returned within ${host.timeoutMs} ms`);

@@ -2,6 +2,8 @@
  * Runs the calls of `tx` in their order, and stops a function that misuses them. It is stopped by a promise that never
  * settles: a loop could catch a rejection, and in a function that nobody awaits a rejection ends the process.
  */
+import type { Pace } from './pacing.ts';
+
 const STEPS_MAX = 100_000;
 /** Only a loop that awaits nothing gets so far, and only an exception ends that. */
 const CALLS_MAX = 10 * STEPS_MAX;
@@ -33,6 +35,7 @@ class Step<T> extends Promise<T> {
 
 export class Steps {
   readonly #onLateUse: (error: Error) => void;
+  readonly #pace: Pace | undefined;
   #state: 'running' | 'returned' | 'done' | 'failed' = 'running';
   #reject!: (error: unknown) => void;
   #last: Promise<void> = Promise.resolve();
@@ -42,7 +45,8 @@ export class Steps {
   #isSequential = true;
 
   /** `onLateUse` is called at most once, if `tx` is used after `run` has resolved. */
-  constructor(onLateUse: (error: Error) => void) {
+  constructor(onLateUse: (error: Error) => void, pace?: Pace) {
+    this.#pace = pace;
     this.#onLateUse = onLateUse;
   }
 
@@ -80,6 +84,8 @@ export class Steps {
     if (this.#openCount++ > 0) this.#isSequential = false;
     const step: Step<T> = new Step((resolve, reject) => {
       this.#last = this.#last.then(async () => {
+        const pause = this.#pace?.(this.#spent);
+        if (pause) await pause;
         if (this.#state === 'failed') return;
         try {
           const value = await work();
