@@ -158,6 +158,11 @@ describe('a mutation', () => {
     expect(pauseCount).toBeGreaterThan(40);
   });
 
+  it('may throw its refusal', async () => {
+    const { verdict } = start(() => Promise.reject({ refused: 'low' }));
+    expect(await verdict).toEqual({ errorName: 'NotAllowed', reason: 'low' });
+  });
+
   it('ends at its timeout', async () => {
     const { verdict, timers } = start(() => new Promise(() => {}));
     timers[0]!();

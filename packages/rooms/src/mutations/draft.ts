@@ -50,11 +50,13 @@ export function refusalIn(result: unknown): DraftRefused | undefined {
     : undefined;
 }
 
-export const failureOf = (name: string, cause: unknown): DraftRefused => ({
-  errorName: 'MutationFailed',
-  reason: `the mutation ${name} has failed`,
-  cause,
-});
+/** A thrown `refuse(…)` counts as a returned one. */
+export const failureOf = (name: string, cause: unknown): DraftRefused =>
+  (cause instanceof Error ? undefined : refusalIn(cause)) ?? {
+    errorName: 'MutationFailed',
+    reason: `the mutation ${name} has failed`,
+    cause,
+  };
 
 export interface DraftHost {
   readonly clock: Clock;

@@ -28,7 +28,37 @@ async function start(options?: Parameters<typeof startTestWorld>[0], hiddenField
   return { world, rules, page, front, room, chat, publish, stored, shown };
 }
 
+it('`edit` and `remove` reject what is no message', async () => {
+  const { room, publish } = await start();
+  const write = await publish('a');
+  for (const wrong of [write, write.id, undefined] as never[]) {
+    await expect(room.edit(messages, wrong, 'b')).rejects.toThrow('need a message');
+    await expect(room.remove(messages, wrong)).rejects.toThrow('need a message');
+  }
+});
+
 describe('cancel', () => {
+  it('holds if the page ends before the mark is stored', async () => {
+    const { world, page, front, publish, stored } = await start();
+    page.setOffline(true);
+    await world.until(() => front.getSnapshot().connection === 'offline');
+    let hasEnded = false;
+    const ending = page.front({
+      onUnstored() {},
+      storage: {
+        transact: (mode, work) =>
+          hasEnded ? new Promise(() => {}) : page.storage.transact(mode, work),
+      },
+    });
+    const write = await world.result(ending.room(name).publish(messages, { value: 'a' }));
+    await publish('b');
+    hasEnded = true;
+    void write.cancel();
+    await world.result(front.outbox.adopt(ending.outbox.unstored()));
+    page.setOffline(false);
+    expect(await stored()).toEqual(['b']);
+  });
+
   it('takes back each kind of write offline, and leaves nothing', async () => {
     const { world, page, front, room, chat, publish, stored, shown } = await start();
     const rows = watched(room.rows(tasks));

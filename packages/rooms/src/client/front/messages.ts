@@ -98,11 +98,14 @@ export async function encodePatch(topic: AnyTopic, key: string, fields: unknown)
 
 /** Without `edit` it removes the event. */
 export async function encodeChange(
-  { id, offset, timestampMs }: Changed,
+  message: Changed,
   nowMs: number,
   edit?: Promise<Encoded>,
 ): Promise<Encoded> {
   const { value, headers } = edit ? contentOf(await edit) : { value: null, headers: [] };
+  const { id, offset, timestampMs } = message ?? {};
+  if (offset === undefined || timestampMs === undefined)
+    throw new RangeError('`edit` and `remove` need a message, not a write or an id');
   const all = [
     { key: REPLACES_HEADER, value: utf8Encode(`${offset}@${timestampMs} ${id}`) },
     { key: EDITED_HEADER, value: utf8Encode(`${nowMs}`) },
