@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -902,6 +902,28 @@ const MAKERS = {
       `,
     );
     return { storage, ...(await chat.finish()) };
+  },
+
+  /** Ada's page has ended during the `cancel` of the first of two unsent writes. The file `left` has its localStorage. */
+  async 'last-cancel'() {
+    const chat = await startChat();
+    const storage = await fillChat(
+      chat.url,
+      `
+        network.cut('server');
+        const write = await room.publish('notes', { value: 'cancelled' });
+        await room.publish('notes', { value: 'wanted' });
+        IDBDatabase.prototype.transaction = () => { throw new Error('the page has ended'); };
+        write.cancel().catch(() => {});
+        dispatchEvent(new Event('pagehide'));
+        const folder = await navigator.storage.getDirectory();
+        const file = await (await folder.getFileHandle('left', { create: true })).createWritable();
+        await file.write(JSON.stringify(localStorage));
+        await file.close();
+      `,
+    );
+    await chat.finish();
+    return { storage };
   },
 
   /** The target of a move. In both topics an aborted transaction has left a gap in front of the writes of `handler-ids`. */
