@@ -3,7 +3,9 @@ import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ROOM_BUGS, loadWithKnownBugs } from '../../../scripts/known-bugs.mjs';
 import type * as run from './run.ts';
 
+/** Without its recorded seed, the rarest bug can take more than a hundred. */
 const SEEDS_MAX = 500;
+const SEARCH_MS = 900_000;
 
 describe('the comparison with the model of a room', () => {
   let runSeed: typeof run.runSeed;
@@ -13,7 +15,7 @@ describe('the comparison with the model of a room', () => {
   });
   afterEach(() => void vi.unstubAllGlobals());
 
-  it.each(ROOM_BUGS)('finds $name', async ({ name, seed: first }) => {
+  it.each(ROOM_BUGS)('finds $name', { timeout: SEARCH_MS }, async ({ name, seed: first }) => {
     vi.stubGlobal('plantedBug', name);
     for (let seed = first; seed < first + SEEDS_MAX; seed++) {
       const failure = await runSeed({ seed, shrinks: false });

@@ -176,7 +176,8 @@ export function erase(room: Room, user: string, keepsRows: boolean, at: number):
   for (const [key, row] of room.rows) {
     const authors = row.authors.filter((author) => author !== user);
     if (row.author !== user || !row.value) room.rows.set(key, { ...row, authors });
-    else if (keepsRows) room.rows.set(key, { ...row, author: null, authors: [null], at });
+    else if (keepsRows)
+      room.rows.set(key, { ...row, author: null, authors: [...authors, null], at });
     else {
       room.rows.set(key, { ...row, value: null, at });
       if (authors.length === 0) texts.push(row.value.text);
