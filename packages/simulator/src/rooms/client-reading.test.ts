@@ -225,6 +225,26 @@ describe('a loop', () => {
 });
 
 describe('an unread count', () => {
+  it.each([false, true])(
+    'goes on after a marker beyond the log (all was read: %s)',
+    async (wasRead) => {
+      const { world, room, post } = await start();
+      const unread = room.unread(messages);
+      const [count, chat] = [watched(unread), watched(room.timeline(messages))];
+      const countAfter = async (): Promise<number> => (await world.wait(2000), count());
+      await post([0]);
+      expect(await countAfter()).toBe(1);
+      if (wasRead) unread.markRead();
+      await countAfter();
+      unread.markRead(1e12);
+      expect(await countAfter()).toBe(0);
+      await post([1, 2, 3]);
+      expect(await countAfter()).toBe(3);
+      unread.markRead(chat().messages[1]!.offset);
+      expect(await countAfter()).toBe(2);
+    },
+  );
+
   it('is known and marked offline, and the marker reaches the other devices without a listener', async () => {
     const { world, page, room, post } = await start();
     const phone = new ClientPage(world, 'ann');

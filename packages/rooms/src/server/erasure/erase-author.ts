@@ -146,7 +146,12 @@ async function carryOut(
   if (surveys.every(({ rooms }) => rooms.size === 0)) return [];
   // Their marks would take the evidence by which the next call finds the row.
   const unsettledRooms = new Set<string>();
-  await inSteps(rows, async (plan) => (await plan.apply()) || unsettledRooms.add(plan.row.room));
+  const step = rows.every(({ action }) => action === 'erase') ? SMALL_WRITES_PER_STEP : undefined;
+  await inSteps(
+    rows,
+    async (plan) => (await plan.apply()) || unsettledRooms.add(plan.row.room),
+    step,
+  );
   let needsRows = surveys.some(({ hasResults }) => hasResults);
   for (const { log, author, end, rooms } of surveys) {
     // A later row has no tombstone, so it has to stay in the files.

@@ -22,6 +22,8 @@ export class UnreadCount extends RoomRead {
   #isSending = false;
   #hasChanged = true;
   #wantedMarker = -1;
+  /** A marker beyond the log, which the page keeps until an answer confirms it. */
+  #excessMarker: number | undefined;
   #isStoring = false;
 
   /** `known` is what the page was last told, if nothing has been written since. */
@@ -83,11 +85,16 @@ export class UnreadCount extends RoomRead {
       // The page may have left just after it has marked the room, but not without ever having had the right.
       if (!membership.wasGranted) return;
       stored = this.#wantedMarker;
-      await partition.reach(stored);
+      const isInLog = await partition.reach(stored);
       // A marker beyond the log would hide future events for ever.
       const isStored = await this.#advance('offset', Math.min(stored, partition.nextOffset - 1));
+      if (!isInLog) {
+        this.#excessMarker = stored;
+        if (this.#wantedMarker === stored) this.#wantedMarker = -1;
+        stored = -1;
+      }
       // The page keeps its marker until it gets an answer.
-      if (!isStored && this.#unlisten.length > 0) this.#changed(false);
+      if (!(isStored && isInLog) && this.#unlisten.length > 0) this.#changed(false);
     }
   }
 
@@ -145,7 +152,16 @@ export class UnreadCount extends RoomRead {
       await attempt.step(() => (this.#isUnknown ? this.#compute() : Promise.resolve()));
       await attempt.whenAllowed(() => {
         this.#hasChanged = this.#isUnknown;
-        output.send({ type: 'unread', id, ...this.#state, atMs: this.parts.partition.latestMs });
+        const answer = {
+          type: 'unread',
+          id,
+          ...this.#state,
+          atMs: this.parts.partition.latestMs,
+        } as const;
+        if (this.#excessMarker !== undefined)
+          output.send({ ...answer, readOffset: this.#excessMarker });
+        this.#excessMarker = undefined;
+        output.send(answer);
       });
       await changes.pause(COUNT_INTERVAL_MS);
     }
