@@ -11,6 +11,9 @@ const [first, ...failed] = seeds;
 /** The first five of these seeds reach all entries. After a change of the tables it takes more. */
 const [FIRST_COVERING, LAST_COVERING] = [1120, 1320];
 
+/** The turns of a campaign have consecutive seeds, and must not share their rounds. */
+const STRIDE = 100_003;
+
 const print =
   process.env['TEST_TRACE'] === '1'
     ? ({ atMs, source, text }: TraceLine) =>
@@ -24,7 +27,7 @@ describe('every reader agrees with the model of a room', () => {
     if (failure !== undefined) expect.unreachable(failure.report);
   }
 
-  const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round);
+  const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round * STRIDE);
   it.each([...next, ...failed])('with seed %i', check);
 
   if (only === undefined)
