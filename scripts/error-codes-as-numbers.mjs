@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { root } from './tree.mjs';
 
 const ERROR_CODES = join(root, 'packages/protocol/src/error-codes.ts');
+const ERROR_NAMES = join(root, 'packages/protocol/src/error-names.ts');
 
 /**
  * Replaces each expression such as `ErrorCode.NONE` by its number, as TypeScript does for a `const enum`. Some code
@@ -21,7 +22,7 @@ export function errorCodesAsNumbers() {
         /(?<!typeof )\bErrorCode\.([A-Z_0-9]+)\b/g,
         (all, name) => codes.get(name) ?? all,
       );
-      if (id !== ERROR_CODES) return { code: folded, moduleType: 'ts' };
+      if (id !== ERROR_NAMES) return { code: folded, moduleType: 'ts' };
       if (!folded.includes(names)) throw new Error(`${id}: expected ${names} in this file`);
       const inOrder = `${JSON.stringify([...codes.keys()].join(' '))}.split(' ') as ErrorName[]`;
       return { code: folded.replace(names, inOrder), moduleType: 'ts' };

@@ -145,11 +145,6 @@ export const ErrorCode = {
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 export type ErrorName = keyof typeof ErrorCode;
 
-/** Unknown codes return UNKNOWN_SERVER_ERROR, as in Kafka's clients. */
-export const errorName = (code: number): ErrorName =>
-  // The names are in the order of their codes, starting with -1.
-  (Object.keys(ErrorCode) as ErrorName[])[code + 1] ?? 'UNKNOWN_SERVER_ERROR';
-
 /** As numbers, because the names would make the download of web pages larger. */
 const RETRIABLE_CODES: ReadonlySet<number> = new Set([
   2, // CORRUPT_MESSAGE

@@ -4,8 +4,9 @@
  * The client's admin functions import this file as `@odradek/protocol/error-messages`, so a web page downloads the
  * messages only when it uses those functions. An import through index.ts would add them to the first download.
  */
-import { ErrorCode, errorName } from './error-codes.ts';
+import { ErrorCode } from './error-codes.ts';
 import type { ErrorName } from './error-codes.ts';
+import { errorName } from './error-names.ts';
 
 export function genericMessageOf(code: number): string {
   const name = errorName(code);

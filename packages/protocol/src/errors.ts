@@ -2,9 +2,10 @@
  * Describes a Kafka error code: its name, whether it is retriable, and a generic message. For responses that have a
  * field for an error message, the broker's request handlers write their own, more specific messages.
  */
-import { errorName, isRetriableCode } from './error-codes.ts';
+import { isRetriableCode } from './error-codes.ts';
 import type { ErrorName } from './error-codes.ts';
 import { genericMessageOf } from './error-messages.ts';
+import { errorName } from './error-names.ts';
 
 export interface ErrorInfo {
   readonly name: ErrorName;

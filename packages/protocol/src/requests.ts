@@ -4,6 +4,7 @@ export * from './apis/18-api-versions.ts';
 export * from './bytes/index.ts';
 export * from './crc32c/index.ts';
 export * from './error-codes.ts';
+export * from './error-names.ts';
 export * from './frames.ts';
 export * from './headers.ts';
 export * from './ids.ts';
