@@ -4,12 +4,12 @@ import type { BridgePort } from '@odradek/rooms/bridges';
 import { startBridge, type Bridge } from './bridge.ts';
 import type { Pool } from './pool.ts';
 import { whileInstalling } from './schema.ts';
-import { outsideFunctionOf, type SqlFunction } from './sql-mutation.ts';
+import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
 import { checkTableOptions, syncTable, type TableOptions } from './table-trigger.ts';
 
 export type { Bridge } from './bridge.ts';
 export type { Pool, PoolClient, Queryable, Statement } from './pool.ts';
-export type { SqlFunction, SqlTransaction } from './sql-mutation.ts';
+export type { SqlFunction, SqlTransaction } from './mutations/sql-mutation.ts';
 export type { TableOptions } from './table-trigger.ts';
 
 /** The app's database, as its rooms use it. */

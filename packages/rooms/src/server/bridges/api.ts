@@ -1,16 +1,25 @@
 /** What a bridge from a database needs of a room server. */
 import type { Clock, Logger, Random } from '@odradek/ports';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../../app/rules.ts';
+import type { RecheckOptions } from '../peers/api.ts';
+import type { MaybePromise } from '../waiting.ts';
 
 /** A change that a database has committed, or the end of a mutation's call. */
 export interface OutsideChange {
-  /** Increases in the order of the commits. At most 15 digits. */
+  /** Increases within a room and topic. At most 15 digits. */
   readonly position: number;
   readonly transaction: string;
   readonly key: string | null;
   readonly value: Uint8Array | null;
   readonly version: number;
   readonly author: string | null;
+  /** Its record says so, which allows a reconciliation to delete it. */
+  readonly isOfTable: boolean;
+  /** Pages show it together with the room's next change, also if that is of another transaction, or a later `write`. */
+  readonly hasMore: boolean;
+  /** It stands for a rejected change. It stores nothing, but ends what `hasMore` has begun. */
+  readonly isVoid?: boolean;
   /** If this is set, it has no key and value. The changes of its transaction in front of it are those of the call. */
   readonly call?: {
     readonly writer: string;
@@ -19,22 +28,62 @@ export interface OutsideChange {
   };
 }
 
+/** How far a room had come when a write ended. Another bridge may have been ahead. */
+export interface Witness {
+  readonly partition: number;
+  readonly room: string;
+  readonly position: number;
+}
+
+export interface StoredRow {
+  readonly room: string;
+  readonly key: string;
+  /** Whether it was written from a table of this source. */
+  readonly isOfTable: boolean;
+}
+
+/** What a change would do to its row. */
+export type Effect = 'added' | 'changed' | 'deleted' | 'none';
+
+/** The log, as one database writes to it. Each method waits until the server is ready. */
+export interface SourceLog {
+  /** All servers of this log agree on it. It is made when it is first asked for, and again if it is `outdated`. */
+  id(outdated?: string): Promise<string>;
+  /**
+   * Appends those changes whose positions the room has not reached. Any number of servers may do so at once, if each
+   * passes all changes of the room and topic in order.
+   */
+  write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Witness>;
+  /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */
+  sync(topic: string): Promise<void>;
+  /** The last position of a room, or -1. */
+  positionOf(room: string, topic: string): Promise<number>;
+  /** Compares the value and the version of each change with its row. */
+  effectsOf(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Effect[]>;
+  /** All rows of a topic, up to `count` at a time. One that changes meanwhile may be left out, or come in an earlier state. */
+  rows(topic: string, count: number): AsyncGenerator<readonly StoredRow[], void>;
+}
+
 /** For `odradek/postgres`. It may change between releases. */
 export interface BridgePort {
   readonly app: App;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** A change to a topic of the app as `write` takes it, or the reason why it can never be written. */
-  validate(room: string, topic: string, change: OutsideChange): Promise<OutsideChange | string>;
-  /**
-   * Appends those changes that the log does not have from `source`, which is made of letters, digits and hyphens. Any
-   * number of servers may do so at once, if each passes all changes of the room and topic in order.
-   */
-  write(
-    source: string,
+  /** `source` is made of letters, digits and hyphens. */
+  logOf(source: string): SourceLog;
+  /** A change to a topic of the app as `write` takes it, or the reason why it can never be written. Fails in an outage. */
+  validate(
     room: string,
     topic: string,
-    changes: readonly OutsideChange[],
-  ): Promise<void>;
+    change: OutsideChange,
+  ): MaybePromise<OutsideChange | string>;
+  /** What is written after this resolves is delivered by the new rights. */
+  recheck(selection: RecheckOptions): Promise<void>;
+  /** Increases whenever this server finds that the log is not what it had read. */
+  restarts(): number;
+  /** False if it is certain that no page or stream of any server waits for a record. */
+  mayHaveReaders(): boolean;
+  /** Adds to the server's metrics, until the result is called. Families of the same name are merged. */
+  addMetrics(read: () => readonly MetricFamily[]): () => void;
 }

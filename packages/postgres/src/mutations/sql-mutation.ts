@@ -3,7 +3,7 @@ import { messageOf } from '@odradek/ports/errors';
 import type { Caller, MutationContext } from '@odradek/rooms';
 import { failureOf, refusalIn, storedResult } from '@odradek/rooms/bridges';
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
-import { inTransaction, type Pool, type Queryable } from './pool.ts';
+import { inTransaction, type Pool, type Queryable } from '../pool.ts';
 
 /** A transaction for one call. Do not commit it, and do not roll it back. */
 export interface SqlTransaction<U = Caller> extends MutationContext<U>, Queryable {}

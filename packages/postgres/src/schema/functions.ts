@@ -1,0 +1,53 @@
+/** The functions of the schema `odradek`. */
+
+/** The text of a key or a value must not depend on the session that reads it. */
+export const FIXED_SETTINGS: readonly string[] = [
+  "timezone = 'UTC'",
+  "datestyle = 'ISO, MDY'",
+  "intervalstyle = 'postgres'",
+  'extra_float_digits = 1',
+  "bytea_output = 'hex'",
+];
+
+const AS_DEFINER = 'security definer set search_path = pg_catalog, pg_temp';
+
+/** These run in the app's transactions. They only insert, so they neither wait nor conflict. */
+const OF_WRITERS = `
+create or replace function odradek.publish(
+  room text, topic text, key text, value jsonb, author text default null, version integer default 1
+) returns void language sql ${AS_DEFINER} as $$
+  insert into odradek.changes (room, topic, key, value, author, version)
+  values ($1, $2, $3, nullif($4, 'null')::text, $5, $6)
+$$;
+
+create function odradek.recheck(user_id text default null, room text default null)
+returns void language sql ${AS_DEFINER} as $$
+  insert into odradek.changes (room, topic, value)
+  values ('', '', json_strip_nulls(json_build_object('user', $1, 'room', $2))::text)
+$$;
+
+create function odradek.note_commit() returns trigger language plpgsql ${AS_DEFINER} as $$
+begin
+  insert into odradek.notes (sequence, tag) values (nextval('odradek.note_numbers'), 0);
+  return null;
+end $$;
+revoke all on function odradek.note_commit() from public;
+
+create constraint trigger note_commit after insert on odradek.changes
+deferrable initially deferred for each row execute function odradek.note_commit();
+alter table odradek.changes enable always trigger note_commit;
+`;
+
+const SHARED = `
+create function odradek.place(topic text, room text, key text) returns uuid language sql stable
+return encode(substr(sha256(convert_to(topic || '|' || room || '|' || coalesce(key, ''), 'UTF8')), 1, 16), 'hex')::uuid;
+
+-- The caller has locked odradek.turn.
+create function odradek.request_reconciliation(topic text, reason text, has_new_plan boolean default false)
+returns void language sql as $$
+  insert into odradek.topics as it (topic, reason) values ($1, $2) on conflict (topic)
+  do update set generation = it.generation + 1, revision = it.revision + $3::integer, reason = $2
+$$;
+`;
+
+export const FUNCTIONS: string = OF_WRITERS + SHARED;
