@@ -1,0 +1,3 @@
+import type { Pool } from '../pool.ts';
+
+export async function upgradeTriggers(_pool: Pool): Promise<void> {}
