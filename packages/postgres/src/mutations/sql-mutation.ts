@@ -4,6 +4,9 @@ import type { Caller, MutationContext } from '@odradek/rooms';
 import { failureOf, refusalIn, storedResult } from '@odradek/rooms/bridges';
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { inTransaction, type Pool, type Queryable } from '../pool.ts';
+import { checkOptions, type SqlMutationOptions } from './options.ts';
+
+export type { SqlMutationOptions };
 
 /** A transaction for one call. Do not commit it, and do not roll it back. */
 export interface SqlTransaction<U = Caller> extends MutationContext<U>, Queryable {}
@@ -29,10 +32,17 @@ const IDLE_MS_MAX = 15_000;
 /** The classes of SQLSTATE that blame the data: invalid values, violated constraints, and the app's `raise`. */
 const OF_DATA = /^(22|23|44|P0)...$/;
 
-export const outsideFunctionOf =
-  <Args>(pool: Pool, name: string, run: SqlFunction<Args, unknown, never>): OutsideFunction<Args> =>
-  (call) =>
+export function outsideFunctionOf<Args>(
+  pool: Pool,
+  name: string,
+  run: SqlFunction<Args, unknown, never>,
+  { onCommit, ...options }: SqlMutationOptions & { onCommit(): void } = { onCommit() {} },
+): OutsideFunction<Args> {
+  checkOptions(name, options);
+  return (call) =>
     inTransaction(pool, async (sql) => {
+      if (options.isolation)
+        await sql.query(`set transaction isolation level ${options.isolation}`);
       const { user, room, topic, writer, sequence } = call;
       const id = JSON.stringify([user.id, writer, sequence, room, topic]);
       // Waits for another server that runs the same call.
@@ -66,7 +76,8 @@ export const outsideFunctionOf =
         ],
       );
       return {};
-    });
+    }).finally(onCommit);
+}
 
 async function earlierAnswer(sql: Queryable, id: string): Promise<Answer> {
   const { rows } = await sql.query<{ verdict: string | null; waits: boolean }>(

@@ -1,0 +1,15 @@
+const ISOLATIONS = ['read committed', 'repeatable read', 'serializable'] as const;
+
+/** The third argument of `db.mutation`. */
+export interface SqlMutationOptions {
+  /** By default that of the pool's connections. */
+  readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined;
+}
+
+export function checkOptions(name: string, { isolation, ...others }: SqlMutationOptions): void {
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined)
+    throw new RangeError(`the mutation ${name}: \`${unknown}\` is unknown: use isolation`);
+  if (isolation !== undefined && !ISOLATIONS.includes(isolation))
+    throw new RangeError(`the mutation ${name}: \`isolation\` is one of ${ISOLATIONS.join(', ')}`);
+}
