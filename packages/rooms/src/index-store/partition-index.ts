@@ -113,6 +113,8 @@ export interface PartitionIndex {
   row(room: string, key: string, orTombstone?: boolean): Promise<number | undefined>;
   /** With `after` -1 only existing rows, otherwise also the records that have deleted rows. */
   rows(room: string, after: number): Promise<RowsOfRoom>;
+  /** The lowest `count` offsets of the existing rows of all rooms, in ascending order. It reads the whole index. */
+  allRows(range: Between, count: number): Promise<Float64Array>;
   write(room: string, writer: string, sequence: number): Promise<EarlierWrite>;
   /** The highest sequence of the writer in the room, or -1. */
   lastWrite(room: string, writer: string): Promise<number>;

@@ -163,6 +163,26 @@ export class Queries {
     return { offsets: new Float64Array(offsets).sort(), digest };
   }
 
+  async allRows({ after, before }: Between, count: number): Promise<Float64Array> {
+    const range = allKeys();
+    range.high[1] = OWNER_BITS[1] - 1;
+    const entries = this.#runs.reduce((sum, run) => sum + run.count, 0);
+    const offsets = new Float64Array(Math.min(entries, 2 * count));
+    let deletion: Uint32Array = NO_WORDS;
+    let [found, end] = [0, before];
+    await scan(this.#runs, range, this.#slices, (words, at) => {
+      const [kind, offset] = [kindAt(words, at), offsetAt(words, at)];
+      if (kind === DELETION) deletion = words.subarray(at);
+      if (kind !== ROW || isFlagged(words, at)) return true;
+      if (offset <= after || offset >= end || offset < this.#logStart) return true;
+      if (isSameGroup(words, at, deletion, 0) && offset < offsetAt(deletion, 0)) return true;
+      offsets[found++] = offset;
+      if (found === 2 * count) [found, end] = [count, offsets.sort()[count]!];
+      return true;
+    });
+    return offsets.subarray(0, found).sort().subarray(0, count);
+  }
+
   async write(room: string, writer: string, sequence: number): Promise<EarlierWrite> {
     // Backwards from the sequence, the first entry is the write itself, or the next later one.
     const { low, high } = keysOf(this.#hashes.writer(room, writer), WRITE);

@@ -173,6 +173,10 @@ export class TreeIndex implements PartitionIndex {
     return this.#ask((queries) => queries.rows(room, after));
   }
 
+  allRows(range: Between, count: number): Promise<Float64Array> {
+    return this.#ask((queries) => queries.allRows(range, count));
+  }
+
   write(room: string, writer: string, sequence: number): Promise<EarlierWrite> {
     return this.#ask((queries) => queries.write(room, writer, sequence));
   }

@@ -26,17 +26,19 @@ export const STREAM_HEADER = 'odradek.stream';
 export const PRODUCER_HEADER = 'odradek.producer';
 /** `NAME:VERSION` in a page's write that calls a mutation. It never reaches the log. */
 export const MUTATION_HEADER = 'odradek.mutation';
-/** The next record belongs to the same mutation or transaction. It has no value. */
+/** The next record of its mutation or bridge in the room is shown together with this one. It has no value. */
 export const MORE_HEADER = 'odradek.more';
 /** What the mutation that ends with this record has returned, as JSON. */
 export const RESULT_HEADER = 'odradek.result';
 /** `ID:POSITION` up to which a bridge has brought the changes of a database to this room and topic. */
 export const SOURCE_HEADER = 'odradek.source';
+/** A checksum of the id of the database from whose table a bridge has written the row. */
+export const TABLE_HEADER = 'odradek.table';
 
 /**
  * - deleted: all earlier records of the room are deleted.
  * - refused: the write in `WRITE_HEADER` was refused, so no other server may accept it later.
- * - called: the mutation in `WRITE_HEADER` has changed nothing.
+ * - called: the mutation in `WRITE_HEADER` has changed nothing. Without that header: a bridge's changes were rejected.
  * - sequence: only tells the servers their next sequence number, or where the log ends.
  * - progress: a note of the hosts of durable actors. It has a value, and belongs to no room.
  * - stream: only carries `STREAM_HEADER`.

@@ -3,7 +3,7 @@ import { AuthenticationFailed } from '@odradek/client';
 import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
-import { bridgePortOf } from './bridges/bridge-port.ts';
+import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { eraseAuthor } from './erasure/erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
@@ -40,8 +40,9 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const { app, cluster, indexes, logger, isAlone = false } = options;
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
+  const hasReaders = (): boolean => pages.hasReaders || streams.hasReaders;
   const { services, channel } = createServices(options, serverId, {
-    hasReaders: (): boolean => pages.hasReaders || streams.hasReaders,
+    hasReaders,
     writerOf: (key) => pages.writerOf(key),
     whyClosed: (topic, room) => streams.whyClosed(topic, room),
     recheck(selection) {
@@ -84,6 +85,13 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel);
 
+  const recheck = async (selection: RecheckOptions = {}): Promise<void> => {
+    const checked = checkedSelection(selection);
+    await topicsExist;
+    await rechecks.announce(checked);
+  };
+  const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders });
+
   const close = async (): Promise<void> => {
     pages.close();
     streams.close();
@@ -108,11 +116,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
-    async recheck(selection = {}) {
-      const checked = checkedSelection(selection);
-      await topicsExist;
-      await rechecks.announce(checked);
-    },
+    recheck,
     async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
       const { name } = topicOf(services, topic);
       await ready;
@@ -123,8 +127,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       return eraseAuthor(services, cluster, author, chosen);
     },
     failures: (handler) => handlers.failuresOf(handler),
-    bridgePort: () => bridgePortOf(services, logger, ready),
-    metrics: () => [...roomMetrics(pages), ...handlers.metrics()],
+    bridgePort: () => bridges.port,
+    metrics: () => [...roomMetrics(pages), ...handlers.metrics(), ...bridges.metrics()],
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];
       return desk.isReady ? readiness.problems() : ['the rooms are starting'];

@@ -117,9 +117,13 @@ async function start(schema: z.ZodType | 'json' = note, versions: object = {}) {
         value: utf8Encode(text),
         version,
         author: null,
+        isOfTable: false,
+        hasMore: false,
       };
-      const valid = await world.result(port.validate(ROOM, to, given));
-      return typeof valid === 'string' ? 'rejected' : run(port.write('db', ROOM, to, [valid]));
+      const valid = await world.result(Promise.resolve(port.validate(ROOM, to, given)));
+      return typeof valid === 'string'
+        ? 'rejected'
+        : run(port.logOf('db').write(ROOM, to, [valid]));
     },
     /** The text of the row or of the last event, as `read` passes it to the schema. */
     async stored(name: string): Promise<string> {
@@ -324,8 +328,10 @@ describe("the app's own writes", () => {
       value: utf8Encode('{"text":"a","old":1}'),
       version: 1,
       author: null,
+      isOfTable: false,
+      hasMore: false,
     };
-    await run(server.bridgePort().write('db', ROOM, 'rows', [old]));
+    await run(server.bridgePort().logOf('db').write(ROOM, 'rows', [old]));
     await run(room.update('rows', 'k', { text: 'b', hash: 1 }));
     await run(room.mutate(change, ['update', '{"id":1,"hash":1}']));
     expect(await stored('rows')).toBe('{"text":"b","old":1,"id":1}');

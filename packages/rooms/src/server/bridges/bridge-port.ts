@@ -1,106 +1,96 @@
-/** Takes the changes of a database into the log, each once. The index knows the last position of each room and topic. */
-import { versionOf, withVersion } from '@odradek/client/versions';
-import type { Logger } from '@odradek/ports';
-import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
-import { SOURCE_HEADER, problemOfRoom } from '../../records/keys.ts';
-import { sourceWriterOf, textHeader } from '../log/log-record.ts';
+/** Puts together what a room server offers to the bridges from databases. */
+import type { MetricFamily } from '@odradek/ports/metric-types';
+import { utf8Decode, utf8Encode, uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
+import { sourceWriterOf } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { validate } from '../admission/gate.ts';
-import { WRITERS } from '../admission/writers.ts';
-import { recordsOfGroup } from '../log/writes/record-group.ts';
-import type { NewRecord } from '../log/writes/write.ts';
-import type { BridgePort, OutsideChange } from './api.ts';
+import type { BridgePort, SourceLog } from './api.ts';
+import { ChangeWriter } from './change-writer.ts';
+import { effectsOf, rowsOf } from './stored-rows.ts';
+import { validateChange } from './validate-change.ts';
 
-/** Well below the largest batch that a topic of the app takes. */
-const CHUNK_BYTES_MAX = 768 * 1024;
-/** For the lengths, and the headers of the servers. */
-const RECORD_OVERHEAD_BYTES = 200;
+/** A room of the state topic that no page can name. Its rows are the ids of the log, by source. */
+const LOG_IDS = '\u0000sources';
 
-export function bridgePortOf(services: Services, logger: Logger, ready: Promise<void>): BridgePort {
-  const { app, clock, random } = services;
+interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
+  readonly ready: Promise<void>;
+  hasReaders(): boolean;
+}
+
+export interface Bridges {
+  readonly port: BridgePort;
+  metrics(): MetricFamily[];
+}
+
+export function bridgesOf(services: Services, host: Host): Bridges {
+  const { app, clock, random, logs, presence } = services;
+  const { logger, recheck, ready } = host;
+  const writer = new ChangeWriter(services);
+  const readers = new Set<() => readonly MetricFamily[]>();
   return {
-    ...{ app, clock, random, logger },
-    async validate(room, topic, change) {
-      const { key, value, version, call } = change;
-      const problem = problemOfRoom(room);
-      if (problem !== undefined || call) return problem ?? change;
-      const write = { topic, room, key, value, headers: withVersion([], version) };
-      const verdict = await validate(WRITERS.app, { services, isUntimed: true }, write);
-      if ('reason' in verdict) return verdict.reason;
-      return { ...change, value: verdict.content.value, version: versionOf(verdict.content) };
-    },
-    async write(source, room, topic, changes) {
-      await ready;
-      for (const chunk of chunksOf(room, changes))
-        await append(services, source, room, topic, chunk);
+    metrics: () => merged([...readers].flatMap((read) => read())),
+    port: {
+      ...{ app, clock, random, logger, recheck },
+      logOf: (source) => logOf(services, writer, ready, source),
+      validate: (room, topic, change) => validateChange(services, room, topic, change),
+      restarts: () => logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0),
+      mayHaveReaders: () => host.hasReaders() || presence.hasPeers,
+      addMetrics(read) {
+        readers.add(read);
+        return () => void readers.delete(read);
+      },
     },
   };
 }
 
-async function append(
-  { logs, serverWriter, rechecks }: Services,
+function logOf(
+  { logs, random, serverWriter }: Services,
+  writer: ChangeWriter,
+  ready: Promise<void>,
   source: string,
-  room: string,
-  topic: string,
-  chunk: readonly OutsideChange[],
-): Promise<void> {
-  const log = logs.of(topic, room);
-  const id = sourceWriterOf(source);
-  const sequence = chunk.at(-1)!.position;
-  const bytes = chunk.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
-  rechecks.expectRecord();
-  await serverWriter.submit(log, bytes, {
-    ...{ room, key: null, author: null, needsPrevious: false, scope: 'room' },
-    as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
-    async decide() {
-      const last = await log.partition.ask((index) => index.lastWrite(room, id));
-      const groups = transactionsOf(chunk.filter(({ position }) => position > last));
-      const ofSource = [textHeader(SOURCE_HEADER, `${source}:${sequence}`)];
-      const records = groups.flatMap((group, at): NewRecord[] => {
-        const { call, author } = group.at(-1)!;
-        const rows = call ? group.slice(0, -1) : group;
-        return recordsOfGroup(
-          room,
-          rows,
-          call && { ...call, author },
-          at === groups.length - 1 ? ofSource : [],
-        );
+): SourceLog {
+  if (!/^[\w-]+$/.test(source))
+    throw new RangeError(`${JSON.stringify(source)} cannot be the id of a database`);
+  return {
+    async id(outdated) {
+      await ready;
+      const made = uuidToBase64(uuidFromBytes(random.bytes(16)));
+      let id = made;
+      await serverWriter.change(logs.state, LOG_IDS, source, (stored) => {
+        id = stored === undefined || utf8Decode(stored) === outdated ? made : utf8Decode(stored);
+        return id === made ? utf8Encode(id) : undefined;
       });
-      return records.length === 0 ? { offset: -1 } : { records };
+      return id;
     },
-  });
+    async write(room, topic, changes) {
+      await ready;
+      return writer.write(source, room, topic, changes);
+    },
+    async sync(topic) {
+      await ready;
+      await Promise.all(logs.partitionsOf(topic).map(({ partition }) => partition.sync()));
+    },
+    async positionOf(room, topic) {
+      await ready;
+      const { partition } = logs.of(topic, room);
+      return partition.ask((index) => index.lastWrite(room, sourceWriterOf(source)));
+    },
+    async effectsOf(room, topic, changes) {
+      await ready;
+      return effectsOf(logs.of(topic, room).partition, room, changes);
+    },
+    async *rows(topic, count) {
+      await ready;
+      for (const { partition } of logs.partitionsOf(topic)) yield* rowsOf(partition, source, count);
+    },
+  };
 }
 
-function transactionsOf(changes: readonly OutsideChange[]): OutsideChange[][] {
-  const groups: OutsideChange[][] = [];
-  for (const change of changes)
-    if (groups.at(-1)?.[0]!.transaction === change.transaction) groups.at(-1)!.push(change);
-    else groups.push([change]);
-  return groups;
-}
-
-/** Each becomes part of one batch. Only a transaction that is too large for that is divided. */
-function* chunksOf(room: string, changes: readonly OutsideChange[]): Generator<OutsideChange[]> {
-  let chunk: OutsideChange[] = [];
-  let bytes = 0;
-  const fits = (count: number, more: number): boolean =>
-    chunk.length === 0 ||
-    (chunk.length + count <= CHANGED_ROWS_MAX && bytes + more <= CHUNK_BYTES_MAX);
-  for (const group of transactionsOf(changes)) {
-    const caller = group.at(-1)!.author ?? '';
-    const sizes = group.map(({ key, value, author, call }) => {
-      const characters = `${room}${key}${author}${caller}${call?.result}`.length;
-      return RECORD_OVERHEAD_BYTES + 3 * characters + (value?.length ?? 0);
-    });
-    const total = sizes.reduce((sum, size) => sum + size);
-    for (const [at, change] of group.entries()) {
-      if (!(at === 0 ? fits(group.length, total) : fits(change.call ? 0 : 1, sizes[at]!))) {
-        yield chunk;
-        [chunk, bytes] = [[], 0];
-      }
-      chunk.push(change);
-      bytes += sizes[at]!;
-    }
+/** Prometheus refuses a family that comes twice. */
+function merged(families: readonly MetricFamily[]): MetricFamily[] {
+  const byName = new Map<string, MetricFamily>();
+  for (const family of families) {
+    const samples = [...(byName.get(family.name)?.samples ?? []), ...family.samples];
+    byName.set(family.name, { ...family, samples } as MetricFamily);
   }
-  if (chunk.length > 0) yield chunk;
+  return [...byName.values()];
 }

@@ -87,11 +87,11 @@ export class Output {
     this.#flushIfFull();
   }
 
-  sendRecord(id: number, record: LogRecord): void {
+  sendRecord(id: number, record: LogRecord, isPartial?: true): void {
     const { encoded } = record;
     const own =
       record.writer === this.writer ? [[record.offset, record.sequence] as const] : undefined;
-    const text = this.#recordsText(id, own, record.group?.hasMore);
+    const text = this.#recordsText(id, own, isPartial);
     this.#add(text, encoded.length, encoded);
     this.#flushIfFull();
   }

@@ -83,7 +83,9 @@ async function addHistories(
   await scan(partition, 0, end, (record) => {
     const isOfCall = isInGroup || record.group !== undefined;
     hasGap ||= record.offset !== expected;
-    [expected, isInGroup] = [record.offset + 1, record.group?.hasMore === true];
+    expected = record.offset + 1;
+    // Anybody's record can follow the last one of a bridge's write.
+    isInGroup = record.group?.hasMore === true && record.group.source === undefined;
     const room = rooms.get(record.room);
     if (room === undefined) return;
     if (record.mark !== undefined) return applyMark(room, record);

@@ -99,7 +99,7 @@ export class FollowedPartition {
     this.#checkedTopicId = options.topicId;
     this.changes = new Changes(options.client.cluster.host.clock);
     this.#reader = new RecordReader(options.client, this, options.budgets);
-    this.router = new RecordRouter(options.client, options);
+    this.router = new RecordRouter(options.client, options, this.changes);
     options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
     this.#end = new LogEnd(options.client, this.changes);
     this.#checkpoint = (options.index.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;

@@ -12,6 +12,7 @@ import {
   RESULT_HEADER,
   SOURCE_HEADER,
   STREAM_HEADER,
+  TABLE_HEADER,
   WRITE_HEADER,
   parseRecordKey,
   recordKeyOf,
@@ -94,6 +95,8 @@ export interface GroupNotes {
   hasMore?: boolean;
   /** JSON. */
   result?: string;
+  /** The value of `TABLE_HEADER`. */
+  table?: string;
   source?: { readonly writer: string; readonly sequence: number };
 }
 
@@ -195,6 +198,7 @@ export class LogRecord implements RoomRecord {
       else if (name === RESULT_HEADER && value) (this.group ??= {}).result = utf8Decode(value);
       else if (name === SOURCE_HEADER && value)
         (this.group ??= {}).source = parseSource(utf8Decode(value));
+      else if (name === TABLE_HEADER && value) (this.group ??= {}).table = utf8Decode(value);
       else if (name === FIRST_OFFSET_HEADER && value) this.firstOffset = Number(utf8Decode(value));
       else if (name === PROOF_HEADER && value) this.proof = utf8Decode(value);
       else if (name === REPLACES_HEADER && value && utf8Decode(value) === PRECEDING_EVENT)

@@ -2,6 +2,7 @@
 import type { PartitionIndex } from '../../index-store/partition-index.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
+import type { Changes } from '../waiting.ts';
 import { changeIn } from './change-marks.ts';
 import type { Place } from './log-port.ts';
 import {
@@ -13,6 +14,7 @@ import {
   producerKeyOf,
   type LogRecord,
 } from './log-record.ts';
+import { OpenRounds } from './open-rounds.ts';
 import { addSizes } from './sizes.ts';
 
 export interface RoomListener {
@@ -20,6 +22,7 @@ export interface RoomListener {
   onDeleted(): void;
   /** Gets all marks of the room. */
   onMark?(record: LogRecord): void;
+  onRoundAbandoned?(): void;
 }
 
 export interface RouterOptions {
@@ -37,14 +40,20 @@ export class RecordRouter {
   onApplied: (record: LogRecord) => boolean = () => false;
   /** Counts the removals and erasures, which outdate what was read before. */
   removals = 0;
+  readonly rounds: OpenRounds;
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
   #deliveredCount = 0;
 
-  constructor(place: Place, options: RouterOptions) {
+  constructor(place: Place, options: RouterOptions, changes: Changes) {
     this.#place = place;
     this.#options = options;
+    this.rounds = new OpenRounds(changes, (room) => {
+      const message = 'a bridge has stopped within a transaction: pages show what has arrived';
+      options.warnings.warn(message, { topic: place.topic, room });
+      for (const listener of this.#listeners.get(room) ?? []) listener.onRoundAbandoned?.();
+    });
   }
 
   add(room: string, listener: RoomListener): void {
@@ -66,7 +75,7 @@ export class RecordRouter {
 
   /** Returns whether it is a record of a room that somebody here has written or listens to. */
   route(record: LogRecord): boolean {
-    const { room, offset, mark } = record;
+    const { room, offset, mark, group } = record;
     if (mark === 'sequence' || mark === 'progress' || mark === 'gap') return false;
     const { topic, partition } = this.#place;
     if (room === '' || partitionOfRoom(room, this.#options.partitionCount) !== partition) {
@@ -76,6 +85,7 @@ export class RecordRouter {
       return false;
     }
     this.#index(record);
+    if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
     const isOwn = this.onApplied(record);
     const listeners = this.#listeners.get(room);
     if (listeners !== undefined)

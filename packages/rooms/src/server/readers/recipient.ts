@@ -24,7 +24,7 @@ export interface RecordOutput {
   readonly writer: string | undefined;
   readonly isBlocked: boolean;
   send(message: FromServer): void;
-  sendRecord(id: number, record: LogRecord): void;
+  sendRecord(id: number, record: LogRecord, isPartial?: true): void;
   sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void;
 }
 

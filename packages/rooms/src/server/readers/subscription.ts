@@ -9,6 +9,7 @@ import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/me
 import { assert } from '../invariants.ts';
 import { asSent, changeIn } from '../log/change-marks.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { failRequest } from './fail-request.ts';
@@ -18,6 +19,8 @@ import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 /** What may arrive during the last step of catching up. With more there is another step. */
 const HELD_MAX = 256;
 const HELD_BYTES_MAX = 256 * 1024;
+/** So often a page that loads rows waits for a moment between two rounds. */
+const ROUND_WAITS_MAX = 3;
 
 const merged = (some: ArrayLike<number>, others: readonly number[]): ArrayLike<number> =>
   others.length === 0 ? some : Float64Array.from([...Array.from(some), ...others]).sort();
@@ -40,6 +43,10 @@ export class Subscription extends RoomRead implements RoomListener {
   /** The page has all records of the room up to this offset. */
   #after = -1;
   #held: { readonly records: LogRecord[]; bytes: number } | undefined;
+  /** Whether the page holds back records that were sent as partial. */
+  #isPartial = false;
+  /** What the page learns when they take effect. */
+  #ownSequence: number | undefined;
 
   /** With 'live', the page has everything so far. */
   constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
@@ -53,7 +60,7 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   override save(): SavedRequest | undefined {
-    return this.#isLive
+    return this.#isLive && !this.#isPartial
       ? { ...this.place, type: 'follow', last: this.#last, changes: this.#wantsChanges }
       : undefined;
   }
@@ -76,8 +83,12 @@ export class Subscription extends RoomRead implements RoomListener {
       this.#fallBehind();
     } else if (this.#isLive && membership.maySend) {
       assert(record.offset > this.#after, 'a page gets each record once, and in order');
-      membership.page.output.sendRecord(id, show ? show(record) : record);
+      const hasMore = record.group?.hasMore ?? this.#isInRound;
+      this.#isPartial = hasMore || this.#ownSequence !== undefined;
+      const shown = show ? show(record) : record;
+      membership.page.output.sendRecord(id, shown, this.#isPartial || undefined);
       this.#after = record.offset;
+      if (!hasMore) this.#complete();
     } else if (this.#isLive) this.#fallBehind();
     else if (this.#held !== undefined) {
       this.#held.bytes += record.encoded.length;
@@ -101,13 +112,34 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   /** A call that has changed nothing has no record that would end its prediction. */
-  #onCall({ writer, sequence }: LogRecord): void {
-    const { id, membership } = this.parts;
-    const { output } = membership.page;
-    if (writer !== output.writer) return;
-    if (!this.#isLive) this.#held = undefined;
-    else if (membership.maySend) output.send({ type: 'records', id, ownSequence: sequence });
+  #onCall({ writer, sequence, group }: LogRecord): void {
+    if (writer === this.parts.membership.page.output.writer) {
+      if (this.#isLive) [this.#isPartial, this.#ownSequence] = [true, sequence];
+      else this.#held = undefined;
+    }
+    if (!group?.hasMore && !this.#isInRound) this.#completeIfLive();
+  }
+
+  onRoundAbandoned(): void {
+    this.#completeIfLive();
+  }
+
+  get #isInRound(): boolean {
+    return this.parts.partition.router.rounds.isOpen(this.parts.membership.room);
+  }
+
+  #completeIfLive(): void {
+    if (!this.#isLive || !this.#isPartial) return;
+    if (this.parts.membership.maySend) this.#complete();
     else this.#fallBehind();
+  }
+
+  /** Lets the partial records take effect. */
+  #complete(): void {
+    if (!this.#isPartial) return;
+    const { id, membership } = this.parts;
+    membership.page.output.send({ type: 'records', id, ownSequence: this.#ownSequence });
+    [this.#isPartial, this.#ownSequence] = [false, undefined];
   }
 
   onDeleted(): void {
@@ -185,24 +217,38 @@ export class Subscription extends RoomRead implements RoomListener {
     attempt: Attempt,
     live: { readonly hasOlder?: boolean } | undefined,
   ): Promise<void> {
-    const { id, membership } = this.parts;
+    const { id, membership, partition } = this.parts;
     const { output } = membership.page;
-    for (let isDone = false; !isDone;) {
-      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() =>
-        this.#missed(),
-      );
-      // Only the latest record of each row is sent, so any part of them may have half a mutation.
-      await attempt.sendAll(offsets, ownSequence === undefined ? undefined : true);
+    for (let isDone = false, waits = 0; !isDone;) {
+      let wasInRound = false;
+      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() => {
+        wasInRound = this.#isInRound;
+        return this.#missed();
+      });
+      // Only the latest record of each row is sent, so any part of them may have half a mutation or round.
+      const showsRounds = partition.router.rounds.hasSource && (this.#after >= 0 || !live);
+      this.#isPartial ||= ownSequence !== undefined || (partition.hasRows && showsRounds);
+      this.#ownSequence = ownSequence;
+      await attempt.sendAll(offsets, this.#isPartial || undefined);
       this.#after = reached;
       if (!isAll) continue;
+      if (wasInRound && live && partition.hasRows && waits++ < ROUND_WAITS_MAX) {
+        await partition.changes.until(() => !this.#isInRound, ROUND_SILENCE_MS_MAX);
+        continue;
+      }
       const { showing } = this;
       const show = showing && (await showing);
       await attempt.whenAllowed(() => {
-        if (live !== undefined) output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
-        else if (ownSequence !== undefined) output.send({ type: 'records', id, ownSequence });
+        if (live !== undefined) {
+          output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
+          [this.#isPartial, this.#ownSequence] = [false, undefined];
+        } else if (!wasInRound) this.#complete();
         live = undefined;
         if (this.#held === undefined) return;
-        output.sendRecords(id, show ? this.#held.records.map(show) : this.#held.records);
+        const records = show ? this.#held.records.map(show) : this.#held.records;
+        this.#isPartial ||= this.#isInRound;
+        output.sendRecords(id, records, this.#isPartial || undefined);
+        if (!this.#isInRound) this.#complete();
         this.#after = this.#held.records.at(-1)?.offset ?? reached;
         [isDone, this.#isLive, this.#held] = [true, true, undefined];
       });

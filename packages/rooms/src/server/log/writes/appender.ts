@@ -147,7 +147,7 @@ export class Appender {
 
   #landed(record: LogRecord, writerKey: string): boolean {
     const lane = this.#lanes.get(`${writerKey}|${record.room}`);
-    if (record.group?.hasMore) return lane !== undefined;
+    if (record.group?.hasMore && record.group.result === undefined) return lane !== undefined;
     if (lane?.landed(record.sequence, record)) return true;
     const writer = this.#options.writerOf(writerKey);
     if (writer !== undefined) {

@@ -19,6 +19,8 @@ export interface GroupMember {
   readonly author: string | null;
   /** Set if its call was lost in a restore. */
   readonly acceptedMs?: number;
+  /** A further header. */
+  readonly note?: HeaderInput | undefined;
 }
 
 /** The call that has made the changes. */
@@ -30,7 +32,7 @@ export interface GroupCall {
   readonly result: string | undefined;
 }
 
-const MORE: HeaderInput = { key: MORE_HEADER, value: null };
+export const MORE: HeaderInput = { key: MORE_HEADER, value: null };
 
 /** A call that has changed nothing leaves a mark. `last` is added to the headers of the last record. */
 export function recordsOfGroup(
@@ -48,12 +50,13 @@ export function recordsOfGroup(
     ...(isLast ? [...ofResult, ...last] : [MORE]),
   ];
   if (members.length === 0) {
-    const headers = [markHeader('called'), ...headersOf(call!.author, true)];
+    const headers = [markHeader('called'), ...headersOf(call?.author ?? null, true)];
     return [{ key: recordKeyOf(room, ''), value: null, headers }];
   }
-  return members.map(({ key, value, version, author, acceptedMs }, at) => {
+  return members.map(({ key, value, version, author, acceptedMs, note }, at) => {
     const headers = headersOf(call ? call.author : author, at === members.length - 1);
     if (acceptedMs !== undefined) headers.push(textHeader(RESTORED_HEADER, String(acceptedMs)));
+    if (note !== undefined) headers.push(note);
     return {
       key: recordKeyOf(room, key),
       value,

@@ -39,7 +39,7 @@ export interface Accepted extends Omit<Content, 'key'> {
 
 export type NewRecord = Omit<RecordInput, 'timestampMs'>;
 
-/** Records that are appended in one batch. The outcome is the offset of the first that names the write and lacks `MORE_HEADER`. */
+/** Records that are appended in one batch. The outcome is the offset of the first that names the write and has its result, or no `MORE_HEADER`. */
 export interface Prepared {
   readonly records: readonly NewRecord[];
 }

@@ -1,0 +1,76 @@
+/** Takes the changes of a database into the log, each once. The index knows the last position of each room and topic. */
+import { problemOfRoom } from '../../records/keys.ts';
+import { sourceWriterOf } from '../log/log-record.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
+import type { Services } from '../services.ts';
+import type { OutsideChange, Witness } from './api.ts';
+import { chunksOf, recordsOfChunk } from './chunks.ts';
+
+export class ChangeWriter {
+  readonly #services: Services;
+  /** The last write to each room and topic. Two that are decided together would both append the same events. */
+  readonly #running = new Map<string, Promise<Witness>>();
+
+  constructor(services: Services) {
+    this.#services = services;
+  }
+
+  async write(
+    source: string,
+    room: string,
+    topic: string,
+    changes: readonly OutsideChange[],
+  ): Promise<Witness> {
+    const run = async (): Promise<Witness> => {
+      const log = this.#services.logs.of(topic, room);
+      const problem = problemOfRoom(room);
+      if (problem !== undefined && !changes.every(({ isVoid }) => isVoid))
+        throw new RangeError(problem);
+      let position = -1;
+      for (const chunk of chunksOf(room, changes))
+        position = await this.#append(log, source, room, chunk);
+      return { partition: log.partition.client.partition, room, position };
+    };
+    const name = `${topic}|${room}`;
+    const written = this.#running.get(name)?.then(run, run) ?? run();
+    this.#running.set(name, written);
+    try {
+      return await written;
+    } finally {
+      if (this.#running.get(name) === written) this.#running.delete(name);
+    }
+  }
+
+  /** Resolves with the position of the room. */
+  async #append(
+    log: RoomLog,
+    source: string,
+    room: string,
+    chunk: readonly OutsideChange[],
+  ): Promise<number> {
+    const { serverWriter, rechecks } = this.#services;
+    const { partition } = log;
+    const id = sourceWriterOf(source);
+    const sequence = chunk.at(-1)!.position;
+    const bytes = chunk.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+    let last = -1;
+    rechecks.expectRecord();
+    const { offset } = await serverWriter.submit(log, bytes, {
+      room,
+      key: null,
+      author: null,
+      needsPrevious: false,
+      scope: 'room',
+      as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
+      async decide() {
+        last = await partition.ask((index) => index.lastWrite(room, id));
+        const rest = chunk.filter(({ position }) => position > last);
+        const isAwaited = partition.router.rounds.isOpen(room);
+        return rest.some(({ isVoid }) => isAwaited || !isVoid)
+          ? { records: recordsOfChunk(source, room, rest) }
+          : { offset: -1 };
+      },
+    });
+    return offset < 0 ? last : sequence;
+  }
+}

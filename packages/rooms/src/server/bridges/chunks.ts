@@ -1,0 +1,99 @@
+/** Divides the changes of a room into chunks, each of which becomes part of one batch, and makes their records. */
+import { crc32cJs } from '@odradek/protocol';
+import { utf8Encode } from '@odradek/protocol/core';
+import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
+import { SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
+import { textHeader } from '../log/log-record.ts';
+import { MORE, recordsOfGroup, type GroupMember } from '../log/writes/record-group.ts';
+import type { NewRecord } from '../log/writes/write.ts';
+import type { OutsideChange } from './api.ts';
+
+/** Well below the largest batch that a topic of the app takes. */
+const CHUNK_BYTES_MAX = 768 * 1024;
+/** For the lengths, and the headers of the servers. */
+const RECORD_OVERHEAD_BYTES = 220;
+
+/** The value of `TABLE_HEADER`. */
+export const tagOf = (source: string): string => (crc32cJs(utf8Encode(source)) >>> 0).toString(36);
+
+/** A call ends its group. */
+function transactionsOf(changes: readonly OutsideChange[]): OutsideChange[][] {
+  const groups: OutsideChange[][] = [];
+  let last: OutsideChange | undefined;
+  for (const change of changes) {
+    if (last?.transaction === change.transaction && !last.call) groups.at(-1)!.push(change);
+    else groups.push([change]);
+    last = change;
+  }
+  return groups;
+}
+
+/** A chunk that leaves a round open has nothing else, so that pages do not wait for it to show earlier ones. */
+export function* chunksOf(
+  room: string,
+  changes: readonly OutsideChange[],
+): Generator<OutsideChange[]> {
+  for (const chunk of dividedBySize(room, changes)) {
+    const open = transactionsOf(chunk);
+    const whole = open.splice(0, 1 + open.findLastIndex((group) => !group.at(-1)!.hasMore));
+    if (open.length === 0 || whole.length === 0) yield chunk;
+    else yield* [whole.flat(), open.flat()];
+  }
+}
+
+/** Only a transaction that is too large for a chunk is divided. */
+function* dividedBySize(
+  room: string,
+  changes: readonly OutsideChange[],
+): Generator<OutsideChange[]> {
+  let chunk: OutsideChange[] = [];
+  let bytes = 0;
+  const fits = (count: number, more: number): boolean =>
+    chunk.length === 0 ||
+    (chunk.length + count <= CHANGED_ROWS_MAX && bytes + more <= CHUNK_BYTES_MAX);
+  for (const group of transactionsOf(changes)) {
+    const shared = room.length + lengthOf(group.at(-1)!.author);
+    const sizes = group.map(({ key, value, author, call }) => {
+      const characters = shared + lengthOf(key) + lengthOf(author) + lengthOf(call?.result);
+      return RECORD_OVERHEAD_BYTES + 3 * characters + (value?.length ?? 0);
+    });
+    const total = sizes.reduce((sum, size) => sum + size);
+    for (const [at, change] of group.entries()) {
+      if (!(at === 0 ? fits(group.length, total) : fits(change.call ? 0 : 1, sizes[at]!))) {
+        yield chunk;
+        [chunk, bytes] = [[], 0];
+      }
+      chunk.push(change);
+      bytes += sizes[at]!;
+    }
+  }
+  if (chunk.length > 0) yield chunk;
+}
+
+const lengthOf = (text: string | null | undefined): number => text?.length ?? 0;
+
+/** If all changes are void, a mark takes their place. */
+export function recordsOfChunk(
+  source: string,
+  room: string,
+  chunk: readonly OutsideChange[],
+): NewRecord[] {
+  const { position, hasMore } = chunk.at(-1)!;
+  const ofSource = textHeader(SOURCE_HEADER, `${source}:${position}`);
+  const ofEnd = hasMore ? [MORE, ofSource] : [ofSource];
+  const ofTable = textHeader(TABLE_HEADER, tagOf(source));
+  const groups = transactionsOf(chunk.filter(({ isVoid }) => !isVoid));
+  if (groups.length === 0) return recordsOfGroup(room, [], undefined, ofEnd);
+  const records: NewRecord[] = [];
+  for (const group of groups) {
+    const last = group.at(-1)!;
+    const rows: GroupMember[] = [];
+    for (const { key, value, version, author, isOfTable, call } of group)
+      if (!call)
+        rows.push({ key, value, version, author, note: isOfTable && value ? ofTable : undefined });
+    const call = last.call && { ...last.call, author: last.author };
+    const headers = group === groups.at(-1) ? ofEnd : last.hasMore ? [MORE] : [];
+    records.push(...recordsOfGroup(room, rows, call, headers));
+  }
+  return records;
+}

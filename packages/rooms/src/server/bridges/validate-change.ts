@@ -1,0 +1,64 @@
+/** Takes a change of a database through the gate. */
+import { versionOf, withVersion } from '@odradek/client/versions';
+import { problemOfRoom } from '../../records/keys.ts';
+import { validate, type Validated } from '../admission/gate.ts';
+import { isJson } from '../admission/validate-form.ts';
+import { WRITERS } from '../admission/writers.ts';
+import type { Refused } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+import { andThen, type MaybePromise } from '../waiting.ts';
+import type { OutsideChange } from './api.ts';
+import { longNumbersIn, withQuoted, type LongNumber } from './long-numbers.ts';
+
+/** So many numbers of a value are tried one by one, if its schema does not take all as strings. */
+const TRIALS_MAX = 16;
+
+type Verdict = OutsideChange | string;
+
+export function validateChange(
+  services: Services,
+  room: string,
+  topic: string,
+  change: OutsideChange,
+): MaybePromise<Verdict> {
+  const problem = problemOfRoom(room);
+  if (problem !== undefined || change.call || change.isVoid) return problem ?? change;
+  const check = (value: Uint8Array | null): MaybePromise<Verdict> => {
+    const write = { topic, room, key: change.key, value, headers: withVersion([], change.version) };
+    return andThen(validate(WRITERS.app, { services, isUntimed: true }, write), change, verdictOf);
+  };
+  const { value } = change;
+  const numbers = value && isJson(services.app.topics.get(topic)!) ? longNumbersIn(value) : [];
+  if (numbers.length === 0) return check(value);
+  return withMostQuoted(numbers, (quoted) => check(withQuoted(value!, quoted)));
+}
+
+function verdictOf(change: OutsideChange, result: Validated | Refused): Verdict {
+  if ('reason' in result) return result.reason;
+  const { content } = result;
+  if (content.value === change.value) return change;
+  return { ...change, value: content.value, version: versionOf(content) };
+}
+
+async function withMostQuoted(
+  numbers: readonly LongNumber[],
+  check: (quoted: readonly LongNumber[]) => MaybePromise<Verdict>,
+): Promise<Verdict> {
+  const ofAll = await check(numbers);
+  if (typeof ofAll !== 'string') return ofAll;
+  const integers = numbers.filter(({ kind }) => kind === 'integer');
+  for (const least of [numbers.filter(({ kind }) => kind !== 'fraction'), integers]) {
+    let best = await check(least);
+    if (typeof best === 'string') continue;
+    const quoted = new Set(least);
+    for (const number of numbers.filter((it) => !quoted.has(it)).slice(0, TRIALS_MAX)) {
+      quoted.add(number);
+      const verdict = await check(numbers.filter((it) => quoted.has(it)));
+      if (typeof verdict === 'string') quoted.delete(number);
+      else best = verdict;
+    }
+    return best;
+  }
+  if (integers.length === 0) return check([]);
+  return `${ofAll}. JavaScript would round ${integers[0]!.digits.slice(0, 40)}, so it is sent as a string: cast its column to text, and let the schema take a string`;
+}
