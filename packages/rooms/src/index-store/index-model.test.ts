@@ -124,6 +124,14 @@ class Partition {
       .map((records) => ({ lastOffset: records.at(-1)!.offset, count: records.length }));
     const byOffset = (a: IndexedRoom, b: IndexedRoom): number => a.lastOffset - b.lastOffset;
     expect(listed.toSorted(byOffset)).toEqual(expected.toSorted(byOffset));
+    const range = { after: this.log[10]?.offset ?? -1, before: this.log.at(-10)?.offset ?? 0 };
+    const rows = [...new Set(this.log.map((l) => l.room))]
+      .flatMap((room) => this.#recordsOf(room).filter((l) => this.#hasRows && !l.isDeleted))
+      .map((l) => l.offset)
+      .filter((offset) => offset > range.after && offset < range.before)
+      .sort((a, b) => a - b);
+    for (const count of [5, 100_000])
+      expect([...(await this.index.allRows(range, count))]).toEqual(rows.slice(0, count));
   }
 
   #add({ kind, room, offset, key, user, sequence, isDeleted }: Logged): void {

@@ -85,12 +85,17 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel);
 
-  const recheck = async (selection: RecheckOptions = {}): Promise<void> => {
+  const recheck = async (selection: RecheckOptions, isOfBridge: boolean): Promise<void> => {
     const checked = checkedSelection(selection);
     await topicsExist;
-    await rechecks.announce(checked);
+    await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders });
+  const bridges = bridgesOf(services, {
+    logger,
+    ready,
+    recheck: (selection) => recheck(selection, true),
+    hasReaders,
+  });
 
   const close = async (): Promise<void> => {
     pages.close();
@@ -116,7 +121,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
-    recheck,
+    recheck: (selection = {}) => recheck(selection, false),
     async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
       const { name } = topicOf(services, topic);
       await ready;

@@ -1,15 +1,12 @@
 /** Puts together what a room server offers to the bridges from databases. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
-import { utf8Decode, utf8Encode, uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
-import { sourceWriterOf } from '../log/log-record.ts';
+import { logIdOf } from '../log/log-id.ts';
 import type { Services } from '../services.ts';
 import type { BridgePort, SourceLog } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
-import { effectsOf, rowsOf } from './stored-rows.ts';
+import { sourceOf, type Source } from './chunks.ts';
+import { RowComparer, rowsOf } from './stored-rows.ts';
 import { validateChange } from './validate-change.ts';
-
-/** A room of the state topic that no page can name. Its rows are the ids of the log, by source. */
-const LOG_IDS = '\u0000sources';
 
 interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
   readonly ready: Promise<void>;
@@ -30,7 +27,7 @@ export function bridgesOf(services: Services, host: Host): Bridges {
     metrics: () => merged([...readers].flatMap((read) => read())),
     port: {
       ...{ app, clock, random, logger, recheck },
-      logOf: (source) => logOf(services, writer, ready, source),
+      logOf: (source) => logOf(services, writer, ready, sourceOf(source)),
       validate: (room, topic, change) => validateChange(services, room, topic, change),
       restarts: () => logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0),
       mayHaveReaders: () => host.hasReaders() || presence.hasPeers,
@@ -43,23 +40,17 @@ export function bridgesOf(services: Services, host: Host): Bridges {
 }
 
 function logOf(
-  { logs, random, serverWriter }: Services,
+  services: Services,
   writer: ChangeWriter,
   ready: Promise<void>,
-  source: string,
+  source: Source,
 ): SourceLog {
-  if (!/^[\w-]+$/.test(source))
-    throw new RangeError(`${JSON.stringify(source)} cannot be the id of a database`);
+  const { logs } = services;
+  const comparer = new RowComparer();
   return {
     async id(outdated) {
       await ready;
-      const made = uuidToBase64(uuidFromBytes(random.bytes(16)));
-      let id = made;
-      await serverWriter.change(logs.state, LOG_IDS, source, (stored) => {
-        id = stored === undefined || utf8Decode(stored) === outdated ? made : utf8Decode(stored);
-        return id === made ? utf8Encode(id) : undefined;
-      });
-      return id;
+      return logIdOf(services, source.id, outdated);
     },
     async write(room, topic, changes) {
       await ready;
@@ -72,11 +63,11 @@ function logOf(
     async positionOf(room, topic) {
       await ready;
       const { partition } = logs.of(topic, room);
-      return partition.ask((index) => index.lastWrite(room, sourceWriterOf(source)));
+      return partition.ask((index) => index.lastWrite(room, source.writer));
     },
     async effectsOf(room, topic, changes) {
       await ready;
-      return effectsOf(logs.of(topic, room).partition, room, changes);
+      return comparer.effectsOf(logs.of(topic, room).partition, room, changes);
     },
     async *rows(topic, count) {
       await ready;

@@ -1,10 +1,9 @@
 /** Takes the changes of a database into the log, each once. The index knows the last position of each room and topic. */
 import { problemOfRoom } from '../../records/keys.ts';
-import { sourceWriterOf } from '../log/log-record.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import type { OutsideChange, Witness } from './api.ts';
-import { chunksOf, recordsOfChunk } from './chunks.ts';
+import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
 
 export class ChangeWriter {
   readonly #services: Services;
@@ -16,7 +15,7 @@ export class ChangeWriter {
   }
 
   async write(
-    source: string,
+    source: Source,
     room: string,
     topic: string,
     changes: readonly OutsideChange[],
@@ -44,13 +43,13 @@ export class ChangeWriter {
   /** Resolves with the position of the room. */
   async #append(
     log: RoomLog,
-    source: string,
+    source: Source,
     room: string,
     chunk: readonly OutsideChange[],
   ): Promise<number> {
     const { serverWriter, rechecks } = this.#services;
     const { partition } = log;
-    const id = sourceWriterOf(source);
+    const id = source.writer;
     const sequence = chunk.at(-1)!.position;
     const bytes = chunk.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
     let last = -1;
@@ -63,7 +62,9 @@ export class ChangeWriter {
       scope: 'room',
       as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
       async decide() {
-        last = await partition.ask((index) => index.lastWrite(room, id));
+        last = await partition.router.positions.get(room, id, () =>
+          partition.ask((index) => index.lastWrite(room, id)),
+        );
         const rest = chunk.filter(({ position }) => position > last);
         const isAwaited = partition.router.rounds.isOpen(room);
         return rest.some(({ isVoid }) => isAwaited || !isVoid)

@@ -1,9 +1,9 @@
 /** Divides the changes of a room into chunks, each of which becomes part of one batch, and makes their records. */
-import { crc32cJs } from '@odradek/protocol';
+import { crc32cJs, type HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
-import { textHeader } from '../log/log-record.ts';
+import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import { MORE, recordsOfGroup, type GroupMember } from '../log/writes/record-group.ts';
 import type { NewRecord } from '../log/writes/write.ts';
 import type { OutsideChange } from './api.ts';
@@ -13,8 +13,21 @@ const CHUNK_BYTES_MAX = 768 * 1024;
 /** For the lengths, and the headers of the servers. */
 const RECORD_OVERHEAD_BYTES = 220;
 
-/** The value of `TABLE_HEADER`. */
-export const tagOf = (source: string): string => (crc32cJs(utf8Encode(source)) >>> 0).toString(36);
+/** A database, as records and the index name it. */
+export interface Source {
+  readonly id: string;
+  readonly writer: string;
+  /** The value of `tableHeader`. */
+  readonly tag: string;
+  readonly tableHeader: HeaderInput;
+}
+
+export function sourceOf(id: string): Source {
+  if (!/^[\w-]+$/.test(id))
+    throw new RangeError(`${JSON.stringify(id)} cannot be the id of a database`);
+  const tag = (crc32cJs(utf8Encode(id)) >>> 0).toString(36);
+  return { id, writer: sourceWriterOf(id), tag, tableHeader: textHeader(TABLE_HEADER, tag) };
+}
 
 /** A call ends its group. */
 function transactionsOf(changes: readonly OutsideChange[]): OutsideChange[][] {
@@ -34,7 +47,7 @@ export function* chunksOf(
   changes: readonly OutsideChange[],
 ): Generator<OutsideChange[]> {
   for (const chunk of dividedBySize(room, changes)) {
-    const open = transactionsOf(chunk);
+    const open = chunk.at(-1)!.hasMore ? transactionsOf(chunk) : [];
     const whole = open.splice(0, 1 + open.findLastIndex((group) => !group.at(-1)!.hasMore));
     if (open.length === 0 || whole.length === 0) yield chunk;
     else yield* [whole.flat(), open.flat()];
@@ -74,14 +87,13 @@ const lengthOf = (text: string | null | undefined): number => text?.length ?? 0;
 
 /** If all changes are void, a mark takes their place. */
 export function recordsOfChunk(
-  source: string,
+  { id, tableHeader }: Source,
   room: string,
   chunk: readonly OutsideChange[],
 ): NewRecord[] {
   const { position, hasMore } = chunk.at(-1)!;
-  const ofSource = textHeader(SOURCE_HEADER, `${source}:${position}`);
+  const ofSource = textHeader(SOURCE_HEADER, `${id}:${position}`);
   const ofEnd = hasMore ? [MORE, ofSource] : [ofSource];
-  const ofTable = textHeader(TABLE_HEADER, tagOf(source));
   const groups = transactionsOf(chunk.filter(({ isVoid }) => !isVoid));
   if (groups.length === 0) return recordsOfGroup(room, [], undefined, ofEnd);
   const records: NewRecord[] = [];
@@ -90,7 +102,13 @@ export function recordsOfChunk(
     const rows: GroupMember[] = [];
     for (const { key, value, version, author, isOfTable, call } of group)
       if (!call)
-        rows.push({ key, value, version, author, note: isOfTable && value ? ofTable : undefined });
+        rows.push({
+          key,
+          value,
+          version,
+          author,
+          note: isOfTable && value ? tableHeader : undefined,
+        });
     const call = last.call && { ...last.call, author: last.author };
     const headers = group === groups.at(-1) ? ofEnd : last.hasMore ? [MORE] : [];
     records.push(...recordsOfGroup(room, rows, call, headers));

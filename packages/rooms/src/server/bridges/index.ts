@@ -1,5 +1,7 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export { storedResult } from '../admission/mutations/result.ts';
-export { Changes, retryPauseMs } from '../waiting.ts';
+export * from '../failure-policy.ts';
+export { Turns } from '../users/turns.ts';
+export { Changes, Late, inTime, retryPauseMs } from '../waiting.ts';
 export type * from './api.ts';

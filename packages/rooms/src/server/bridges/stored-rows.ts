@@ -3,19 +3,19 @@ import { versionOf } from '@odradek/client/versions';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Effect, OutsideChange, StoredRow } from './api.ts';
-import { tagOf } from './chunks.ts';
+import type { Source } from './chunks.ts';
 
 /** Each pass over the index finds so many rows. */
 const OFFSETS_MAX = 500_000;
 const OFFSETS_PER_READ = 4000;
+const PARALLEL_LOOKUPS = 32;
 
 export async function* rowsOf(
   partition: FollowedPartition,
-  source: string,
+  { tag }: Source,
   count: number,
 ): AsyncGenerator<StoredRow[], void> {
   const { restarts, nextOffset: before } = partition;
-  const tag = tagOf(source);
   const rows: StoredRow[] = [];
   for (let after: number | undefined = -1; after !== undefined;) {
     const range = { after, before };
@@ -43,28 +43,56 @@ async function* recordsAt(
   }
 }
 
-export async function effectsOf(
-  partition: FollowedPartition,
-  room: string,
-  changes: readonly OutsideChange[],
-): Promise<Effect[]> {
-  const effects: Effect[] = [];
-  const compared = new Map<number, number[]>();
-  for (const [at, { key, value, call, isVoid }] of changes.entries()) {
-    const offset = key === null ? undefined : await partition.ask((index) => index.row(room, key));
-    if (call || isVoid) effects.push('none');
-    else if (offset === undefined) effects.push(value === null ? 'none' : 'added');
-    else if (value === null) effects.push('deleted');
-    else {
-      effects.push('changed');
-      compared.set(offset, [...(compared.get(offset) ?? []), at]);
+interface Comparison {
+  readonly room: string;
+  readonly change: OutsideChange;
+  effect: Effect;
+}
+
+/** Calls that come together share their reads, because one batch of the log has the rows of many rooms. */
+export class RowComparer {
+  readonly #gathering = new Map<FollowedPartition, { all: Comparison[][]; done: Promise<void> }>();
+
+  async effectsOf(
+    partition: FollowedPartition,
+    room: string,
+    changes: readonly OutsideChange[],
+  ): Promise<Effect[]> {
+    if (!this.#gathering.has(partition)) {
+      const all: Comparison[][] = [];
+      const done = Promise.resolve().then(() => {
+        this.#gathering.delete(partition);
+        return compare(partition, all.flat());
+      });
+      this.#gathering.set(partition, { all, done });
     }
+    const gathered = this.#gathering.get(partition)!;
+    const own = changes.map((change): Comparison => ({ room, change, effect: 'none' }));
+    gathered.all.push(own.filter(({ change }) => !change.call && !change.isVoid));
+    await gathered.done;
+    return own.map(({ effect }) => effect);
   }
-  for await (const records of recordsAt(partition, Float64Array.from(compared.keys()).sort()))
+}
+
+async function compare(partition: FollowedPartition, all: readonly Comparison[]): Promise<void> {
+  const byOffset = new Map<number, Comparison[]>();
+  const lookUp = async (it: Comparison): Promise<void> => {
+    const { key, value } = it.change;
+    const offset =
+      key === null ? undefined : await partition.ask((index) => index.row(it.room, key));
+    if (offset === undefined) it.effect = value === null ? 'none' : 'added';
+    else if (value === null) it.effect = 'deleted';
+    else {
+      it.effect = 'changed';
+      byOffset.set(offset, [...(byOffset.get(offset) ?? []), it]);
+    }
+  };
+  for (let at = 0; at < all.length; at += PARALLEL_LOOKUPS)
+    await Promise.all(all.slice(at, at + PARALLEL_LOOKUPS).map(lookUp));
+  for await (const records of recordsAt(partition, Float64Array.from(byOffset.keys()).sort()))
     for (const record of records)
-      for (const at of compared.get(record.offset)!)
-        if (record.room === room && isSame(record, changes[at]!)) effects[at] = 'none';
-  return effects;
+      for (const it of byOffset.get(record.offset)!)
+        if (record.room === it.room && isSame(record, it.change)) it.effect = 'none';
 }
 
 const isSame = (row: LogRecord, { key, value, version }: OutsideChange): boolean =>

@@ -289,6 +289,7 @@ export class FollowedPartition {
     this.#hasCaughtUp = false;
     this.logStart = 0;
     this.#reader.forget();
+    this.router.positions.clear();
     this.#options.onGap();
     this.changes.notify();
   }

@@ -16,6 +16,7 @@ import {
 } from './log-record.ts';
 import { OpenRounds } from './open-rounds.ts';
 import { addSizes } from './sizes.ts';
+import { SourcePositions } from './source-positions.ts';
 
 export interface RoomListener {
   onRecord(record: LogRecord): void;
@@ -41,6 +42,7 @@ export class RecordRouter {
   /** Counts the removals and erasures, which outdate what was read before. */
   removals = 0;
   readonly rounds: OpenRounds;
+  readonly positions: SourcePositions = new SourcePositions();
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
@@ -85,7 +87,10 @@ export class RecordRouter {
       return false;
     }
     this.#index(record);
-    if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
+    if (group?.source) {
+      this.positions.note(room, group.source);
+      this.rounds.note(room, group.source.writer, group.hasMore === true);
+    }
     const isOwn = this.onApplied(record);
     const listeners = this.#listeners.get(room);
     if (listeners !== undefined)

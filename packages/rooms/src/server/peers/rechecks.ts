@@ -5,6 +5,9 @@
  * waits for that long after its message is in the topic. So a record that is written afterwards is delivered only by
  * servers that have seen the message. A server that is cut off or was frozen delivers nothing until it has caught up.
  *
+ * A lease begins before its server's message is in the topic. So a bridge waits only from the last message of another
+ * server on. The app's own call takes the whole time, in which its pages have usually been told.
+ *
  * A server in a standalone broker sees the end of the topic itself. While it has read up to there, it needs no lease.
  */
 import { OutcomeUnknown } from '@odradek/client';
@@ -20,7 +23,7 @@ const TIMEOUT_MS = 60_000;
 const CHARACTERS_MAX = 64 * 1024;
 
 export interface Rechecks {
-  announce(selection: RecheckOptions): Promise<void>;
+  announce(selection: RecheckOptions, isOfBridge: boolean): Promise<void>;
   /** Renews the lease in good time, because a record is expected. */
   expectRecord(): void;
   /** Whether what has arrived by now may be delivered. */
@@ -42,6 +45,8 @@ export class LeasedRechecks implements Rechecks {
   readonly #clock: Clock;
   #waiting: RecheckOptions[] = [];
   #characters = 0;
+  /** No other server has begun a lease later, unless by a message that is still to be read. */
+  #otherLeaseMs: number | undefined;
 
   constructor(channel: ControlChannel, clock: Clock, apply: (selection: RecheckOptions) => void) {
     this.#channel = channel;
@@ -53,12 +58,20 @@ export class LeasedRechecks implements Rechecks {
         return { rechecks: this.#characters > charactersMax ? [{}] : rechecks };
       },
       takeBack: ({ rechecks = [] }) => rechecks.forEach((selection) => this.#add(selection)),
-      receive: ({ rechecks = [] }) => rechecks.forEach(apply),
-      onGap: () => apply({}),
+      receive: ({ server, rechecks = [] }) => {
+        // Anybody's messages can lie in front of the first one that is read.
+        if (server !== channel.serverId || this.#otherLeaseMs === undefined)
+          this.#otherLeaseMs = clock.monotonicMs();
+        rechecks.forEach(apply);
+      },
+      onGap: () => {
+        this.#otherLeaseMs = clock.monotonicMs();
+        apply({});
+      },
     });
   }
 
-  async announce(selection: RecheckOptions): Promise<void> {
+  async announce(selection: RecheckOptions, isOfBridge: boolean): Promise<void> {
     this.#add(selection);
     const { changes } = this.#channel;
     const number = this.#channel.send();
@@ -66,7 +79,9 @@ export class LeasedRechecks implements Rechecks {
       throw new OutcomeUnknown(
         'the cluster cannot be reached: the recheck takes effect when it is back',
       );
-    await changes.pause(LEASE_MS + MARGIN_MS);
+    const passedMs = isOfBridge ? this.#clock.monotonicMs() - this.#otherLeaseMs! : 0;
+    const leftMs = LEASE_MS + MARGIN_MS - passedMs;
+    if (leftMs > 0) await changes.pause(leftMs);
   }
 
   expectRecord(): void {

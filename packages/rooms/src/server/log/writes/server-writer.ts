@@ -169,7 +169,13 @@ export class ServerWriter {
       this.#waitingBytes += bytes;
       const own = { writer, sequence, hasEnded: () => !this.#waiting.has(giveUp) };
       const submission: Write = {
-        ...write,
+        // A spread would be a fifth of the cost of a small write.
+        room: write.room,
+        key: write.key,
+        author: write.author,
+        needsPrevious: write.needsPrevious,
+        scope: write.scope,
+        dependsOn: write.dependsOn,
         writer,
         sequence,
         isRepeated,
