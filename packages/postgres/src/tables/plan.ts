@@ -5,7 +5,8 @@
 export interface Plan {
   /**
    * For the tag of each table that the audience reads. Takes the `columns` of notes as `$1 text[]`, and gives
-   * `(id text, note bigint)` for each row that may have changed, also a deleted one. `note` is an index of `$1`.
+   * `(id text, note bigint)` for each row that may have changed, also a deleted one. `note` is an index of `$1`, the
+   * lowest among equal ones. Notes that lack a column are from an earlier plan, and find nothing.
    * Null if that can be any row.
    */
   readonly finders: Readonly<Record<number, string | null>>;

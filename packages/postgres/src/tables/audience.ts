@@ -1,0 +1,137 @@
+/** Reads and writes a row of `odradek.audiences`. */
+import { literal, type Queryable } from '../pool.ts';
+import { oidOf, qualified, select } from './catalog.ts';
+import { FINGERPRINT, IS_ROW_TRIGGER, RELATIONS, SOURCES, TABLE } from './fingerprint.ts';
+import type { Planned } from './planner.ts';
+import { dollarQuoted } from './session.ts';
+import { allChores, FIELDS, HAS_FIELD, urgentChores } from './triggers.ts';
+
+export interface AudienceKey {
+  /** As `syncTable` has found it. It stays when the table is renamed, since another may take that name. */
+  readonly table_name: string;
+  readonly topic: string;
+  readonly name: string;
+}
+
+export interface Audience extends AudienceKey, Planned {
+  readonly version: number;
+  readonly is_exclusive: boolean;
+  readonly search_path: string;
+}
+
+export interface StoredAudience extends Audience {
+  readonly id: number;
+  readonly problem: string | null;
+  readonly fingerprint: string | null;
+  readonly fingerprint_now: string;
+  readonly table_now: string | null;
+}
+
+const MIGRATION_ATTEMPTS_MAX = 200;
+
+/** The id of the audience that was made under this name, or else of one whose table has been renamed to it. */
+export const idOfAudience = ({ table_name, topic, name }: AudienceKey): string => `(
+  select id from odradek.audiences as audience where topic = ${literal(topic)} and name = ${literal(name)}
+  and (table_name = ${literal(table_name)} or ${TABLE} = ${oidOf(literal(table_name))})
+  order by table_name = ${literal(table_name)} desc limit 1)`;
+
+export async function readAudience(
+  sql: Queryable,
+  key: AudienceKey,
+): Promise<StoredAudience | undefined> {
+  const [found] = await select<StoredAudience>(
+    sql,
+    `select *, ${FINGERPRINT} as fingerprint_now,
+      (select ${qualified('relnamespace', 'relname')} from pg_class where oid = ${TABLE}) as table_now
+    from odradek.audiences as audience where id = ${idOfAudience(key)}`,
+  );
+  return found;
+}
+
+/** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
+function storing(audience: Audience, reason: string, chores: typeof allChores): string {
+  const {
+    table_name,
+    topic,
+    name,
+    version,
+    is_exclusive,
+    search_path,
+    options,
+    finders,
+    lister,
+    evaluator,
+  } = audience;
+  return `declare
+  former odradek.audiences;
+  made odradek.audiences;
+  fault text;
+begin
+  made.table_name := ${literal(table_name)};
+  made.topic := ${literal(topic)};
+  made.name := ${literal(name)};
+  made.version := ${version};
+  made.is_exclusive := ${is_exclusive};
+  made.search_path := ${literal(search_path)};
+  made.relation := ${literal(options.table)}::regclass;
+  made.options := ${dollarQuoted(JSON.stringify(options))};
+  made.finders := ${dollarQuoted(JSON.stringify(finders))};
+  made.lister := ${dollarQuoted(lister)};
+  made.evaluator := ${dollarQuoted(evaluator)};
+  select ${RELATIONS} into made.relations from (select made.*) as audience;
+
+  select format('%s has no column %I of the type %s', source.name, field.name, field.declared) into fault
+  from (select made.*) as audience, ${SOURCES}, ${FIELDS} where not ${HAS_FIELD}
+  union all select format('the trigger %I on %s is disabled', tgname, tgrelid::regclass)
+  from (select made.*) as audience, pg_trigger
+  where tgrelid = any (made.relations::oid[]) and tgenabled in ('D', 'R') and ${IS_ROW_TRIGGER};
+  if found then
+    raise object_not_in_prerequisite_state using message = fault;
+  end if;
+
+  delete from odradek.audiences where id = ${idOfAudience(audience)} returning * into former;
+  made.id := case when former.options -> 'identity' = made.options -> 'identity'
+    then former.id else nextval('odradek.audiences_id_seq') end;
+  insert into odradek.audiences select made.*;
+  perform odradek.request_reconciliation(made.topic, ${literal(reason)},
+    (former.id, former.version, former.is_exclusive, former.lister, former.evaluator, former.problem)
+    is distinct from (made.id, made.version, made.is_exclusive, made.lister, made.evaluator, made.problem));
+
+  ${chores(Object.keys(finders))}
+  update odradek.audiences as audience set fingerprint = ${FINGERPRINT} where id = made.id;
+end;`;
+}
+
+/** Stores an audience, makes its triggers and requests a reconciliation. It may lock tables, so commit next. */
+export async function storeAudience(
+  sql: Queryable,
+  audience: Audience,
+  reason: string,
+): Promise<void> {
+  await sql.query(
+    `do ${dollarQuoted(`declare
+  timeout text := current_setting('lock_timeout');
+begin
+  ${storing(audience, reason, urgentChores)}
+  perform set_config('lock_timeout', timeout, true);
+end`)}`,
+  );
+}
+
+/** The same as one statement, which takes the turn and repeats itself while a table is busy. */
+export const migrationOf = (audience: Audience, reason: string): string =>
+  `do ${dollarQuoted(`declare
+  timeout text := current_setting('lock_timeout');
+  jit text := current_setting('jit');
+begin
+set local jit = off;
+for attempt in 1..${MIGRATION_ATTEMPTS_MAX} loop begin
+lock table odradek.turn in exclusive mode;
+${storing(audience, reason, allChores)}
+exit;
+exception when lock_not_available then
+  if attempt = ${MIGRATION_ATTEMPTS_MAX} then raise; end if;
+  perform pg_sleep(0.2);
+end; end loop;
+perform set_config('lock_timeout', timeout, true), set_config('jit', jit, true);
+end`)};\n`;

@@ -1,0 +1,73 @@
+/** Tells whether the schema under an audience has changed. The SQL is about a row `audience`, and locks no table of the app. */
+import { familyOf, FIRST_USER_OID, oidOf } from './catalog.ts';
+
+/** By name if it was recreated or swapped, and else by oid, if it was renamed. */
+export const TABLE: string = `coalesce(${oidOf('audience.table_name')}, (select oid from pg_class where oid = audience.relation))`;
+
+export const SOURCES = `jsonb_to_recordset(audience.options -> 'sources') as source (name text, tag integer, fields jsonb)`;
+
+export const RELATIONS: string = `array(
+  select distinct member from ${SOURCES}, unnest(${familyOf(oidOf('source.name'))}) as member where member is not null order by 1)`;
+
+/** Triggers for truncate are left out: a truncate that they miss shows in the table's file. */
+export const IS_ROW_TRIGGER = `tgtype & 1 = 1 and audience.finders ? substring(tgname from '^!odradek_([0-9]+)_')`;
+
+const TYPES = `array(with recursive used (type) as (
+    select atttypid from pg_attribute where attrelid = any (oids) and atttypid >= ${FIRST_USER_OID}
+    union select unnest((
+      select array[typbasetype, typelem] || array(select atttypid from pg_attribute where attrelid = typrelid)
+      from pg_type where oid = type
+    )) from used
+  ) table used)`;
+
+/** The first that differs names the reason. */
+const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
+  ['a table was renamed or replaced', `${TABLE}, ${oidOf('source.name')} from ${SOURCES}`],
+  [
+    'partitions have changed',
+    'inhrelid, inhdetachpending, xmin from pg_inherits where inhparent = any (oids)',
+  ],
+  [
+    'columns have changed',
+    `attrelid, attnum, attname, atttypid, atttypmod, attcollation, attnotnull,
+    (select xmin from pg_attrdef where attgenerated = 'v' and adrelid = attrelid and adnum = attnum)
+    from pg_attribute where attrelid = any (oids) and attnum > 0`,
+  ],
+  ['a table was truncated or rewritten', 'oid, relfilenode from pg_class where oid = any (oids)'],
+  [
+    'a key has changed',
+    'distinct indrelid, indkey::text, indisprimary from pg_index where indrelid = any (oids) and indisunique and indisvalid',
+  ],
+  [
+    'row-level security has changed',
+    'oid, relforcerowsecurity, row_security_active(oid) from pg_class where oid = any (oids) and relrowsecurity',
+  ],
+  [
+    'a trigger was dropped or disabled',
+    `oid, tgenabled, xmin from pg_trigger where tgrelid = any (oids) and ${IS_ROW_TRIGGER}`,
+  ],
+  ['a view has changed', 'oid, xmin from pg_rewrite where ev_class = any (oids)'],
+  [
+    'a type has changed',
+    `typname, typnamespace, array(select enumlabel from pg_enum where enumtypid = pg_type.oid order by enumsortorder),
+    array(select attname from pg_attribute where attrelid = typrelid order by attnum) from pg_type where oid = any (${TYPES})`,
+  ],
+  [
+    'a function has changed',
+    `oid, prosrc, prosqlbody, provolatile from jsonb_array_elements_text(audience.options -> 'functions') as called, lateral (
+      select * from pg_proc where proname = (parse_ident(called))[2]::name
+      and pronamespace = to_regnamespace(quote_ident((parse_ident(called))[1])) offset 0) as it`,
+  ],
+];
+
+export const digestOf = (facts: string): string =>
+  `(select coalesce(bit_xor(hashtextextended(fact::text, 0)), 0) from (select ${facts}) as fact)`;
+
+export const FINGERPRINT: string = `(select concat_ws(' ',
+  ${ASPECTS.map(([, facts]) => digestOf(facts)).join(',\n  ')}
+) from (select ${RELATIONS} as oids offset 0) as it)`;
+
+export function differenceOf(before: string | null, now: string): string | undefined {
+  const [old, current] = [before?.split(' '), now.split(' ')];
+  return ASPECTS.find((_, at) => old?.[at] !== current[at])?.[0];
+}

@@ -1,0 +1,163 @@
+/** Begins, changes and ends the following of a table. All but `tableSql` need the installed schema. */
+import { identifier, type Pool, type Queryable } from '../pool.ts';
+import { whileChanging } from '../schema/install.ts';
+import {
+  idOfAudience,
+  migrationOf,
+  readAudience,
+  storeAudience,
+  type Audience,
+  type StoredAudience,
+} from './audience.ts';
+import { qualified, select } from './catalog.ts';
+import { differenceOf } from './fingerprint.ts';
+import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
+import { allRowsOf, hasSameExpressions, plan, type Planned, type Subject } from './planner.ts';
+import { reading, stateOf, useSettings } from './session.ts';
+import { interruptVacuum, tidyTriggers } from './triggers.ts';
+
+interface Request extends Omit<Audience, keyof Planned> {
+  readonly subject: Subject;
+}
+
+/** The search path is spelled out, because `$user` may be another for the bridge. */
+const RESOLVE = `
+select ${qualified('relnamespace', 'relname')} as table_name, relname,
+  relkind in ('r', 'p') and relpersistence <> 't' as is_table,
+  array_to_string(array(
+    select quote_ident(name) from unnest(current_schemas(false)) as name where name !~ '^pg_temp'
+  ) || 'pg_temp'::text, ', ') as search_path
+from pg_class where oid = $1::regclass`;
+
+/** What the name means, or else what it may have meant before its table was dropped. */
+const CANDIDATES = `
+select ${qualified('relnamespace', 'relname')} as table_name from pg_class where oid = to_regclass($1)
+union all select format('%I.%I', schema, parts[cardinality(parts)]::name)
+from parse_ident($1) as parts, unnest(
+  case cardinality(parts) when 1 then current_schemas(false) else array[parts[cardinality(parts) - 1]::name] end
+) as schema where to_regclass($1) is null`;
+
+/** Also gives the transaction the audience's settings. */
+async function requestOf(sql: Queryable, table: string, plain: PlainOptions): Promise<Request> {
+  type Found = Record<'table_name' | 'relname' | 'search_path', string> & { is_table: boolean };
+  const [found] = await select<Found>(sql, RESOLVE, [table]);
+  if (!found?.is_table) throw new RangeError(`${table} is not a permanent table of this database`);
+  const { table_name, search_path } = found;
+  await useSettings(sql, search_path);
+  const alias = identifier(found.relname);
+  const { topic, name, version, room, key = 'id', value = `to_jsonb(${alias}.*)` } = plain;
+  return {
+    ...{ table_name, topic, name, version, search_path, is_exclusive: plain.isExclusive },
+    subject: { table: table_name, alias, room, key, value },
+  };
+}
+
+const hasSameOptions = (request: Request, stored: StoredAudience): boolean =>
+  (['table_name', 'version', 'is_exclusive'] as const).every((it) => request[it] === stored[it]) &&
+  hasSameExpressions(request.subject, stored.options);
+
+/** Undefined if there is nothing to do. */
+function reasonFor(
+  request: Request,
+  stored: StoredAudience | undefined,
+  copies: boolean,
+): string | undefined {
+  if (!stored) return 'the first copy';
+  if (!hasSameOptions(request, stored)) return 'the options have changed';
+  if (stored.problem !== null) return 'it can be read again';
+  return (
+    differenceOf(stored.fingerprint, stored.fingerprint_now) ??
+    (copies ? 'a copy was asked for' : undefined)
+  );
+}
+
+/** Within `whileChanging`. Resolves with whether it has changed something. */
+export async function defineAudience(
+  sql: Queryable,
+  table: string,
+  plain: PlainOptions,
+  copies = false,
+): Promise<boolean> {
+  const request = await requestOf(sql, table, plain);
+  const stored = await readAudience(sql, request);
+  const reason = reasonFor(request, stored, copies);
+  if (reason === undefined) return false;
+  const planned = await plan(sql, request.subject, stored);
+  await storeAudience(sql, { ...planned, ...request }, `${request.table_name}: ${reason}`);
+  return true;
+}
+
+/** Tries the expressions on each row before anything changes. Undefined if there is nothing to do. */
+async function rehearse(
+  sql: Queryable,
+  table: string,
+  plain: PlainOptions,
+  copies: boolean,
+): Promise<{ count: number; tables: string[] } | undefined> {
+  const request = await requestOf(sql, table, plain);
+  const stored = await readAudience(sql, request);
+  if (reasonFor(request, stored, copies) === undefined) return undefined;
+  const tables = (await plan(sql, request.subject, stored)).options.sources.map((it) => it.name);
+  await sql.query('savepoint counting');
+  try {
+    const [row] = await select<{ count: number }>(
+      sql,
+      `select count(*), count(key) as keys from (${allRowsOf(request.subject)}) as it`,
+    );
+    return { count: row!.count, tables };
+  } catch (error) {
+    // One bad row must not keep an unchanged app from starting after a migration. The bridge reports it.
+    if (
+      copies ||
+      !stored ||
+      !hasSameOptions(request, stored) ||
+      !/^(2[123]|P0)/.test(stateOf(error))
+    )
+      throw error;
+    await sql.query('rollback to counting');
+    return { count: 0, tables };
+  }
+}
+
+/** Resolves with the number of rows that are in a room, or with 0 if there was nothing to do. */
+export async function syncTable(pool: Pool, table: string, options: TableOptions): Promise<number> {
+  const [plain, copies] = [plainOf(options), Boolean(options.copy)];
+  const rehearsed = await reading(pool, (sql) => rehearse(sql, table, plain, copies));
+  if (!rehearsed) return 0;
+  await interruptVacuum(pool, rehearsed.tables);
+  if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, copies)))) return 0;
+  await tidyTriggers(pool);
+  return rehearsed.count;
+}
+
+/** Resolves with whether there was such an audience. The table may be gone. */
+export async function unsyncTable(
+  pool: Pool,
+  table: string,
+  options: Pick<TableOptions, 'topic' | 'name'>,
+): Promise<boolean> {
+  const [topic, name] = [options.topic.name, options.name ?? ''];
+  const wasThere = await whileChanging(pool, async (sql) => {
+    for (const { table_name } of await select<{ table_name: string }>(sql, CANDIDATES, [table])) {
+      const { rows } = await sql.query(
+        `delete from odradek.audiences where id = ${idOfAudience({ table_name, topic, name })}
+        returning odradek.request_reconciliation(topic, table_name || ': it is no longer followed', true)`,
+      );
+      if (rows.length > 0) return true;
+    }
+    return false;
+  });
+  await tidyTriggers(pool);
+  return wasThere;
+}
+
+/** What `syncTable` would run, for any database that has the same tables. */
+export const tableSql = (pool: Pool, table: string, options: TableOptions): Promise<string> =>
+  reading(pool, async (sql) => {
+    const request = await requestOf(sql, table, plainOf(options));
+    const planned = await plan(sql, request.subject);
+    return migrationOf(
+      { ...planned, ...request },
+      `${request.table_name}: a migration has set the options`,
+    );
+  });

@@ -1,0 +1,186 @@
+/**
+ * Brings the triggers in line with `odradek.audiences`. This is SQL because a printed migration cannot know which
+ * partitions and other audiences the database has where it runs.
+ */
+import { literal, type Pool } from '../pool.ts';
+import { FIXED_SETTINGS } from '../schema/functions.ts';
+import { whileChanging } from '../schema/install.ts';
+import { familyOf, oidOf, select } from './catalog.ts';
+import { SOURCES } from './fingerprint.ts';
+import { dollarQuoted, ignoreBusy, reading } from './session.ts';
+
+/** For all tables together: the writers of the first wait while the last is being locked. */
+const LOCKING_MS_MAX = 20;
+
+/**
+ * Takes the tag, and the columns of the old and the new row. The inner block writes nothing, so it needs no id of a
+ * subtransaction.
+ */
+const BODY = `
+declare
+  noted text;
+  other text;
+  number bigint;
+begin
+  begin
+    if tg_op = 'UPDATE' then
+      noted := json_build_object(%2$s)::text;
+      other := nullif(json_build_object(%3$s)::text, noted);
+    elsif tg_op = 'INSERT' then
+      noted := json_build_object(%3$s)::text;
+    elsif tg_op = 'DELETE' then
+      noted := json_build_object(%2$s)::text;
+    else
+      noted := '';
+    end if;
+  exception when others then
+    noted := null;
+  end;
+  loop
+    number := nextval('odradek.note_numbers');
+    exit when number > pg_sequence_last_value('odradek.note_limit');
+    insert into odradek.notes (sequence, tag, columns) values (number, %1$s, noted);
+    exit when other is null;
+    noted := other;
+    other := null;
+  end loop;
+  return new;
+end`;
+
+export const FIELDS = `jsonb_to_recordset(source.fields) as field (name text, declared text, key text, read text, needs_settings boolean)`;
+
+export const HAS_FIELD: string = `exists (
+  select from pg_attribute where attrelid = ${oidOf('source.name')} and attname = field.name::name
+  and (select typname from pg_type where oid = atttypid) = field.declared)`;
+
+export const ROUTINES = `pg_proc where proname ~ '^note_[0-9]+$' and pronamespace = 'odradek'::regnamespace`;
+
+/** The statements that are due, in their order. Without one that `is_urgent`, changes would be missed. */
+const CHORES = `
+with fields as (
+  select distinct tag, key, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
+), routines as (
+  select oid as routine, substr(proname, 6) as suffix, prosrc from ${ROUTINES}
+), tables as materialized (
+  select tag, root, routine, prosrc, format($body$${BODY}$body$, tag, olds, news) as body, needs_settings, lacks_field
+  from (select distinct tag, ${oidOf('source.name')} as root from odradek.audiences as audience, ${SOURCES}) as it
+  left join routines on suffix = tag::text, lateral (
+    select string_agg(format('%L, old.%s', key, read), ', ' order by key collate "C") as olds,
+      string_agg(format('%L, new.%s', key, read), ', ' order by key collate "C") as news,
+      bool_or(needs_settings) as needs_settings, bool_or(strpos(prosrc, quote_literal(key)) = 0) as lacks_field
+    from fields where fields.tag = it.tag
+  ) as noted
+  where tag is not null and root is not null
+), wanted as materialized (
+  select tag, class.oid::regclass as member, routine, is_row, class.oid = root as is_root,
+    is_row and relispartition and class.oid <> root as is_clone, pg_has_role(relowner, 'usage') as is_ours
+  from tables, lateral (select * from pg_class where oid = any (${familyOf('root')}) offset 0) as class,
+    unnest(array[true, false]) as is_row
+  where relkind in ('r', 'p') or relkind = 'f' and is_row
+), present as materialized (
+  select tgrelid::regclass as member, routine, tgtype & 1 = 1 as is_row, tgparentid <> 0 as is_clone, tgname, tgenabled
+  from pg_trigger join routines on routine = tgfoid
+)
+select 1 as step, tag, routine is null or lacks_field is true as is_urgent, format(
+  'create or replace function odradek.note_%1$s() returns trigger language plpgsql
+  security definer set search_path = pg_catalog, pg_temp %2$s as %3$L;
+  revoke all on function odradek.note_%1$s() from public',
+  tag, case when needs_settings then ${literal(FIXED_SETTINGS.map((it) => `set ${it}`).join(' '))} end, body
+) as statement from tables where prosrc is distinct from body
+union all
+-- Transactions that have noted too few columns must end before the reconciliation begins.
+select 2, tag, true, case when has_table_privilege(member, 'update, delete, truncate')
+  then format('lock table %s in share mode', member)
+  else format('create or replace trigger %I after insert or update or delete on %s for each row execute function odradek.note_%s()', tgname, member, tag)
+end from tables join present using (routine) where lacks_field and is_row and not is_clone
+union all
+select 3, tag, is_row or is_root, concat(
+  case when tgname is null then format('create trigger %I after %s on %s for each %s execute function odradek.note_%s();',
+    name, case when is_row then 'insert or update or delete' else 'truncate' end, member,
+    case when is_row then 'row' else 'statement' end, tag) end,
+  case when is_ours then format('alter table %s enable always trigger %I', member, name) end
+) from wanted left join present using (member, routine, is_row, is_clone), coalesce(tgname, case when is_row then (
+  -- The table that had this name before may become a partition, which fails if its trigger has the same name.
+  select format('!odradek_%s_rows_%s', tag, coalesce(max(substring(other.tgname from '_rows_([0-9]+)$')::integer), 0) + 1)
+  from present as other where other.routine = wanted.routine
+) else format('!odradek_%s_truncate', tag) end) as name
+where tgname is null and not is_clone or tgenabled = 'O' and is_ours
+union all
+select 4, null, false, format('drop trigger %I on %s', tgname, member)
+from present left join wanted using (member, routine, is_row, is_clone)
+where tag is null and not is_clone and (routine in (select routine from tables)
+  or (select pg_has_role(relowner, 'usage') from pg_class where oid = member))
+union all
+select 5, null, false, format('drop function odradek.note_%s() cascade', suffix)
+from routines where not exists (select from tables where tables.routine = routines.routine)
+order by 1, 4`;
+
+const choresBlock = (condition: string, run: string): string => `declare
+  chore record;
+  deadline timestamptz;
+begin
+  for chore in select * from (${CHORES}) as chores where ${condition} loop
+    if chore.step > 1 then
+      deadline := coalesce(deadline, clock_timestamp() + interval '${LOCKING_MS_MAX} ms');
+      perform set_config('lock_timeout', greatest(1, extract(epoch from deadline - clock_timestamp()) * 1000)::integer::text, true);
+    end if;
+    ${run}
+  end loop;
+end;`;
+
+/** A block of PL/pgSQL that makes the triggers which these tags cannot do without. */
+export const urgentChores = (tags: readonly string[]): string =>
+  choresBlock(`is_urgent and tag in (${tags.join(', ')})`, 'execute chore.statement;');
+
+/** The same, with what `tidyTriggers` would do. */
+export const allChores = (tags: readonly string[]): string =>
+  choresBlock(`tag is null or tag in (${tags.join(', ')})`, 'execute chore.statement;');
+
+const SOME_MINOR_CHORES = choresBlock(
+  'not is_urgent',
+  `begin
+    execute chore.statement;
+  exception when lock_not_available or insufficient_privilege then null;
+  end;
+  exit when clock_timestamp() > deadline;`,
+);
+
+/**
+ * Removes what is unused and gives partitions their triggers for truncate, in short transactions. Resolves with the
+ * statements that a lock or a lack of rights has prevented.
+ */
+export async function tidyTriggers(pool: Pool): Promise<string[]> {
+  for (let before = Infinity; ;) {
+    const due = await reading(pool, (sql) =>
+      select<{ statement: string }>(
+        sql,
+        `select statement from (${CHORES}) as chores where not is_urgent`,
+      ),
+    );
+    if (due.length === 0 || due.length >= before) return due.map((it) => it.statement);
+    before = due.length;
+    await whileChanging(pool, (sql) =>
+      sql.query(`set local jit = off; do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}`),
+    );
+  }
+}
+
+/**
+ * Autovacuum keeps a trigger from being made, and yields only to who has waited for `deadlock_timeout`. Waiting for this
+ * mode holds up no writer.
+ */
+export async function interruptVacuum(pool: Pool, tables: readonly string[]): Promise<void> {
+  await reading(pool, async (sql) => {
+    const held = await select<{ name: string }>(
+      sql,
+      `select distinct relation::regclass as name from pg_locks join pg_stat_activity using (pid)
+      where mode = 'ShareUpdateExclusiveLock' and usesysid is null and datname = current_database()
+      and relation in (select unnest(${familyOf(oidOf('name'))}) from unnest($1::text[]) as name)
+      and has_table_privilege(relation, 'update, delete, truncate')`,
+      [tables],
+    );
+    for (const { name } of held)
+      await sql.query(`select set_config('lock_timeout', (setting::integer + 1000)::text, true) from pg_settings where name = 'deadlock_timeout';
+        lock table only ${name} in share update exclusive mode`);
+  }).catch(ignoreBusy);
+}
