@@ -10,9 +10,10 @@ import { syncTable, tableSql, unsyncTable } from '../../packages/postgres/src/ta
 import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { until } from '../support/until.ts';
 
 const OPTIONS = { topic: topic('rows', { keep: 'latest' }), room: "'all'" };
-const ROUNDS = Number(process.env.TABLE_ROUNDS ?? 12);
+const ROUNDS = 12;
 
 let server: PostgresServer;
 let pool: pg.Pool;
@@ -42,7 +43,11 @@ const audiences = async (): Promise<StoredAudience[]> =>
   (await pool.query('select * from odradek.audiences order by id')).rows;
 const takeReason = async () => (await column('delete from odradek.topics returning reason'))[0];
 const takeNotes = async (): Promise<{ tag: number; columns: string | null }[]> =>
-  (await pool.query('delete from odradek.notes returning tag, columns')).rows;
+  (
+    await pool.query(
+      'with taken as (delete from odradek.notes returning *) table taken order by sequence',
+    )
+  ).rows;
 const triggered = () =>
   column(
     "select tgrelid::regclass::text from pg_trigger where tgname like '!odradek%' and tgenabled = 'A' order by 1",
@@ -245,10 +250,7 @@ describe('other tables', () => {
       const changed = [...before, ...after].filter(
         (it) => before.includes(it) !== after.includes(it),
       );
-      expect(
-        changed.filter((it) => !ids.includes(it.split(' ')[0]!)),
-        written.join(),
-      ).toEqual([]);
+      expect(changed.filter((it) => !ids.includes(it.split(' ')[0]!))).toEqual([]);
       [before, changes, finds] = [after, changes + changed.length / 2, finds + ids.length];
     }
     expect(finds).toBeLessThan(2 * changes);
@@ -288,7 +290,7 @@ describe('watchTables', () => {
       await pool.query(migration);
       await watch();
       const { problem, id } = (await audiences())[0]!;
-      expect(problem ?? (await takeReason()), migration).toContain(outcome);
+      expect(problem ?? (await takeReason())).toContain(outcome);
       ids.add(id);
     }
     expect(await triggered()).toEqual(['old', 'old', 'renamed', 'renamed']);
@@ -306,6 +308,45 @@ describe('watchTables', () => {
     await watch();
     expect((await audiences())[0]!.problem).toContain('does not exist');
     expect([await unsyncTable(pool, 'renamed', OPTIONS), warnings]).toEqual([true, []]);
+  });
+
+  it('mends its triggers, and reconciles for an index only if the plan changes', async () => {
+    await pool.query('create table t (id int primary key, v int not null)');
+    await sync('t');
+    await takeReason();
+    const [tag] = Object.keys((await audiences())[0]!.finders);
+    const reasons: unknown[] = [];
+    for (const migration of [
+      'create unique index on t (v)',
+      'alter table t drop constraint t_pkey',
+      `drop trigger "!odradek_${tag}_truncate" on t`,
+      `create or replace function odradek.note_${tag}() returns trigger language plpgsql as 'begin return new; end'`,
+    ]) {
+      await pool.query(migration);
+      await watch();
+      reasons.push((await takeReason())?.match(/index|trigger/)?.[0]);
+    }
+    expect(reasons).toEqual([undefined, 'index', 'trigger', 'trigger']);
+    await pool.query('insert into t values (1, 2)');
+    expect(await found((await audiences())[0]!, await takeNotes())).toEqual(['2']);
+    expect(await triggered()).toEqual(['t', 't']);
+  });
+
+  it('notes a further column only after open writes have ended, and lets others pass meanwhile', async () => {
+    await pool.query('create table t (id int primary key, up int)');
+    await sync('t');
+    const commit = await holding('insert into t values (1)');
+    const synced = sync('t', { room: '(select count(*) from t as child where up = t.id)' });
+    await until(
+      async () =>
+        (await column("select 1 from pg_locks where relation = 't'::regclass and not granted"))
+          .length > 0,
+    );
+    await pool.query('insert into t values (2)');
+    await commit();
+    await synced;
+    await pool.query('insert into t values (3, 1)');
+    expect(await found((await audiences())[0]!, (await takeNotes()).slice(-1))).toEqual(['1', '3']);
   });
 
   it("does not wait for a migration, and clears the collector's problem after a pause", async () => {

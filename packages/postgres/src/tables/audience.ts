@@ -1,7 +1,15 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
 import { oidOf, qualified, select } from './catalog.ts';
-import { FINGERPRINT, IS_ROW_TRIGGER, RELATIONS, SOURCES, TABLE } from './fingerprint.ts';
+import {
+  FINGERPRINT,
+  IS_ROW_TRIGGER,
+  ONLY_INDEXES,
+  RELATIONS,
+  SOURCES,
+  TABLE,
+  withoutIndexes,
+} from './fingerprint.ts';
 import type { Planned } from './planner.ts';
 import { dollarQuoted } from './session.ts';
 import { allChores, FIELDS, HAS_FIELD, urgentChores } from './triggers.ts';
@@ -66,6 +74,7 @@ function storing(audience: Audience, reason: string, chores: typeof allChores): 
   former odradek.audiences;
   made odradek.audiences;
   fault text;
+  has_new_plan boolean;
 begin
   made.table_name := ${literal(table_name)};
   made.topic := ${literal(topic)};
@@ -80,6 +89,18 @@ begin
   made.evaluator := ${dollarQuoted(evaluator)};
   select ${RELATIONS} into made.relations from (select made.*) as audience;
 
+  delete from odradek.audiences where id = ${idOfAudience(audience)} returning * into former;
+  made.id := case when former.options -> 'identity' = made.options -> 'identity'
+    then former.id else nextval('odradek.audiences_id_seq') end;
+  insert into odradek.audiences select made.*;
+  ${chores(Object.keys(finders))}
+  update odradek.audiences as audience set fingerprint = ${FINGERPRINT}
+  where id = made.id and relations::oid[] = ${RELATIONS} returning fingerprint into made.fingerprint;
+  if not found then
+    raise lock_not_available using message = 'partitions are being changed';
+  end if;
+
+  -- What goes wrong after this check differs from the fingerprint.
   select format('%s has no column %I of the type %s', source.name, field.name, field.declared) into fault
   from (select made.*) as audience, ${SOURCES}, ${FIELDS} where not ${HAS_FIELD}
   union all select format('the trigger %I on %s is disabled', tgname, tgrelid::regclass)
@@ -89,16 +110,12 @@ begin
     raise object_not_in_prerequisite_state using message = fault;
   end if;
 
-  delete from odradek.audiences where id = ${idOfAudience(audience)} returning * into former;
-  made.id := case when former.options -> 'identity' = made.options -> 'identity'
-    then former.id else nextval('odradek.audiences_id_seq') end;
-  insert into odradek.audiences select made.*;
-  perform odradek.request_reconciliation(made.topic, ${literal(reason)},
-    (former.id, former.version, former.is_exclusive, former.lister, former.evaluator, former.problem)
-    is distinct from (made.id, made.version, made.is_exclusive, made.lister, made.evaluator, made.problem));
-
-  ${chores(Object.keys(finders))}
-  update odradek.audiences as audience set fingerprint = ${FINGERPRINT} where id = made.id;
+  has_new_plan := (former.id, former.version, former.is_exclusive, former.lister, former.evaluator, former.problem)
+    is distinct from (made.id, made.version, made.is_exclusive, made.lister, made.evaluator, made.problem);
+  if ${reason !== ONLY_INDEXES} or has_new_plan or former.finders <> made.finders
+    or ${withoutIndexes('former.fingerprint')} <> ${withoutIndexes('made.fingerprint')} then
+    perform odradek.request_reconciliation(made.topic, ${literal(`${table_name}: ${reason}`)}, has_new_plan);
+  end if;
 end;`;
 }
 

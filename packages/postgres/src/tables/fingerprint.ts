@@ -9,8 +9,8 @@ export const SOURCES = `jsonb_to_recordset(audience.options -> 'sources') as sou
 export const RELATIONS: string = `array(
   select distinct member from ${SOURCES}, unnest(${familyOf(oidOf('source.name'))}) as member where member is not null order by 1)`;
 
-/** Triggers for truncate are left out: a truncate that they miss shows in the table's file. */
-export const IS_ROW_TRIGGER = `tgtype & 1 = 1 and audience.finders ? substring(tgname from '^!odradek_([0-9]+)_')`;
+/** Only these are indispensable: a truncate also shows in the table's file. */
+export const IS_ROW_TRIGGER = `tgtype & 1 = 1 and audience.finders -> split_part(tgname, '_', 2) is not null and starts_with(tgname, '!odradek_')`;
 
 const TYPES = `array(with recursive used (type) as (
     select atttypid from pg_attribute where attrelid = any (oids) and atttypid >= ${FIRST_USER_OID}
@@ -19,6 +19,12 @@ const TYPES = `array(with recursive used (type) as (
       from pg_type where oid = type
     )) from used
   ) table used)`;
+
+/** The last aspect. It changes no row, but it may change the plan. */
+export const ONLY_INDEXES = 'an index has changed';
+
+export const withoutIndexes = (fingerprint: string): string =>
+  `trim_array(string_to_array(${fingerprint}, ' '), 1)`;
 
 /** The first that differs names the reason. */
 const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
@@ -35,16 +41,19 @@ const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
   ],
   ['a table was truncated or rewritten', 'oid, relfilenode from pg_class where oid = any (oids)'],
   [
-    'a key has changed',
-    'distinct indrelid, indkey::text, indisprimary from pg_index where indrelid = any (oids) and indisunique and indisvalid',
-  ],
-  [
     'row-level security has changed',
     'oid, relforcerowsecurity, row_security_active(oid) from pg_class where oid = any (oids) and relrowsecurity',
   ],
   [
     'a trigger was dropped or disabled',
     `oid, tgenabled, xmin from pg_trigger where tgrelid = any (oids) and ${IS_ROW_TRIGGER}`,
+  ],
+  [
+    'a trigger was changed',
+    `tag, tgenabled, (
+      select bool_and(strpos(prosrc, quote_literal(field ->> 'key')) > 0) from pg_proc, jsonb_array_elements(fields) as field where oid = tgfoid
+    ) from ${SOURCES}, lateral (
+      select * from pg_trigger where tgrelid = ${oidOf('source.name')} and tgname = format('!odradek_%s_truncate', tag)::name offset 0) as it`,
   ],
   ['a view has changed', 'oid, xmin from pg_rewrite where ev_class = any (oids)'],
   [
@@ -57,6 +66,10 @@ const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
     `oid, prosrc, prosqlbody, provolatile from jsonb_array_elements_text(audience.options -> 'functions') as called, lateral (
       select * from pg_proc where proname = (parse_ident(called))[2]::name
       and pronamespace = to_regnamespace(quote_ident((parse_ident(called))[1])) offset 0) as it`,
+  ],
+  [
+    ONLY_INDEXES,
+    'distinct indrelid, indkey::text, indisprimary, indisunique from pg_index where indrelid = any (oids) and indisvalid and indpred is null',
   ],
 ];
 

@@ -33,7 +33,7 @@ export function notesWith(columns: readonly Column[]): string {
   const keys = columns.map((it) => literal(keyOf(it)));
   return `select ${['note', ...keys.map((key, at) => `noted ->> ${key} as c${at}`)].join(', ')}
     from (select nullif(noted, '')::jsonb as noted, note from unnest($1::text[]) with ordinality as it (noted, note) offset 0) as it
-    where noted ?& array[${keys.join(', ')}]::text[]`;
+    where jsonb_exists_all(noted, array[${keys.join(', ')}]::text[])`;
 }
 
 export const notedValue = (column: Column, at: number): string => `notes.c${at}::${column.type}`;

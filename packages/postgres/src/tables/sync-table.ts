@@ -10,7 +10,7 @@ import {
   type StoredAudience,
 } from './audience.ts';
 import { qualified, select } from './catalog.ts';
-import { differenceOf } from './fingerprint.ts';
+import { differenceOf, ONLY_INDEXES } from './fingerprint.ts';
 import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
 import { allRowsOf, hasSameExpressions, plan, type Planned, type Subject } from './planner.ts';
 import { reading, stateOf, useSettings } from './session.ts';
@@ -65,10 +65,9 @@ function reasonFor(
   if (!stored) return 'the first copy';
   if (!hasSameOptions(request, stored)) return 'the options have changed';
   if (stored.problem !== null) return 'it can be read again';
-  return (
-    differenceOf(stored.fingerprint, stored.fingerprint_now) ??
-    (copies ? 'a copy was asked for' : undefined)
-  );
+  if (copies) return 'a copy was asked for';
+  const difference = differenceOf(stored.fingerprint, stored.fingerprint_now);
+  return difference === ONLY_INDEXES ? undefined : difference;
 }
 
 /** Within `whileChanging`. Resolves with whether it has changed something. */
@@ -83,7 +82,7 @@ export async function defineAudience(
   const reason = reasonFor(request, stored, copies);
   if (reason === undefined) return false;
   const planned = await plan(sql, request.subject, stored);
-  await storeAudience(sql, { ...planned, ...request }, `${request.table_name}: ${reason}`);
+  await storeAudience(sql, { ...planned, ...request }, reason);
   return true;
 }
 
@@ -156,8 +155,5 @@ export const tableSql = (pool: Pool, table: string, options: TableOptions): Prom
   reading(pool, async (sql) => {
     const request = await requestOf(sql, table, plainOf(options));
     const planned = await plan(sql, request.subject);
-    return migrationOf(
-      { ...planned, ...request },
-      `${request.table_name}: a migration has set the options`,
-    );
+    return migrationOf({ ...planned, ...request }, 'a migration has set the options');
   });

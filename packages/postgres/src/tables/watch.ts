@@ -70,7 +70,7 @@ async function renew(sql: Queryable, stored: StoredAudience, reason: string): Pr
     throw new RangeError(`the table ${stored.table_name} does not exist`);
   await useSettings(sql, stored.search_path);
   const planned = await plan(sql, { ...stored.options, table: stored.table_now }, stored);
-  await storeAudience(sql, { ...stored, ...planned }, `${stored.table_name}: ${reason}`);
+  await storeAudience(sql, { ...stored, ...planned }, reason);
 }
 
 /** One attempt, unlike `whileChanging`: a migration may take hours, and the next call comes soon. */
