@@ -105,7 +105,12 @@ begin
   from (select made.*) as audience, ${SOURCES}, ${FIELDS} where not ${HAS_FIELD}
   union all select format('the trigger %I on %s is disabled', tgname, tgrelid::regclass)
   from (select made.*) as audience, pg_trigger
-  where tgrelid = any (made.relations::oid[]) and tgenabled in ('D', 'R') and ${IS_ROW_TRIGGER};
+  where tgrelid = any (made.relations::oid[]) and tgenabled in ('D', 'R') and ${IS_ROW_TRIGGER}
+  union all select format('%s would fail each write: its owner %s needs INSERT on odradek.notes and USAGE on the sequences', oid::regproc, proowner::regrole)
+  from jsonb_object_keys(made.finders) as tag join pg_proc on oid = to_regproc('odradek.note_' || tag)
+  where not (has_table_privilege(proowner, 'odradek.notes', 'insert')
+    and has_sequence_privilege(proowner, 'odradek.note_numbers', 'usage, update')
+    and has_sequence_privilege(proowner, 'odradek.note_limit', 'usage, select'));
   if found then
     raise object_not_in_prerequisite_state using message = fault;
   end if;

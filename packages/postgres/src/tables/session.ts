@@ -9,6 +9,11 @@ export const reading = <T>(pool: Pool, work: (sql: Queryable) => Promise<T>): Pr
     return work(sql);
   });
 
+/** The current one, spelled out, because `$user` may be another for the bridge. */
+export const SEARCH_PATH = `array_to_string(array(
+  select quote_ident(name) from unnest(current_schemas(false)) as name where name !~ '^pg_temp'
+) || 'pg_temp'::text, ', ')`;
+
 /** Sets what the statements of a plan run with, until the transaction ends. */
 export async function useSettings(sql: Queryable, searchPath: string): Promise<void> {
   const settings = [...FIXED_SETTINGS, 'row_security = off', 'jit = off'].map(
@@ -26,6 +31,10 @@ export function stateOf(error: unknown): string {
 }
 
 export const isBusy = (error: unknown): boolean => ['55P03', '40P01'].includes(stateOf(error));
+
+/** Errors of the connection, the server or the transaction say nothing about an audience. */
+export const isLasting = (error: unknown): boolean =>
+  error instanceof RangeError || !/^($|08|25|40|53|55P03|57|58)/.test(stateOf(error));
 
 export function ignoreBusy(error: unknown): void {
   if (!isBusy(error)) throw error;

@@ -13,20 +13,17 @@ import { qualified, select } from './catalog.ts';
 import { differenceOf, ONLY_INDEXES } from './fingerprint.ts';
 import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
 import { allRowsOf, hasSameExpressions, plan, type Planned, type Subject } from './planner.ts';
-import { reading, stateOf, useSettings } from './session.ts';
+import { reading, SEARCH_PATH, stateOf, useSettings } from './session.ts';
 import { interruptVacuum, tidyTriggers } from './triggers.ts';
 
 interface Request extends Omit<Audience, keyof Planned> {
   readonly subject: Subject;
 }
 
-/** The search path is spelled out, because `$user` may be another for the bridge. */
 const RESOLVE = `
 select ${qualified('relnamespace', 'relname')} as table_name, relname,
   relkind in ('r', 'p') and relpersistence <> 't' as is_table,
-  array_to_string(array(
-    select quote_ident(name) from unnest(current_schemas(false)) as name where name !~ '^pg_temp'
-  ) || 'pg_temp'::text, ', ') as search_path
+  ${SEARCH_PATH} as search_path
 from pg_class where oid = $1::regclass`;
 
 /** What the name means, or else what it may have meant before its table was dropped. */

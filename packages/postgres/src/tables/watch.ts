@@ -5,7 +5,7 @@ import { readAudience, storeAudience, type AudienceKey, type StoredAudience } fr
 import { select } from './catalog.ts';
 import { differenceOf, digestOf, FINGERPRINT, TABLE } from './fingerprint.ts';
 import { plan } from './planner.ts';
-import { ignoreBusy, isBusy, reading, stateOf, useSettings } from './session.ts';
+import { ignoreBusy, isLasting, reading, useSettings } from './session.ts';
 import { interruptVacuum, ROUTINES, tidyTriggers } from './triggers.ts';
 
 /** Pauses are counted in calls of `watchTables`. */
@@ -13,9 +13,6 @@ const PAUSE_MAX = 32;
 const BUSY_CALLS_QUIET = 5;
 const TURN_WAIT_MS = 1000;
 const TABLE_WAIT_MS = 10;
-
-/** Of the connection, the server or the transaction. They say nothing about an audience. */
-const PASSING_STATES = /^($|08|25|40|53|57|58)/;
 
 /** Doubles the pause between attempts, and forgets it after a long calm. */
 class Backoff {
@@ -87,8 +84,7 @@ async function repair(sql: Queryable, key: AudienceKey): Promise<void> {
   try {
     await renew(sql, stored, reason);
   } catch (error) {
-    if (isBusy(error) || (!(error instanceof RangeError) && PASSING_STATES.test(stateOf(error))))
-      throw error;
+    if (!isLasting(error)) throw error;
     await sql.query('rollback to repairing');
     // After a restore, the oid of a dropped table may be that of another.
     await sql.query(
