@@ -172,6 +172,8 @@ describe('ids', () => {
       ids.push(...(await column(audience.lister, [ids.at(-1), 1])));
     expect(ids).toHaveLength(6);
     expect(await found(audience, await takeNotes())).toEqual(ids.toSorted());
+    await pool.query(`alter table "T.'%s" add more int; update "T.'%s" set more = 1`);
+    expect(await found(audience, await takeNotes())).toEqual(ids.toSorted());
     for (const id of ids) expect(await column(audience.evaluator, [[id]])).toEqual([id]);
   });
 

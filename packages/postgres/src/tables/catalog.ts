@@ -68,7 +68,7 @@ const COLUMNS = `
 select attnum as number, attname as name, (select typname from pg_type where oid = atttypid) as declared,
   ${qualified('typnamespace', 'typname')} as type, typcategory as category,
   (select json_agg(enumlabel order by enumsortorder) from pg_enum where enumtypid in (base.oid, typelem)) as labels,
-  case when typtype in ('e', 'r', 'm') or typname in ('varchar', 'cidr') or typcategory = 'A' and exists (
+  case when typtype in ('e', 'r', 'm') or typname in ('varchar', 'cidr') or typcategory in ('A', 'C') and exists (
     select from pg_index where indrelid = attrelid and indisunique and attnum = any (indkey)
   ) then 'pg_catalog' else (
     select opcnamespace::regnamespace::text from pg_opclass join pg_am on pg_am.oid = opcmethod

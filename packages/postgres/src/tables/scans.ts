@@ -51,6 +51,8 @@ const RANGE = { relation: '0', subquery: '1', with: '6' };
 const JOIN = { inner: '0', left: '1', right: '3' };
 const SUBLINK = { exists: '0', any: '2', scalar: '4' };
 const IMPLICIT_CAST = '2';
+/** Postgres 14 has the second name. */
+const WHEN = ['CASEWHEN', 'WHEN'];
 const TEXT = '25';
 const LEVELS_MAX = 1000;
 
@@ -65,7 +67,8 @@ const targetOf = (level: Level, number: number): Node | undefined =>
 
 /** Only casts that fail for no value: a finder also applies them to rows that the query would skip. */
 function castOf(node: Node): { inner: Node; type: string } | undefined {
-  if (node.is === 'RELABELTYPE' || (node.is === 'COERCEVIAIO' && node.resulttype === TEXT))
+  const ofElement = nodesOf(node.elemexpr)[0] ?? node;
+  if (ofElement.is === 'RELABELTYPE' || (node.is === 'COERCEVIAIO' && node.resulttype === TEXT))
     return { inner: node.arg as Node, type: node.resulttype as string };
   const args = nodesOf(node.args);
   if (node.is === 'FUNCEXPR' && node.funcformat === IMPLICIT_CAST && args.length === 1)
@@ -183,7 +186,7 @@ export function readingOf(outermost: Node, views: ReadonlyMap<string, Node>): Re
     for (const node of nodesOf(value)) {
       const { subselect, ...rest } = node;
       if (subselect) level.sublinks.set(node, enter(subselect as Node, level));
-      if (node.is === 'CASEWHEN') conditions.push({ node: node.expr, level, filtered: [] });
+      if (WHEN.includes(node.is)) conditions.push({ node: node.expr, level, filtered: [] });
       if (node.is === 'VAR' && above(level, node.varlevelsup).query === outermost)
         columns.at(-1)!.add(Number(node.varattno));
       visit(Object.values(rest), level);

@@ -13,8 +13,8 @@ import { dollarQuoted, ignoreBusy, reading } from './session.ts';
 const LOCKING_MS_MAX = 20;
 
 /**
- * Takes the tag, and the columns of the old and the new row. The inner block writes nothing, so it needs no id of a
- * subtransaction.
+ * The first branch is a faster way to the note of an update that leaves the noted columns alone. The inner block writes
+ * nothing, so it needs no id of a subtransaction.
  */
 const BODY = `
 declare
@@ -23,13 +23,15 @@ declare
   number bigint;
 begin
   begin
-    if tg_op = 'UPDATE' then
-      noted := json_build_object(%2$s)::text;
-      other := nullif(json_build_object(%3$s)::text, noted);
+    if %4$s then
+      noted := concat('{', %5$s'}');
     elsif tg_op = 'INSERT' then
       noted := json_build_object(%3$s)::text;
     elsif tg_op = 'DELETE' then
       noted := json_build_object(%2$s)::text;
+    elsif tg_op = 'UPDATE' then
+      noted := json_build_object(%2$s)::text;
+      other := nullif(json_build_object(%3$s)::text, noted);
     else
       noted := '';
     end if;
@@ -58,15 +60,18 @@ export const ROUTINES = `pg_proc where proname ~ '^note_[0-9]+$' and pronamespac
 /** The statements that are due, in their order. Without one that `is_urgent`, changes would be missed. */
 const CHORES = `
 with fields as (
-  select distinct tag, key, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
+  select distinct tag, key, declared, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
 ), routines as (
   select oid as routine, substr(proname, 6) as suffix, prosrc from ${ROUTINES}
 ), tables as materialized (
-  select tag, root, routine, prosrc, format($body$${BODY}$body$, tag, olds, news) as body, needs_settings, lacks_field
+  select tag, root, routine, prosrc, format($body$${BODY}$body$, tag, olds, news, same, pieces) as body, needs_settings, lacks_field
   from (select distinct tag, ${oidOf('source.name')} as root from odradek.audiences as audience, ${SOURCES}) as it
   left join routines on suffix = tag::text, lateral (
     select string_agg(format('%L, old.%s', key, read), ', ' order by key collate "C") as olds,
       string_agg(format('%L, new.%s', key, read), ', ' order by key collate "C") as news,
+      coalesce(string_agg(format(case when declared in ('int2', 'int4', 'int8', 'uuid') then 'old.%1$s = new.%1$s'
+        else 'old.%1$s::text = new.%1$s::text collate "C"' end, read), ' and ' order by key collate "C"), 'false') as same,
+      string_agg(format('%L, to_json(new.%s), ', to_json(key)::text || ' : ', read), ''', '', ' order by key collate "C") as pieces,
       bool_or(needs_settings) as needs_settings, bool_or(strpos(prosrc, quote_literal(key)) = 0) as lacks_field
     from fields where fields.tag = it.tag
   ) as noted
