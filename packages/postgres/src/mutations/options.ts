@@ -1,10 +1,17 @@
-const ISOLATIONS = ['read committed', 'repeatable read', 'serializable'] as const;
-
 /** The third argument of `db.mutation`. */
 export interface SqlMutationOptions {
   /** By default that of the pool's connections. */
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined;
 }
+
+export type Isolation = NonNullable<SqlMutationOptions['isolation']>;
+
+/** The weakest first. */
+export const ISOLATIONS: readonly Isolation[] = [
+  'read committed',
+  'repeatable read',
+  'serializable',
+];
 
 export function checkOptions(name: string, { isolation, ...others }: SqlMutationOptions): void {
   const [unknown] = Object.keys(others);

@@ -1,5 +1,6 @@
 /** The types of mutations: functions of the app that read and write rows, in the page and on the server. */
 import type { Topic, Versions } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
@@ -82,6 +83,12 @@ export interface OutsideCall<Args> extends MutationContext {
   readonly writer: string;
   readonly sequence: number;
   readonly args: Args;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  /** If it is set, a call that has no verdict yet is refused without running. */
+  readonly givenUpFor: Error | undefined;
+  /** The id by which a database knows this server's log. */
+  logId(source: string): Promise<string>;
 }
 
 /**

@@ -12,6 +12,8 @@ it.each([
   new Error('timeout exceeded when trying to connect'),
   new Error('a wrapper', { cause: new AggregateError([errorWith({ code: 'ECONNREFUSED' })]) }),
   errorWith({ code: '57P03' }),
+  errorWith({ code: '25006' }),
+  errorWith({ code: '55P03' }),
   errorWith({ name: 'MongoServerSelectionError' }),
   errorWith({ status: 503 }),
   errorWith({ retriable: true }),

@@ -7,9 +7,9 @@
  */
 const CAUSES_MAX = 16;
 
-/** Of sockets and DNS, undici, MySQL, SQLite and Prisma, and the SQLSTATEs for connections, conflicts and resources. */
+/** Of sockets and DNS, undici, MySQL, SQLite and Prisma, and the SQLSTATEs for connections, conflicts, resources, standbys and locks. */
 const OUTAGE_CODE =
-  /^(E(CONN|HOST|NET|AI_)\w+|ETIMEDOUT|ENOTFOUND|EPIPE|EMFILE|UND_ERR_(SOCKET|\w+_TIMEOUT)|(PROTOCOL_)?CONNECT(ION)?_\w+|ER_(CON_COUNT|LOCK|SERVER)_\w+|SQLITE_(BUSY|LOCKED)\w*|P10(0[128]|17)|P2024|(08|40|53|57)[0P]\d\d)$/;
+  /^(E(CONN|HOST|NET|AI_)\w+|ETIMEDOUT|ENOTFOUND|EPIPE|EMFILE|UND_ERR_(SOCKET|\w+_TIMEOUT)|(PROTOCOL_)?CONNECT(ION)?_\w+|ER_(CON_COUNT|LOCK|SERVER)_\w+|SQLITE_(BUSY|LOCKED)\w*|P10(0[128]|17)|P2024|(08|40|53|57|58)[0P]\d\d|25006|55P03)$/;
 const OUTAGE_NAME = /Timeout|Connection|Network|ServerSelection|MaxRetries|^AbortError$/;
 /** Of `fetch`, and of drivers that give no code. "The poll is closed" and "the seat is unavailable" must not match. */
 const OUTAGE_MESSAGE =
@@ -71,5 +71,36 @@ export class RuleFailures {
     const answersOthers = since.witnesses >= WITNESSES_MIN;
     if (isBug && (answersOthers || !hasWaited)) return nowMs - since.ms >= SHORT_DOUBT_MS;
     return (isBug || answersOthers) && nowMs - since.ms >= LONG_DOUBT_MS;
+  }
+}
+
+/** A call in a database has failed in a way that may pass or last: it is too slow, or the schema does not fit its code. */
+export class CallInDoubt extends Error {
+  readonly kind: 'slow' | 'schema';
+
+  constructor(kind: 'slow' | 'schema', message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.kind = kind;
+  }
+}
+
+/** The failures of one call in a database. While all calls are slow, that is an outage. */
+export class CallFailures {
+  #since:
+    | { readonly kind: string; readonly ms: number; answerCount: number; witnesses: number }
+    | undefined;
+
+  /** Returns true if the error belongs to the call, which is then refused. */
+  add(error: unknown, { answerCount }: RuleHealth, nowMs: number): error is CallInDoubt {
+    const kind = error instanceof CallInDoubt ? error.kind : undefined;
+    if (kind !== this.#since?.kind)
+      this.#since = kind && { kind, ms: nowMs, answerCount, witnesses: 0 };
+    const since = this.#since;
+    if (since === undefined) return false;
+    if (answerCount > since.answerCount) since.witnesses++;
+    since.answerCount = answerCount;
+    return (
+      (kind === 'schema' || since.witnesses >= WITNESSES_MIN) && nowMs - since.ms >= LONG_DOUBT_MS
+    );
   }
 }

@@ -1,11 +1,12 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
 import type { User } from '../../../app/rules.ts';
-import type { Mutation } from '../../../mutations/api.ts';
+import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { runDraft, type DraftRefused } from '../../../mutations/draft.ts';
-import { isOutage } from '../../failure-policy.ts';
+import { CallFailures, isOutage } from '../../failure-policy.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
+import { logIdOf } from '../../log/log-id.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
@@ -51,6 +52,8 @@ export class CallRunner {
   readonly #services: Services;
   readonly #partition: FollowedPartition;
   readonly #call: Call;
+  #failures: CallFailures | undefined;
+  #givenUpFor: Error | undefined;
 
   constructor(services: Services, partition: FollowedPartition, mutation: Mutation, call: Call) {
     this.mutation = mutation;
@@ -112,16 +115,9 @@ export class CallRunner {
   /** The bridge appends the rows in the name of this call, which ends it. Then the verdict does not count. */
   async #decideOutside(calling: Calling): Promise<CallVerdict> {
     const { app, warnings } = this.#services;
-    const { topic, runOutside, name } = this.mutation;
-    const { room, user, writer, sequence } = calling;
-    const params = app.rulesOf(room)?.params ?? {};
-    const call = { user, room, params, topic: topic.name, writer: writer.id, sequence };
-    const answer = await this.#ask(calling, (args) =>
-      runOutside!({ ...call, args }).catch((cause: unknown) => {
-        warnings.warn('a mutation waits for its database', { mutation: name, error: cause });
-        throw new RuleFailed('the database has failed: the server tries again', { cause });
-      }),
-    );
+    const { name } = this.mutation;
+    const { room } = calling;
+    const answer = await this.#ask(calling, (args) => this.#runOutside(calling, args));
     if ('reason' in answer) return this.#refusal(room, answer);
     if (answer.relayed !== undefined) {
       // Unless the log has lost the call, this ends it.
@@ -134,6 +130,32 @@ export class CallRunner {
       mutation: name,
     });
     throw new Error(`no bridge has brought the rows of ${name}`);
+  }
+
+  /** What goes wrong is logged here, because nobody may wait for the answer any more. */
+  async #runOutside(
+    { room, user, writer, sequence }: Calling,
+    args: unknown,
+  ): ReturnType<OutsideFunction<unknown>> {
+    const { app, clock, warnings, ruleCalls } = this.#services;
+    const { topic, runOutside, name } = this.mutation;
+    try {
+      const answer = await runOutside!({
+        ...{ user, room, topic: topic.name, writer: writer.id, sequence, args, clock },
+        params: app.rulesOf(room)?.params ?? {},
+        timeoutMs: app.limits.ruleTimeoutMs,
+        givenUpFor: this.#givenUpFor,
+        logId: (source) => logIdOf(this.#services, source),
+      });
+      return 'reason' in answer ? this.#refusal(room, answer) : answer;
+    } catch (cause) {
+      this.#failures ??= new CallFailures();
+      // Only the database can refuse the call, since another attempt may have committed.
+      if (this.#failures.add(cause, ruleCalls.healthOf(this.mutation), clock.monotonicMs()))
+        this.#givenUpFor = cause;
+      warnings.warn('a mutation waits for its database', { mutation: name, room, error: cause });
+      throw new RuleFailed('the database has failed: the server tries again', { cause });
+    }
   }
 
   /** A late answer is of no use, because the call has given up its turn by then. */
