@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|postgres|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
@@ -40,6 +40,10 @@ const runProgram = async (contents) =>
 async function until(isTrue) {
   while (!(await isTrue())) await pause(50);
 }
+
+/** Only psql understands the lines that begin with a backslash. */
+const dumpIn = async (folder) =>
+  (await readFile(join(folder, 'dump.sql'), 'utf8')).replaceAll(/^\\.*$/gm, '');
 
 const sent = async (write) => (await write).settled();
 
@@ -745,8 +749,7 @@ const MAKERS = {
       };
     `;
     return {
-      // Only psql understands the lines that begin with a backslash.
-      database: (await readFile(join(folder, 'dump.sql'), 'utf8')).replaceAll(/^\\.*$/gm, ''),
+      database: await dumpIn(folder),
       server: await takeFiles(join(folder, 'data')),
       storage: await fillBrowser(checkout, page, [[]]),
     };
@@ -815,6 +818,19 @@ const MAKERS = {
       };
     `;
     return { server: await takeFiles(dataDir), storage: await fillBrowser(checkout, page, [[]]) };
+  },
+
+  /** postgres-shop.ts says what it holds. */
+  async postgres() {
+    const folder = await mkdtemp(join(tmpdir(), 'postgres-'));
+    // There its imports are those of the checkout.
+    await cp(new URL('postgres-shop.ts', import.meta.url), join(checkout, '.cache/maker/shop.ts'));
+    await runProgram(`
+      import { fillShop } from './.cache/maker/shop.ts';
+      await fillShop('${folder}');
+      process.exit();
+    `);
+    return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
   },
 
   async 'handler-ids'() {
