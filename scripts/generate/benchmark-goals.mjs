@@ -4,6 +4,7 @@ import { table } from './markdown.mjs';
 
 const ROOMS = '10,000 clients in 2,500 rooms';
 const CURSORS = '1,000 members move a cursor once a second';
+const SQL_WRITES = 'Postgres: writes of 32 clients';
 /** By their keys in figures/edge.json. */
 const EDGE_ROWS = {
   loneMessage: 'the edge: written for a lone message',
@@ -63,6 +64,19 @@ const GOALS = [
     side: '10,000 issues',
     peer: '100 issues',
     atMost: 2,
+  })),
+  {
+    name: SQL_WRITES,
+    side: 'odradek without its bridge',
+    peer: 'a trigger that only inserts',
+    atLeast: 0.85,
+  },
+  { name: SQL_WRITES, side: 'odradek with its bridge', peer: 'not followed', atLeast: 0.4 },
+  { name: 'Postgres: from a commit to the page', side: 'median', atMost: 25 },
+  ...['first copy of 1,000,000 rows', 'update of 500,000 rows'].map((side) => ({
+    name: 'Postgres in bulk: other writes that wait 50 ms for a lock',
+    side,
+    atMost: 0,
   })),
   { name: '10,000 actors: steps', side: 'durable', peer: 'in memory', atLeast: 0.15 },
   ...['has taken them over', 'has created them'].map((side) => ({

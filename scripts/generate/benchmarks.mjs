@@ -186,6 +186,16 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   A column renders 20 cards, and more on scrolling. A reload, with the server stopped, lasts from the navigation to the first frame
   in which all issues are loaded, sorted and counted. A move to another column lasts from the key until the write is in IndexedDB and
   the card is laid out, or until it has come back from the server. A round gives the median of 5 reloads and of 40 moves.
+- **Postgres** (\`--only postgres,postgres-writes,postgres-bulk\`) runs with \`fsync\` on, \`wal_level=logical\` and \`max_wal_size=4GB\`.
+  It shares all cores with the server and the load. A room has 100 rows. The page is Odradek's client in Node, on a WebSocket.
+  - *From a commit to the page* lasts from sending an update until the page has the row. Updates are up to 100 ms apart, at random.
+  - An *idle bridge* is measured once. A query is one round trip. The server's CPU time includes its broker.
+  - For *writes*, each transaction of \`pgbench\` updates one of 10,000 rows. Each candidate gets a new database in each round.
+    Nobody reads what the plain trigger inserts, and the slot's stream is discarded, while Odradek's bridge also stores the rows.
+    The *lag* is the time from a commit to the page, for a row that changes every 50 ms, and once more when the load has ended.
+  - *In bulk* is measured once, until the log has all rows. Meanwhile a connection with \`lock_timeout = 50\` updates another row of
+    the table, with pauses of 5 ms. Its longest write includes waits for the disk and for a core. The memory is sampled: the server's
+    resident size, and the private memory of Postgres's largest connection. \`BENCH_POSTGRES_ROWS\` sets another size.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a
   message is stored there every 310 ms. All members receive everything, but only 20 decode it and measure the latencies.
   These must get every message, and the last position of every cursor. The CPU time and the bytes include what the server

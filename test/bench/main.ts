@@ -22,8 +22,9 @@ import { idle } from './idle-scenario.ts';
 import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { millionRooms } from './million-rooms-scenario.ts';
-import { mutations, postgres } from './mutations-scenario.ts';
+import { mutations } from './mutations-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
+import { postgres, postgresBulk, postgresWrites } from './postgres-scenario.ts';
 import { produce } from './produce-scenario.ts';
 import { profiles } from './profile-scenario.ts';
 import { queue } from './queue-scenario.ts';
@@ -103,6 +104,8 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'million-actors': millionActors,
   mutations,
   postgres,
+  'postgres-writes': postgresWrites,
+  'postgres-bulk': postgresBulk,
   tracker,
   restarts,
   replication,

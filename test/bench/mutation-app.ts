@@ -10,7 +10,6 @@ export interface Counter {
 export interface MutationApp {
   readonly app: App;
   readonly counters: Strict.RowsTopic<Counter>;
-  readonly messages: Strict.EventsTopic<Counter>;
   readonly raise: Mutation<unknown, void>;
 }
 
@@ -20,23 +19,22 @@ const UNLIMITED = { recordsPerSecond: 1e9, requestsPerSecond: 1e9 };
 export function mutationApp(packages: string): MutationApp {
   const { defineApp, mutation, topic } = createRequire(packages)('odradek/app') as typeof Strict;
   const counters = topic<Counter>('counters', { keep: 'latest', merge: 'fields' });
-  const messages = topic<Counter>('messages', { keep: 'forever' });
   const raise = mutation('raise', {
     topic: counters,
     args: 'json',
     run: async (tx, key) => tx.update(key as string, { n: (await tx.get(key as string))!.n + 1 }),
   });
   const app = defineApp({
-    topics: { counters, messages },
+    topics: { counters },
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: {
       ':name': {
         read: () => true,
-        write: { counters: () => true, messages: () => true },
+        write: { counters: () => true },
         mutations: [raise],
       },
     },
     limits: { user: UNLIMITED, connection: UNLIMITED },
   });
-  return { app, counters, messages, raise };
+  return { app, counters, raise };
 }

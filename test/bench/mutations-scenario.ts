@@ -1,66 +1,38 @@
-/** Measures mutations beside plain updates, and the way from a commit in Postgres to a page. */
+/** Measures mutations beside plain updates. */
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { startPostgres } from '../support/postgres-server.ts';
-import { compare, measureInTurns, type Context, type Measurement } from './measurement.ts';
-import type { Delays, MutationTask } from './mutation-load.ts';
-import { freePort, start } from './processes.ts';
+import { measureInTurns, type Context, type Measurement } from './measurement.ts';
+import type { MutationTask } from './mutation-load.ts';
+import type { Ready } from './mutation-server.ts';
+import { start, type Child } from './processes.ts';
 import { runProgram } from './programs.ts';
 
-type Run = <Result>(task: Partial<MutationTask>) => Promise<Result>;
+const packages = process.env['TEST_COMMAND']!;
 
-async function withServer<T>(
+export function startMutationServer(
   context: Context,
-  database: string[],
-  work: (run: Run) => Promise<T>,
-): Promise<T> {
-  const packages = process.env['TEST_COMMAND']!;
-  const args = [
-    join(context.tools, 'mutation-server.mjs'),
-    packages,
-    join(context.folder, 'data'),
-    ...database,
-  ];
-  const readyFrom = (line: string): string | undefined =>
-    line.startsWith('ws:') ? line : undefined;
-  const server = await start(context.serverCore, process.execPath, args, { readyFrom });
-  const common = { packages, url: server.ready, windowMs: context.windowMs };
+  ...database: string[]
+): Promise<Child<Ready>> {
+  const dataDir = mkdtempSync(join(context.folder, 'data-'));
+  const args = [join(context.tools, 'mutation-server.mjs'), packages, dataDir, ...database];
+  return start(context.serverCore, process.execPath, args, {
+    readyFrom: (line) => (line.startsWith('{"url"') ? (JSON.parse(line) as Ready) : undefined),
+  });
+}
+
+export async function mutations(context: Context): Promise<Measurement[]> {
+  const server = await startMutationServer(context);
+  const common = { packages, url: server.ready.url, windowMs: context.windowMs };
+  const run = (kind: MutationTask['kind'], rooms: number): Promise<number> =>
+    runProgram(context, 'mutation-load', [JSON.stringify({ ...common, kind, rooms })], 1);
+  const measure = (name: string, rooms: number): Promise<Measurement[]> =>
+    measureInTurns(context, `mutations: ${name}`, 'writes/s', [
+      { side: 'update', measure: () => run('update', rooms) },
+      { side: 'mutation', measure: () => run('mutation', rooms) },
+    ]);
   try {
-    return await work((task) =>
-      runProgram(context, 'mutation-load', [JSON.stringify({ ...common, ...task })], 1),
-    );
+    return [...(await measure('one hot row', 1)), ...(await measure('1,000 rooms', 1000))];
   } finally {
     await server.stop();
   }
-}
-
-export const mutations = (context: Context): Promise<Measurement[]> =>
-  withServer(context, [], async (run) => {
-    const measure = (name: string, rooms: number): Promise<Measurement[]> =>
-      measureInTurns(context, `mutations: ${name}`, 'writes/s', [
-        { side: 'update', measure: () => run({ kind: 'update', rooms }) },
-        { side: 'mutation', measure: () => run({ kind: 'mutation', rooms }) },
-      ]);
-    return [...(await measure('one hot row', 1)), ...(await measure('1,000 rooms', 1000))];
-  });
-
-export async function postgres(context: Context): Promise<Measurement[]> {
-  const server = await startPostgres(await freePort(), true);
-  const database = server.urlOf();
-  return withServer(context, [database], async (run) => {
-    const all: Delays[] = [];
-    for (let round = 0; round < context.rounds; round++)
-      all.push(await run({ kind: 'delays', database }));
-    const idle = await run<number>({ kind: 'idle', database });
-    return [
-      ...compare('Postgres: from a commit to the page, p99', 'ms', [
-        { side: 'NOTIFY and two messages', samples: all.map((it) => it.notify + 2 * it.message) },
-        { side: 'odradek', samples: all.map((it) => it.commit) },
-        { side: 'NOTIFY', samples: all.map((it) => it.notify) },
-        { side: 'message', samples: all.map((it) => it.message) },
-      ]),
-      ...compare('Postgres: queries of an idle bridge', 'in 5 s', [
-        { side: 'odradek', samples: [idle] },
-      ]),
-    ];
-  }).finally(() => server[Symbol.asyncDispose]());
 }

@@ -93,7 +93,7 @@ export const start = async <Ready>(
 /** Resident memory in MiB, from /proc. 'VmHWM' is the highest so far. Undefined on systems without /proc. */
 export const residentMiB = (
   pid: number,
-  field: 'VmRSS' | 'VmHWM' = 'VmRSS',
+  field: 'VmRSS' | 'VmHWM' | 'RssAnon' = 'VmRSS',
 ): number | undefined => {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');

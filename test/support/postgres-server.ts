@@ -25,10 +25,21 @@ function account(): { uid?: number; gid?: number } {
   return { uid: idOf('-u'), gid: idOf('-g') };
 }
 
-export async function startPostgres(port: number, hasFsync = false): Promise<PostgresServer> {
+/** The first `initdb` in the PATH chooses the version of all programs. */
+export function postgresProgram(name: string): string {
   const initdb = findInitdb();
   if (initdb === undefined)
     throw new Error('Postgres is missing: `npm run setup` says how to get it');
+  return join(dirname(realpathSync(initdb)), name);
+}
+
+/** `more` has settings such as "wal_level=logical". */
+export async function startPostgres(
+  port: number,
+  hasFsync = false,
+  more: readonly string[] = [],
+): Promise<PostgresServer> {
+  const initdb = postgresProgram('initdb');
   const user = account();
   const folder = mkdtempSync(join(tmpdir(), 'odradek-postgres-'));
   if (user.uid !== undefined) chownSync(folder, user.uid, user.gid!);
@@ -36,15 +47,19 @@ export async function startPostgres(port: number, hasFsync = false): Promise<Pos
   const flags = ['--no-sync', '--no-locale', '-E', 'UTF8', '-A', 'trust', '-U', 'test'];
   await promisify(execFile)(initdb, [...flags, '-D', folder], options);
   const urlOf = (database = 'postgres'): string => `postgres://test@127.0.0.1:${port}/${database}`;
-  const settings = ['listen_addresses=127.0.0.1', 'unix_socket_directories=', `fsync=${hasFsync}`];
+  const settings = [
+    'listen_addresses=127.0.0.1',
+    'unix_socket_directories=',
+    `fsync=${hasFsync}`,
+    ...more,
+  ];
   let child: ChildProcess | undefined;
   const quit = (): void => void child?.kill('SIGQUIT');
   process.on('exit', quit);
 
   async function start(): Promise<void> {
     const args = ['-D', folder, '-p', String(port), ...settings.flatMap((it) => ['-c', it])];
-    const program = join(dirname(realpathSync(initdb!)), 'postgres');
-    const started = (child = spawn(program, args, {
+    const started = (child = spawn(postgresProgram('postgres'), args, {
       ...options,
       stdio: ['ignore', 'ignore', 'pipe'],
     }));

@@ -41,8 +41,14 @@ const REPLICA_IDENTITIES = executing(`
     and not exists (select from pg_index where indrelid = pg_class.oid and indisprimary)`);
 
 /** What an installation creates in the schema. */
-export function namesOf(kinds: string, statements: string = FIRST_TABLES + SECOND_TABLES + FUNCTIONS): string[] {
-  const pattern = new RegExp(`^create (?:or replace |unlogged )?(?:${kinds}) odradek\\.(\\w+)`, 'gm');
+export function namesOf(
+  kinds: string,
+  statements: string = FIRST_TABLES + SECOND_TABLES + FUNCTIONS,
+): string[] {
+  const pattern = new RegExp(
+    `^create (?:or replace |unlogged )?(?:${kinds}) odradek\\.(\\w+)`,
+    'gm',
+  );
   return Array.from(statements.matchAll(pattern), (it) => it[1]!);
 }
 
@@ -98,7 +104,7 @@ export const whileChanging = <T>(
   patienceMs: number = PATIENCE_MS,
 ): Promise<T> =>
   inTransaction(pool, async (sql) => {
-    for (let firstMs: number | undefined; ; )
+    for (let firstMs: number | undefined; ;)
       try {
         await sql.query(`${DDL_SETTINGS}; set local lock_timeout = ${patienceMs};
           lock table odradek.turn in exclusive mode; set local lock_timeout = ${LOCK_MS}`);
