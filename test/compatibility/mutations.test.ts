@@ -57,7 +57,9 @@ it('calls and changes of format 1 take effect once', async () => {
   await db.install();
   await pool.query("insert into counts values ('new', 6)");
   await using __ = db.bridge(broker);
-  await until(async () => (await pool.query('table odradek.changes')).rowCount === 0);
+  const relayed = `select from odradek.cursors join odradek.topics using (topic, generation)
+    where not exists (table odradek.outbox)`;
+  await until(async () => (await pool.query(relayed)).rowCount === 1);
   const rows = (await room.read(counts)).map(({ key, value }) => [key, value!.n]);
   expect(Object.fromEntries(rows)).toEqual({ one: 11, two: 1, sql: 5, new: 6 });
   expect(await room.read('news')).toHaveLength(1);

@@ -16,7 +16,7 @@ export const IS_INSTALLED =
   "exists (select from pg_tables where schemaname = 'odradek' and tablename = 'source')";
 
 /** Begins a transaction that changes the schema, whatever the defaults of the pool are. */
-export const DDL_SETTINGS: string = `set transaction isolation level read committed; set local statement_timeout = 0;
+export const DDL_SETTINGS: string = `set transaction isolation level read committed; set local statement_timeout = 0; set local jit = off;
   set local idle_in_transaction_session_timeout = ${IDLE_MS_MAX}`;
 
 const tooNew = (format: string): string =>

@@ -1,0 +1,298 @@
+/** Installs, upgrades and removes the schema in Postgres, and opens the databases and logs that postgres-shop.ts has left. */
+import { readdirSync } from 'node:fs';
+import { postgres } from '@odradek/postgres';
+import pg from 'pg';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import {
+  install,
+  installSql,
+  sourceOf,
+  whileChanging,
+} from '../../packages/postgres/src/schema/install.ts';
+import { uninstall } from '../../packages/postgres/src/schema/uninstall.ts';
+import { quietLogger } from '../support/broker-logs.ts';
+import { freePort } from '../support/free-port.ts';
+import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
+import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgres-shop.ts';
+import { storedData, unpack, type StoredFiles } from './stored-data.ts';
+
+const FIRST = 'postgres-c8019ccf';
+const STORED = readdirSync(new URL('.', import.meta.url)).flatMap(
+  (name) => /^postgres-\w+(?=\.json\.br$)/.exec(name) ?? [],
+);
+const OTHER_ROWS = { 'of the server': 0, published: 0 };
+const ROWS = { sum: 111, kept: 0, changed: 2, doomed: 0, private: 0, inserted: 0, ...OTHER_ROWS };
+const NEWS = ['added 1', 'added 10', 'waiting', 'added 100'];
+const publish = (text: string): string =>
+  `select odradek.publish('shop', 'news', null, '"${text}"')`;
+
+let server: PostgresServer;
+let admin: pg.Pool;
+beforeAll(async () => {
+  server = await startPostgres(await freePort(), false, [
+    'default_transaction_isolation=serializable',
+  ]);
+  admin = poolOf(server.urlOf());
+  await admin.query(`create role owner login; create role app login; grant create on database postgres to owner;
+    create publication everything for all tables`);
+});
+afterAll(() => admin.end().then(server[Symbol.asyncDispose]));
+
+const urlOf = (role: string): string => server.urlOf().replace('test@', `${role}@`);
+const column = async (query: string): Promise<unknown[]> =>
+  (await admin.query({ text: query, rowMode: 'array' })).rows.flat();
+const untilThereIs = (from: string): Promise<void> =>
+  until(async () => (await column(`select 1 from ${from}`)).length > 0);
+const untilPausing = (): Promise<void> =>
+  untilThereIs("pg_stat_activity where wait_event = 'PgSleep'");
+
+function connect(role: string, options = ''): pg.Pool {
+  const pool = poolOf(urlOf(role) + options);
+  onTestFinished(() => pool.end());
+  return pool;
+}
+
+async function session(statements: string): Promise<pg.Client> {
+  const client = new pg.Client(urlOf('owner'));
+  await client.connect();
+  onTestFinished(() => client.end());
+  await client.query(statements);
+  return client;
+}
+
+/** Its owner is no superuser. */
+async function open(name?: string) {
+  await admin.query(`drop schema if exists odradek, stock, public cascade;
+    create schema public authorization owner; grant usage on schema public to app`);
+  const stored = name
+    ? await storedData<{ database: string; server: StoredFiles }>(name)
+    : undefined;
+  const pool = connect('owner');
+  await pool.query(
+    `${stored?.database ?? 'create table items (id text primary key, n integer)'}; reset all`,
+  );
+  const db = postgres(pool);
+
+  async function serve(of = db) {
+    const folder = await temporaryFolder();
+    await unpack(stored?.server ?? {}, folder.path);
+    const logger = quietLogger('shop');
+    const broker = await startBroker({
+      app: shopApp(of),
+      port: 0,
+      logger,
+      ...(stored && { dataDir: folder.path }),
+    });
+    const bridge = of.bridge(broker);
+    onTestFinished(async () => {
+      for (const each of [bridge, broker, folder]) await each[Symbol.asyncDispose]();
+    });
+    const room = broker.room('shop');
+    const rowsOf = async (topic: string) => {
+      await untilThereIs(
+        `odradek.cursors join odradek.topics using (topic, generation) where topic = '${topic}'`,
+      );
+      const rows = await room.read<{ n?: number; text?: string }>(topic);
+      return Object.fromEntries(rows.map(({ key, value }) => [key, value!.n ?? value!.text]));
+    };
+    const newsUpTo = async (last: string) => {
+      const read = async () => (await room.read('news')).map(({ value }) => value);
+      await until(async () => (await read()).includes(last));
+      return read();
+    };
+    return { room, rowsOf, newsUpTo };
+  }
+  return { pool, db, serve };
+}
+
+const SHAPE = `
+select concat_ws(' ', relname, relowner::regrole, relreplident, reloptions, pg_get_indexdef(oid), array(
+  select (attname, atttypid, attnotnull, atthasdef) from pg_attribute where attrelid = oid and attnum > 0 and not attisdropped order by attnum
+), array(select (tgname, tgenabled) from pg_trigger where tgrelid = pg_class.oid))
+from pg_class where relnamespace = 'odradek'::regnamespace
+union select concat(pg_get_functiondef(oid), proowner, proacl) from pg_proc
+where pronamespace = 'odradek'::regnamespace and proname !~ '^sync_' order by 1`;
+
+it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async (name) => {
+  const { pool, db, serve } = await open(name);
+  const source = await column('select id from odradek.source');
+  const { room, rowsOf, newsUpTo } = await serve();
+  expect(await newsUpTo('added 100')).toEqual(NEWS);
+  for (const [n, value] of [
+    [1, 1],
+    [10, 11],
+    [100, 111],
+    [1000, 1111],
+  ])
+    expect(await room.mutate(add, n, { idempotencyKey: `add ${n}` })).toMatchObject({ value });
+  expect(await newsUpTo('added 1000')).toEqual([...NEWS, 'added 1000']);
+  expect(await rowsOf('items')).toEqual({ ...ROWS, sum: 1111 });
+  expect(await rowsOf('labels')).toEqual({ '\\1': 'NEW) as key, (', '\\2': 'SALE) as key, (' });
+  expect([await sourceOf(pool)]).toEqual(source);
+  expect(await column('select room from odradek.rejected')).toEqual(['a|b']);
+  expect(await column("select proname from pg_proc where proname ~ '^sync_'")).toEqual([]);
+  expect(await db.syncTable('items', ITEMS)).toBe(0);
+  expect(await postgres(connect('owner', STOCK_PATH)).syncTable(LABELS_TABLE, LABELS)).toBe(0);
+});
+
+describe('the upgrade of format 1', () => {
+  it('lets writers pass while it waits, and keeps what they commit', async () => {
+    const { pool, db } = await open(FIRST);
+    await admin.query(`set local session_replication_role = replica; ${publish('never relayed')}`);
+    const positions = await column(
+      'select position from odradek.changes where position > 0 order by 1',
+    );
+    const slow = await session(`begin isolation level read committed; ${publish('slow')}`);
+    const upgrades = Promise.all([pool.query(installSql()), db.install(), db.install()]);
+    await untilPausing();
+    await pool.query(publish('fast'));
+    await slow.query('commit');
+    await upgrades;
+    const waiting = (name: string) =>
+      column(`select ${name} from odradek.outbox order by position`);
+    expect((await waiting('position')).slice(0, -2)).toEqual(positions);
+    expect((await waiting('value')).slice(-2)).toEqual(['"fast"', '"slow"']);
+    expect(
+      await column('select count(*) from odradek.calls join odradek.outbox using (change)'),
+    ).toEqual(['2']);
+    expect(await column('select value from odradek.rejected')).toContain('"never relayed"');
+    // What a mutation and a bridge of format 1 do.
+    const [id] = await column(
+      "insert into odradek.changes (room, topic, call) values ('shop', 'items', '{}') returning id",
+    );
+    expect(await column(`select id from odradek.calls where change >= ${String(id)}`)).toEqual([]);
+    await expect(pool.query('delete from odradek.changes where position > 0')).rejects.toThrow(
+      'does not exist',
+    );
+  });
+
+  it("gives what an installation gives, also within an administrator's migration", async () => {
+    await (await open()).pool.query(installSql());
+    const fresh = await column(SHAPE);
+    await open(FIRST);
+    const stale = await session('begin; select');
+    await expect(stale.query(installSql())).rejects.toThrow('read committed');
+    const settings = 'select current_user, array_agg(setting order by name) from pg_settings';
+    const results = (await admin.query(
+      `begin isolation level read committed; do 'begin end'; ${settings}; ${installSql()} ${installSql()} ${settings}; commit`,
+    )) as unknown as pg.QueryResult[];
+    expect(results[5]!.rows).toEqual(results[2]!.rows);
+    expect(await column(SHAPE)).toEqual(fresh);
+  });
+
+  it('goes on after an interruption, and sweeps only the rows of tables', async () => {
+    const { pool, db, serve } = await open(FIRST);
+    await pool.query(`drop table ${LABELS_TABLE}`);
+    await install(pool);
+    const holder = await session('begin; lock table odradek.adopted in share mode');
+    const interrupted = expect(db.install()).rejects.toThrow('canceling');
+    await untilThereIs(
+      "(select pg_cancel_backend(pid) from pg_locks where relation = 'odradek.adopted'::regclass and not granted) as it",
+    );
+    await interrupted;
+    await holder.query("commit; delete from items where id = 'doomed'");
+    await db.syncTable('items', { ...ITEMS, room: "case when id <> 'private' then 'shop' end" });
+    const { rowsOf } = await serve();
+    expect(await rowsOf('items')).toEqual({ ...ROWS, doomed: undefined, private: undefined });
+  });
+
+  it('is not stopped by triggers that migrations have broken', async () => {
+    const { pool, db, serve } = await open(FIRST);
+    await pool.query(
+      `alter table ${LABELS_TABLE} rename text to title; alter table items rename to goods`,
+    );
+    await db.install();
+    await pool.query(
+      `delete from ${LABELS_TABLE} where code = 1; delete from goods where id = 'doomed'`,
+    );
+    expect(await column('select problem from odradek.audiences order by topic')).toEqual([
+      null,
+      'column "text" does not exist',
+    ]);
+    expect(await db.syncTable('goods', ITEMS)).toBe(0);
+    await db.syncTable(LABELS_TABLE, { ...LABELS, value: "jsonb_build_object('text', title)" });
+    const { rowsOf } = await serve();
+    expect(await rowsOf('labels')).toEqual({ '\\2': 'sale' });
+    expect(await rowsOf('items')).toEqual({ ...ROWS, doomed: undefined });
+  });
+
+  it('needs the owner, and carries the grants of another role over', async () => {
+    const { pool, db, serve } = await open(FIRST);
+    await pool.query(`grant usage on schema odradek, stock to app;
+      grant select, insert, update, delete on all tables in schema odradek, public, stock to app`);
+    const ofApp = postgres(connect('app'));
+    await expect(ofApp.install()).rejects.toThrow('as its owner, owner');
+    await pool.query(installSql());
+    await expect(ofApp.syncTable('items', ITEMS)).rejects.toThrow('as its owner, owner');
+    await db.install();
+    const { room, rowsOf } = await serve(ofApp);
+    await room.mutate(add, 1000);
+    expect(await rowsOf('items')).toEqual({ ...ROWS, sum: 1111 });
+  });
+});
+
+describe('an installation', () => {
+  it('is made once by many servers, and serves a role with the grants of the manual', async () => {
+    const { pool, db, serve } = await open();
+    await Promise.all(Array.from({ length: 4 }, () => db.install()));
+    await db.syncTable('items', ITEMS);
+    await pool.query('grant select, insert, update on items to app');
+    const ofApp = connect('app');
+    await ofApp.query("insert into items values ('sum', 0)");
+    await pool.query(`grant usage on schema odradek to app;
+      grant select, insert, update, delete on all tables in schema odradek to app;
+      grant usage, select, update on all sequences in schema odradek to app`);
+    expect(await postgres(ofApp).syncTable('items', ITEMS)).toBe(0);
+    const { room, rowsOf } = await serve(postgres(ofApp));
+    await room.mutate(add, 5);
+    expect(await rowsOf('items')).toEqual({ sum: 5 });
+  });
+
+  it('names who blocks a change, and leaves a later format alone', async () => {
+    const { pool, db } = await open();
+    await db.install();
+    await session("set application_name = 'report'; begin; table items");
+    await expect(whileChanging(pool, (sql) => sql.query('lock table items'), 1)).rejects.toThrow(
+      /of owner \(report\) idle in transaction .* on items/,
+    );
+    await pool.query('update odradek.source set format = 3');
+    for (const run of [db.install, () => pool.query(installSql()), () => uninstall(pool)])
+      await expect(run()).rejects.toThrow('format 3: use a newer version');
+  });
+
+  it.each([1, 2])(
+    'of format %i is removed, unless the app would lose something',
+    async (format) => {
+      const { pool, db } = await open(FIRST);
+      if (format === 2) await db.install();
+      await expect(uninstall(pool)).rejects.toThrow('have not reached their rooms');
+      for (const [object, definition] of [
+        [
+          'function mine()',
+          `returns trigger language plpgsql as 'begin perform "odradek".PUBLISH(); end'`,
+        ],
+        ['view mine', 'as table odradek.rejected'],
+        ['table odradek.mine', '()'],
+      ]) {
+        await pool.query(`create ${object} ${definition}`);
+        const error = await uninstall(pool, { discard: true }).catch((cause) => cause);
+        expect(`${error.message} ${error.detail}`).toContain(object);
+        await pool.query(`drop ${object}`);
+      }
+      const reader = await session('begin; table items');
+      const removing = uninstall(pool, { discard: true });
+      await untilPausing();
+      await pool.query('update items set n = 7');
+      await reader.query('commit');
+      await removing;
+      await uninstall(pool);
+      expect(await column("select to_regnamespace('odradek'), count(*) from pg_trigger")).toEqual([
+        null,
+        '0',
+      ]);
+    },
+  );
+});
