@@ -6,7 +6,7 @@ import { INSTALL_LOCK } from '../schema/locks.ts';
 import { readAudience } from '../tables/audience.ts';
 import { qualified, select } from '../tables/catalog.ts';
 import type { Analysis } from '../tables/planner.ts';
-import { isBusy, reading, stateOf } from '../tables/session.ts';
+import { SEARCH_PATH, isLasting, reading } from '../tables/session.ts';
 import { defineAudience } from '../tables/sync-table.ts';
 import { interruptVacuum } from '../tables/triggers.ts';
 import { adoptionOf, bodyOf, optionsIn, type FirstOptions, type Stage } from './first-function.ts';
@@ -43,12 +43,7 @@ order by strpos(prosrc, ' from ' || table_name || ' as ') = 0, pg_proc.oid desc`
 const STORE_BROKEN = `
 insert into odradek.audiences (
   table_name, relation, topic, name, version, options, problem, relations, finders, lister, evaluator, search_path
-) values ($1::text, $1::text::regclass, $2, '', $3, $4, $5, '{}', '{}', '', '', array_to_string(array(
-  select quote_ident(name) from unnest(current_schemas(false)) as name where name !~ '^pg_temp'
-) || 'pg_temp'::text, ', '))`;
-
-/** Of the connection, the server or the transaction. */
-const PASSING_STATES = /^($|08|25|40|53|57|58)/;
+) values ($1::text, $1::text::regclass, $2, '', $3, $4, $5, '{}', '{}', '', '', ${SEARCH_PATH})`;
 
 type Step = (sql: Queryable, routine: Routine, options: FirstOptions) => Promise<void>;
 
@@ -89,8 +84,7 @@ const define: Step = async (sql, routine, options) => {
       isExclusive: false,
     });
   } catch (error) {
-    if (isBusy(error) || (!(error instanceof RangeError) && PASSING_STATES.test(stateOf(error))))
-      throw error;
+    if (!isLasting(error)) throw error;
     await sql.query('rollback to defining');
     const analysis: Analysis = {
       ...{
