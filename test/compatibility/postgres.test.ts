@@ -159,6 +159,8 @@ describe('the upgrade of format 1', () => {
       await column('select count(*) from odradek.calls join odradek.outbox using (change)'),
     ).toEqual(['2']);
     expect(await column('select value from odradek.rejected')).toContain('"never relayed"');
+    const together = 'select key from odradek.outbox where has_more order by position';
+    expect(await column(together)).toEqual(['sum', 'changed', 'deleted', 'sum']);
     // What a mutation and a bridge of format 1 do.
     const [id] = await column(
       "insert into odradek.changes (room, topic, call) values ('shop', 'items', '{}') returning id",
@@ -188,11 +190,11 @@ describe('the upgrade of format 1', () => {
     await pool.query(`drop table ${LABELS_TABLE}`);
     await install(pool);
     const holder = await session('begin; lock table odradek.adopted in share mode');
-    const interrupted = expect(db.install()).rejects.toThrow('canceling');
+    const interrupted = db.install().catch(String);
     await untilThereIs(
       "(select pg_cancel_backend(pid) from pg_locks where relation = 'odradek.adopted'::regclass and not granted) as it",
     );
-    await interrupted;
+    expect(await interrupted).toContain('canceling');
     await holder.query("commit; delete from items where id = 'doomed'");
     await db.syncTable('items', { ...ITEMS, room: "case when id <> 'private' then 'shop' end" });
     const { rowsOf } = await serve();

@@ -17,14 +17,14 @@ const FUNCTIONS = `
 
 const RELATIONS = `
   select oid from pg_class where relnamespace = to_regnamespace('odradek')
-  and relname = any('{${namesOf('table|sequence|view')}}')`;
+  and relname = any('{${namesOf('table|sequence|type')}}')`;
 
 /** Postgres does not know what the body of a function uses, and drops the triggers of a table without a word. */
 const REFUSE_IF_USED = String.raw`
 select string_agg(name, ', ' order by name) into users from (
   select pg_describe_object(tableoid, oid, 0) as name from pg_proc
   where oid <> all(functions) and (
-    prosrc ~* '\modradek"?\s*\.\s*"?(${namesOf('function|table|view').join('|')})\M'
+    prosrc ~* '\modradek"?\s*\.\s*"?(${namesOf('function|table').join('|')})\M'
     or prosrc ~* '\m(publish|recheck)"?\s*\(' and concat(
       proconfig, current_setting('search_path'), array(select unnest(setconfig) from pg_db_role_setting)
     ) ~ '\modradek\M'
@@ -77,10 +77,10 @@ ${retrying(`
   ${discard === true ? '' : refuseIfIn('odradek.changes where true')}
   ${executing(`select format('drop trigger %I on %s', tgname, tgrelid::regclass) from pg_trigger
     where tgfoid = any(functions) and tgparentid = 0`)}
-  ${dropping('view', 'v')}
   execute 'drop function ' || array_to_string(functions::regprocedure[], ', ');
   ${dropping('table', 'r')}
   ${dropping('sequence', 'S')}
+  ${dropping('type', 'c')}
   -- An administrator may have made it for this role.
   if (select pg_has_role(nspowner, 'usage') from pg_namespace where nspname = 'odradek') then
     drop schema odradek;

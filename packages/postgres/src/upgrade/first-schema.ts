@@ -41,8 +41,9 @@ const GRANTS = executing(`
  */
 const COPY = `
 with copied as (
-  insert into odradek.outbox (position, transaction, version, topic, room, key, value, author, call, change)
-  select position, transaction, version, topic, room, key, value, author, call, case when call is not null then id end
+  insert into odradek.outbox (position, transaction, version, topic, room, key, value, author, call, change, has_more)
+  select position, transaction, version, topic, room, key, value, author, call, case when call is not null then id end,
+    lead(true, 1, false) over (partition by transaction, topic collate "C", room collate "C" order by position)
   from odradek.changes where position > 0 and position > last_position returning position
 ), set_aside as (
   insert into odradek.rejected (position, problem, room, topic, key, value, version, author)
