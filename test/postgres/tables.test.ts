@@ -124,6 +124,11 @@ describe('syncTable', () => {
       grant usage on schema odradek to plain; grant all on all tables in schema odradek to plain;
       grant execute on function odradek.request_reconciliation to plain`);
     expect(await triggered()).toEqual(['part', 'part', 't', 't']);
+    const first = 'odradek.sync_0123456789abcdef()';
+    await expect(
+      pool.query(`create function ${first} returns trigger language plpgsql as 'begin end';
+      create trigger first after insert on t execute function ${first}; ${printed}`),
+    ).rejects.toThrow('format 1');
     const plain = poolOf(server.urlOf().replace('test@', 'plain@'));
     onTestFinished(() => plain.end());
     await takeReason();

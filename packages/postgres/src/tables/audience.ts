@@ -1,5 +1,7 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
+import { retrying } from '../schema/locks.ts';
+import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
 import {
   FINGERPRINT,
@@ -34,8 +36,6 @@ export interface StoredAudience extends Audience {
   readonly fingerprint_now: string;
   readonly table_now: string | null;
 }
-
-const MIGRATION_ATTEMPTS_MAX = 200;
 
 /** The id of the audience that was made under this name, or else of one whose table has been renamed to it. */
 export const idOfAudience = ({ table_name, topic, name }: AudienceKey): string => `(
@@ -147,13 +147,12 @@ export const migrationOf = (audience: Audience, reason: string): string =>
   jit text := current_setting('jit');
 begin
 set local jit = off;
-for attempt in 1..${MIGRATION_ATTEMPTS_MAX} loop begin
-lock table odradek.turn in exclusive mode;
-${storing(audience, reason, allChores)}
-exit;
-exception when lock_not_available then
-  if attempt = ${MIGRATION_ATTEMPTS_MAX} then raise; end if;
-  perform pg_sleep(0.2);
-end; end loop;
+if exists (
+  select from pg_trigger join pg_proc on pg_proc.oid = tgfoid where tgrelid = ${literal(audience.table_name)}::regclass
+  and pronamespace = 'odradek'::regnamespace and proname ~ '${FIRST_FUNCTION}'
+) then
+  raise 'the table has a trigger of format 1, which would go on by its old options: call install() once';
+end if;
+${retrying(`lock table odradek.turn in exclusive mode;\n${storing(audience, reason, allChores)}`)}
 perform set_config('lock_timeout', timeout, true), set_config('jit', jit, true);
 end`)};\n`;

@@ -5,12 +5,10 @@
 import { literal, type Pool } from '../pool.ts';
 import { FIXED_SETTINGS } from '../schema/functions.ts';
 import { whileChanging } from '../schema/install.ts';
+import { LOCK_MS } from '../schema/locks.ts';
 import { familyOf, oidOf, select } from './catalog.ts';
 import { SOURCES } from './fingerprint.ts';
 import { dollarQuoted, ignoreBusy, reading } from './session.ts';
-
-/** For all tables together: the writers of the first wait while the last is being locked. */
-const LOCKING_MS_MAX = 20;
 
 /**
  * The first branch is a faster way to the note of an update that leaves the noted columns alone. The inner block writes
@@ -120,13 +118,14 @@ select 5, null, false, format('drop function odradek.note_%s() cascade', suffix)
 from routines where not exists (select from tables where tables.routine = routines.routine)
 order by 1, 4`;
 
+/** All tables share one timeout: the writers of the first wait while the last is being locked. */
 const choresBlock = (condition: string, run: string): string => `declare
   chore record;
   deadline timestamptz;
 begin
   for chore in select * from (${CHORES}) as chores where ${condition} loop
     if chore.step > 1 then
-      deadline := coalesce(deadline, clock_timestamp() + interval '${LOCKING_MS_MAX} ms');
+      deadline := coalesce(deadline, clock_timestamp() + interval '${LOCK_MS} ms');
       perform set_config('lock_timeout', greatest(1, extract(epoch from deadline - clock_timestamp()) * 1000)::integer::text, true);
     end if;
     ${run}
@@ -165,7 +164,7 @@ export async function tidyTriggers(pool: Pool): Promise<string[]> {
     if (due.length === 0 || due.length >= before) return due.map((it) => it.statement);
     before = due.length;
     await whileChanging(pool, (sql) =>
-      sql.query(`set local jit = off; do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}`),
+      sql.query(`do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}`),
     );
   }
 }

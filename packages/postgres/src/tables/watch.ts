@@ -1,6 +1,7 @@
 /** Keeps plans and triggers right while the app's schema changes. */
 import type { Logger } from '@odradek/ports';
 import type { Pool, Queryable } from '../pool.ts';
+import { DDL_SETTINGS } from '../schema/install.ts';
 import { readAudience, storeAudience, type AudienceKey, type StoredAudience } from './audience.ts';
 import { select } from './catalog.ts';
 import { differenceOf, digestOf, FINGERPRINT, TABLE } from './fingerprint.ts';
@@ -72,7 +73,7 @@ async function renew(sql: Queryable, stored: StoredAudience, reason: string): Pr
 
 /** One attempt, unlike `whileChanging`: a migration may take hours, and the next call comes soon. */
 async function repair(sql: Queryable, key: AudienceKey): Promise<void> {
-  await sql.query(`set local lock_timeout = ${TURN_WAIT_MS}; lock table odradek.turn in exclusive mode;
+  await sql.query(`${DDL_SETTINGS}; set local lock_timeout = ${TURN_WAIT_MS}; lock table odradek.turn in exclusive mode;
     set local lock_timeout = ${TABLE_WAIT_MS}; savepoint repairing`);
   const stored = await readAudience(sql, key);
   if (!stored) return;
