@@ -31,6 +31,7 @@ export const LONG_TESTS = [
     'test/outbox/outbox.test.ts',
     'test/page/demo-command.test.ts',
     'test/postgres/kills.test.ts',
+    'test/postgres/random/random.test.ts',
     'test/readme/snippets.test.ts',
     'test/security/pages.test.ts',
     'test/share-groups/state-leader-killed.test.ts',

@@ -146,6 +146,12 @@ export const CAMPAIGNS = [
     rounds: 3,
   },
   {
+    name: 'postgres-tables',
+    what: 'rooms follow tables through random DML, DDL, deploys, kills and restores',
+    test: 'test/postgres/random/random.test.ts',
+    rounds: 8,
+  },
+  {
     name: 'yjs',
     what: '100,000 keystrokes in a Yjs document, each a write of its own',
     test: 'test/yjs/keystrokes.test.ts',
