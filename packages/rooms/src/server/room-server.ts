@@ -85,17 +85,12 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel);
 
-  const recheck = async (selection: RecheckOptions, isOfBridge: boolean): Promise<void> => {
+  const recheck = async (selection: RecheckOptions, isOfBridge = true): Promise<void> => {
     const checked = checkedSelection(selection);
     await topicsExist;
     await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(services, {
-    logger,
-    ready,
-    recheck: (selection) => recheck(selection, true),
-    hasReaders,
-  });
+  const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders });
 
   const close = async (): Promise<void> => {
     pages.close();

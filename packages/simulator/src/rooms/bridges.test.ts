@@ -256,6 +256,9 @@ describe('the port of a bridge', () => {
         `{"number": ${fraction}, "either": "${digits}"}`,
       );
     expect(await stored('typed', `{"number": ${integer}}`)).toContain('cast its column to text');
+    expect(await stored('typed', `{"unknown": 1, "either": ${integer}}`)).toBe(
+      `{"either":"${integer}"}`,
+    );
     await expect(stored('typed', `{"asks": ${integer}}`)).rejects.toThrow('tries again');
   });
 

@@ -250,10 +250,14 @@ function casesOf(kind: Kind, to: string): Record<string, [sent: string, outcome:
       `{"text":${large}}`,
       isUser || to === 'rows' ? refusal('RecordTooLarge') : `{"text":${large}}`,
     ],
-    'a long integer': [`{"text":"a","id":${LONG}}`, `{"text":"a","id":${id}}`],
+    // A bridge makes a string of it, which this schema refuses.
+    'a long integer': [
+      `{"text":"a","id":${LONG}}`,
+      kind === 'bridge' ? 'rejected' : `{"text":"a","id":${id}}`,
+    ],
     'that and an unknown field': [
       `{"hash":1,"text":"a","id":${LONG}}`,
-      dropped(`{"text":"a","id":${id}}`),
+      kind === 'bridge' ? 'rejected' : dropped(`{"text":"a","id":${id}}`),
     ],
     // A database's JSON has no name twice.
     ...(kind !== 'bridge' && {
