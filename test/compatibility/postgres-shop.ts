@@ -74,6 +74,7 @@ export async function fillShop(folder: string): Promise<void> {
   await until(async () => (await room.read('news')).length === 2);
   await bridge.stop();
   await pool.query('drop function stay cascade');
+  if (queue === 'odradek.outbox') await pool.query('update odradek.cursors set position = 0');
 
   await pool.query(`update items set n = 2 where id = 'changed'; delete from items where id = 'deleted';
     insert into items values ('inserted', 0); insert into ${LABELS_TABLE} values (2, 'sale');

@@ -11,6 +11,8 @@ import {
   whileChanging,
 } from '../../packages/postgres/src/schema/install.ts';
 import { uninstall } from '../../packages/postgres/src/schema/uninstall.ts';
+import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
+import { adoptionOf, bodyOf } from '../../packages/postgres/src/upgrade/first-function.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
@@ -118,6 +120,8 @@ where pronamespace = 'odradek'::regnamespace and proname !~ '^sync_' order by 1`
 
 it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async (name) => {
   const { pool, db, serve } = await open(name);
+  // A restored table is another one, which a bridge takes two seconds to notice.
+  if (name !== FIRST) await watchTables(pool, quietLogger('shop'));
   const source = await column('select id from odradek.source');
   const { room, rowsOf, newsUpTo } = await serve();
   expect(await newsUpTo('added 100')).toEqual(NEWS);
@@ -219,6 +223,29 @@ describe('the upgrade of format 1', () => {
     const { rowsOf } = await serve();
     expect(await rowsOf('labels')).toEqual({ '\\2': 'sale' });
     expect(await rowsOf('items')).toEqual({ ...ROWS, doomed: undefined });
+  });
+
+  it('adopts the other rows if an expression fails on one, and fails no write', async () => {
+    const { pool, db } = await open();
+    await db.install();
+    const options = {
+      table: 'items',
+      alias: 'items',
+      room: '1 / n',
+      key: 'id',
+      value: 'n',
+      topic: 't',
+      version: 1,
+      stage: 'adopting',
+    } as const;
+    await pool.query(`insert into items values ('a', 0), ('b', 1); ${adoptionOf(options)};
+      create function adopt() returns trigger language plpgsql as $$${bodyOf(options)}$$;
+      create trigger of_rows after delete on items for each row execute function adopt();
+      create trigger of_all before truncate on items execute function adopt();
+      delete from items; insert into items values ('c', 1); truncate items`);
+    expect(await column('table odradek.adopted')).toEqual(
+      await column("select odradek.place('t', '1', unnest('{b,b,c}'::text[]))"),
+    );
   });
 
   it('needs the owner, and carries the grants of another role over', async () => {

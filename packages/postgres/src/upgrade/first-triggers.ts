@@ -115,9 +115,10 @@ const switchOver: Step = async (sql, routine, options) => {
     on ${options.table} for each row execute function ${routine.name}()`);
 };
 
+/** On a large table it may outlast the client's timeout, and must count even then. */
 const adopt: Step = async (sql, routine, options) => {
   await sql.query(
-    `${adoptionOf(options)}; ${replacing(routine, { ...options, stage: 'adopted' })}`,
+    `${adoptionOf(options)}; ${replacing(routine, { ...options, stage: 'adopted' })}; commit and chain`,
   );
 };
 
