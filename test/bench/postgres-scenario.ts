@@ -15,6 +15,8 @@ import { median, quantile } from './statistics.ts';
 const ROWS = 10_000;
 const CLIENTS = [1, 8, 32];
 const BULK_ROWS = Number(process.env['BENCH_POSTGRES_ROWS'] ?? 1_000_000);
+/** By then a bridge without pages polls less often. */
+const CALMING_MS = 11_000;
 const RATE = 'transactions/s';
 
 const startServer = async (): Promise<PostgresServer> =>
@@ -49,7 +51,6 @@ export async function postgres(context: Context): Promise<Measurement[]> {
   await bridge.copied();
 
   async function rest(side: string): Promise<void> {
-    await sleep(WARMUP_MS);
     // A pool closes idle connections, so each process counts with its last reading.
     const used = new Map<number, number>();
     const read = async (): Promise<number[]> => {
@@ -73,8 +74,10 @@ export async function postgres(context: Context): Promise<Measurement[]> {
     });
   }
 
+  await sleep(CALMING_MS);
   await rest('without a page');
   await using page = await openPage(bridge, database);
+  await sleep(WARMUP_MS);
   await rest('with a page');
   for (let round = 0; round < rounds; round++) {
     const delays: number[] = [];
