@@ -153,7 +153,10 @@ describe('the upgrade of format 1', () => {
     const upgrades = Promise.all([pool.query(installSql()), db.install(), db.install()]);
     await untilPausing();
     await pool.query(publish('fast'));
-    await slow.query('commit');
+    // It commits between the copy and the lock.
+    const gate = await session('begin; lock table odradek.source in share update exclusive mode');
+    await untilThereIs("pg_locks where relation = 'odradek.source'::regclass and not granted");
+    for (const client of [slow, gate]) await client.query('commit');
     await upgrades;
     const waiting = (name: string) =>
       column(`select ${name} from odradek.outbox order by position`);

@@ -59,7 +59,7 @@ const OF_ROW =
 export const adoptionOf = (options: FirstOptions): string =>
   `do ${literal(`#variable_conflict use_column
 declare
-  odradek_row record;
+  odradek_row ${options.table}%rowtype;
   odradek_places uuid[];
 begin
   insert into odradek.adopted ${placesIn(options.table, options)};
