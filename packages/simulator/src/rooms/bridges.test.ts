@@ -259,6 +259,7 @@ describe('the port of a bridge', () => {
     expect(await stored('typed', `{"unknown": 1, "either": ${integer}}`)).toBe(
       `{"either":"${integer}"}`,
     );
+    expect(await stored('typed', `{"number": true, "either": ${integer}}`)).not.toContain('cast');
     await expect(stored('typed', `{"asks": ${integer}}`)).rejects.toThrow('tries again');
   });
 

@@ -59,6 +59,7 @@ async function withMostQuoted(
     }
     return best;
   }
-  if (integers.length === 0) return check([]);
+  const ofNone = await check([]);
+  if (integers.length === 0 || typeof ofNone === 'string') return ofNone;
   return `${ofAll}. JavaScript would round ${integers[0]!.digits.slice(0, 40)}, so it is sent as a string: cast its column to text, and let the schema take a string`;
 }
