@@ -40,12 +40,12 @@ export function faultsOf({ folder, database, admin, site, writers, checkpoint }:
     await database.start();
   }
   async function replaceLog(replace: () => Promise<void>): Promise<void> {
+    await site.whileKilled(() => replace().then(work));
     await writers.commitAll();
-    await site.whileKilled(async () => {
-      await replace();
-      writers.forgetEvents();
-      await work();
-    });
+    // It is a new log to Postgres, and gets events from its registration on.
+    writers.forgetEvents();
+    await checkpoint();
+    await site.bridges.gateway.caughtUp();
   }
   return {
     'kill Postgres': () => whileDown(),

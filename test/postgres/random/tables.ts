@@ -19,7 +19,7 @@ create table issues (
   team int, n int not null, title text, due timestamptz, big bigint,
   edits int not null default 0, echo int, late int
 );
-insert into issues (id, project, team, n) select id, id, team, id from projects;
+insert into issues (id, project, team, n) select id, id, team, id + 1 from projects;
 
 create table cards (id int, shard int, team int, n int, primary key (id, shard)) partition by list (shard);
 create table cards0 partition of cards for values in (0);
