@@ -1,13 +1,12 @@
 /** The functions of the schema `odradek`. */
 
-/** The text of a key or a value must not depend on the session that reads it. */
-export const FIXED_SETTINGS: readonly string[] = [
-  "timezone = 'UTC'",
-  "datestyle = 'ISO, MDY'",
-  "intervalstyle = 'postgres'",
-  'extra_float_digits = 1',
-  "bytea_output = 'hex'",
-];
+import { COLLECTOR } from './collector.ts';
+import { CURSORS } from './cursors.ts';
+import { EVALUATION } from './evaluation.ts';
+import { RECONCILIATION } from './reconciliation.ts';
+import { UPKEEP } from './upkeep.ts';
+
+export { FIXED_SETTINGS } from './settings.ts';
 
 const AS_DEFINER = 'security definer set search_path = pg_catalog, pg_temp';
 
@@ -50,4 +49,4 @@ returns void language sql as $$
 $$;
 `;
 
-export const FUNCTIONS: string = OF_WRITERS + SHARED;
+export const FUNCTIONS: string = OF_WRITERS + SHARED + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;

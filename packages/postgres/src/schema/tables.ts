@@ -154,12 +154,15 @@ create table odradek.cursors (
   -- The bridge that does the work.
   holder text,
   seen_at timestamptz not null default now(),
-  -- Rows of tables are not kept for it any more.
-  is_lapsed boolean not null default false,
+  -- What the outbox keeps for it. That becomes less while it is silent.
+  keeps text not null default 'all' check (keeps in ('all', 'published', 'nothing')),
   -- The last write to each partition. A log that lacks one was restored.
   witnesses jsonb not null default '{}',
   has_rejects boolean not null default false,
-  generation integer,
+  -- It reconciles until its generation is that of the topic plus its own requests.
+  generation integer not null default 0,
+  requests integer not null default 0,
+  reason text,
   progress jsonb,
   primary key (log, topic)
 ) ${OF_QUEUE};

@@ -1,0 +1,83 @@
+/** The functions with which a log reads the outbox. `$1` is the log, and `$2` has the topics of the server. */
+import { ON_OWN_TABLES } from './settings.ts';
+
+const ROWS_MAX = 4000;
+const BYTES_MAX = 8 * 1024 * 1024;
+export const DELETED_MAX = 20_000;
+
+export const CURSORS: string = `
+-- 'note' and 'change' name the first of each that waits, so that others can tell whether the holder gets on.
+create function odradek.poll(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+begin
+  return json_build_object(
+    'note', coalesce(
+      (select sequence from odradek.new_notes() limit 1),
+      (select 0 from odradek.collector where incarnation is distinct from odradek.incarnation())
+    ),
+    'cursors', array(
+      select json_build_object(
+        'topic', it.topic, 'holder', holder, 'witnesses', witnesses, 'progress', progress, 'reason', coalesce(it.reason, topics.reason),
+        'generation', it.generation, 'goal', coalesce(topics.generation + requests, 0), 'revision', revision,
+        'change', (select position from odradek.outbox where topic = it.topic and position > it.position order by 1 limit 1)
+      )
+      from odradek.cursors as it left join odradek.topics on topics.topic = it.topic
+      where log = $1 and it.topic = any($2) and keeps = 'all' order by it.topic
+    )
+  );
+end $$;
+
+-- One text costs the server less than many rows. bridge/outbox.ts has its form.
+create function odradek.read(text, text[], last bigint, value_bytes integer)
+returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+begin
+  return (
+    select json_build_object(
+      'isAll', count(*) < ${ROWS_MAX} and coalesce(max(total), 0) <= ${BYTES_MAX} + value_bytes,
+      'rows', coalesce(json_agg(json_build_array(
+        position, transaction, room, topic, key, case when bytes <= value_bytes then value end, version, author, call, is_of_table,
+        has_more, case when bytes > value_bytes then format('the value has %s bytes, and may have %s', bytes, value_bytes) else problem end
+      )) filter (where total <= ${BYTES_MAX} + value_bytes), '[]')
+    )
+    from (
+      select *, sum(least(bytes, value_bytes)) over (order by position rows unbounded preceding) as total from (
+        select it.*, coalesce(octet_length(value), 0) as bytes from odradek.cursors, lateral (
+          select * from odradek.outbox where topic = cursors.topic and position > cursors.position and position <= last
+          order by position limit ${ROWS_MAX}
+        ) as it
+        where log = $1 and cursors.topic = any($2) order by it.position limit ${ROWS_MAX}
+      ) as it
+    ) as it
+  );
+end $$;
+
+-- Deletes what no log waits for. What was published stays until some log has it.
+create function odradek.trim(topic text, after bigint) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
+#variable_conflict use_column
+declare
+  of_tables bigint;
+  of_all bigint;
+  deleted bigint;
+begin
+  select coalesce(min(position) filter (where keeps = 'all'), pg_sequence_last_value('odradek.positions')),
+    coalesce(min(position) filter (where keeps <> 'nothing'), max(position))
+  into of_tables, of_all from odradek.cursors where topic = $1;
+  delete from odradek.outbox where ctid = any(array(
+    select ctid from odradek.outbox
+    where topic = $1 and position > after and position <= of_tables and (is_of_table or position <= of_all)
+    order by position limit ${DELETED_MAX}
+  ));
+  get diagnostics deleted = row_count;
+  return deleted;
+end $$;
+
+create function odradek.advance(log text, topic text, reached bigint, written jsonb)
+returns void language plpgsql ${ON_OWN_TABLES} as $$
+#variable_conflict use_column
+declare
+  before bigint := (select position from odradek.cursors where log = $1 and topic = $2);
+begin
+  update odradek.cursors set position = greatest(position, reached), witnesses = witnesses || written, seen_at = now()
+  where log = $1 and topic = $2;
+  if reached > before then perform odradek.trim($2, before); end if;
+end $$;
+`;

@@ -1,0 +1,57 @@
+/** The functions for the steps of a reconciliation. Each follows `odradek.collect` in its transaction. */
+import { ON_OWN_TABLES } from './settings.ts';
+
+/** Of the values that one step returns. */
+const BYTES_MAX = 8 * 1024 * 1024;
+
+export const RECONCILIATION: string = `
+-- Reads the next ids of a table, or of odradek.shown, and gives what their places should have. Of the latter it gives only
+-- what is new. A row without a room has the id behind which to go on, unless the walk is at its end.
+create function odradek.walk(
+  source odradek.audiences, is_of_table boolean, after text, count integer, is_dry boolean, skips_locked boolean
+) returns table (room text, key text, value text, version integer, problem text, is_new boolean)
+language plpgsql ${ON_OWN_TABLES} as $$
+#variable_conflict use_column
+declare
+  ids text[];
+  is_last boolean;
+begin
+  if is_of_table then
+    ids := array(select odradek.list(source, after, count));
+  else
+    ids := array(
+      select id from odradek.shown where audience = source.id and id >= coalesce(after, '') and id is distinct from after
+      order by id limit count
+    );
+  end if;
+  is_last := cardinality(ids) < count;
+  ids := array(select id from unnest(ids) with ordinality as it (id, at) group by id order by min(at));
+  return query
+  with sized as (
+    select *, sum(octet_length(value)) over (order by at range between unbounded preceding and 1 preceding) > ${BYTES_MAX} as is_over
+    from (
+      select * from odradek.refresh(source, ids, is_dry) full join unnest(ids) with ordinality as asked (id, at) using (id) offset 0
+    ) as it
+    where room is not null and (is_of_table or is_new)
+  )
+  select room, key, value, version, problem, is_new from sized where is_over is not true
+  union all
+  select null, ids[coalesce(min(at) - 1, cardinality(ids))], null, null, null, bool_or(is_new)
+  from sized where is_over having min(at) is not null or not is_last;
+exception when others then
+  if not odradek.suspend(source.id, sqlstate, sqlerrm, skips_locked) then raise; end if;
+end $$;
+
+-- Takes [[room, key], …], and gives those places that have no row of a table, or several.
+create function odradek.sweep(topic text, places json)
+returns table (at bigint, owners bigint, is_adopted boolean) language sql ${ON_OWN_TABLES} as $$
+  select at - 1, owners, (select true from odradek.adopted where place = asked.place limit 1) is not null
+  from (
+    select at, odradek.place($1, it ->> 0, it ->> 1) as place from json_array_elements($2) with ordinality as given (it, at) offset 0
+  ) as asked, lateral (
+    select count(*) filter (where audience = any(array(select id from odradek.audiences))) as owners
+    from odradek.shown where place = asked.place
+  ) as counted
+  where owners <> 1
+$$;
+`;

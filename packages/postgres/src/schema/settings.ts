@@ -1,0 +1,29 @@
+/** Settings that the functions of the schema make for themselves. */
+
+/** The text of a key or a value must not depend on the session that reads it. */
+export const FIXED_SETTINGS: readonly string[] = [
+  "timezone = 'UTC'",
+  "datestyle = 'ISO, MDY'",
+  "intervalstyle = 'postgres'",
+  'extra_float_digits = 1',
+  "bytea_output = 'hex'",
+];
+
+const clauses = (...settings: string[]): string =>
+  ['search_path = pg_catalog, pg_temp', 'jit = off', ...settings]
+    .map((it) => `set ${it}`)
+    .join(' ');
+
+/** A plan that was made while a queue was empty would go on scanning it when it is full. */
+export const ON_OWN_TABLES: string = clauses(
+  'enable_seqscan = off',
+  'plan_cache_mode = force_generic_plan',
+);
+
+/** With `row_security` off, a policy that would hide rows is an error. */
+export const ON_APP_TABLES: string = clauses(
+  ...FIXED_SETTINGS,
+  'row_security = off',
+  'enable_seqscan = on',
+  'plan_cache_mode = auto',
+);
