@@ -46,7 +46,7 @@ export const PACKAGES = {
   state: { imports: ['rooms', 'client', 'ports'], uses: ['libraries'] },
   react: { imports: ['rooms'], uses: ['libraries'] },
   yjs: { imports: ['rooms', 'client', ...BASE], uses: ['libraries'] },
-  postgres: { imports: ['rooms', ...BASE], uses: [] },
+  postgres: { imports: ['rooms', ...BASE], uses: ['libraries'] },
   console: { imports: ['actors', 'rooms', 'client', 'web'], uses: ['libraries'] },
   demo: { imports: ['web', 'client', 'console', 'state'], uses: ['libraries'] },
 };

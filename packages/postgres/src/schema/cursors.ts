@@ -3,6 +3,7 @@ import { ON_OWN_TABLES } from './settings.ts';
 
 const ROWS_MAX = 4000;
 const BYTES_MAX = 8 * 1024 * 1024;
+const COUNTED_MAX = 100_000;
 export const DELETED_MAX = 20_000;
 
 export const CURSORS: string = `
@@ -17,7 +18,7 @@ begin
     'cursors', array(
       select json_build_object(
         'topic', it.topic, 'holder', holder, 'witnesses', witnesses, 'progress', progress, 'reason', coalesce(it.reason, topics.reason),
-        'generation', it.generation, 'goal', coalesce(topics.generation + requests, 0), 'revision', revision,
+        'generation', it.generation, 'goal', coalesce(topics.generation + requests, 0), 'revision', revision, 'report', report,
         'change', (select position from odradek.outbox where topic = it.topic and position > it.position order by 1 limit 1)
       )
       from odradek.cursors as it left join odradek.topics on topics.topic = it.topic
@@ -26,7 +27,27 @@ begin
   );
 end $$;
 
--- One text costs the server less than many rows. bridge/outbox.ts has its form.
+create function odradek.status(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+begin
+  return (
+    select json_build_object(
+      'lagSeconds', greatest(0, extract(epoch from now() - min(noted_at))), 'backlog', count(*),
+      'tables', array(
+        select json_build_object('table', table_name, 'topic', topic, 'name', name, 'problem', problem)
+        from odradek.audiences where topic = any($2) order by table_name, topic, name
+      )
+    )
+    from (
+      select it.noted_at from odradek.cursors, lateral (
+        select noted_at from odradek.outbox where topic = cursors.topic and position > cursors.position order by position limit ${COUNTED_MAX}
+      ) as it
+      where log = $1 and topic = any($2)
+      union all select noted_at from odradek.new_notes() limit ${COUNTED_MAX}
+    ) as waiting
+  );
+end $$;
+
+-- One text costs the server less than many rows. bridge/relay.ts has its form.
 create function odradek.read(text, text[], last bigint, value_bytes integer)
 returns text language plpgsql stable ${ON_OWN_TABLES} as $$
 begin

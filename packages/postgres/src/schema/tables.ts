@@ -164,6 +164,8 @@ create table odradek.cursors (
   requests integer not null default 0,
   reason text,
   progress jsonb,
+  -- Of the last one that has ended.
+  report json,
   primary key (log, topic)
 ) ${OF_QUEUE};
 `;

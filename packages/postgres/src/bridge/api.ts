@@ -1,0 +1,60 @@
+/** What an app sees of a bridge. */
+
+export interface BridgeOptions {
+  /** The pause between two looks at an idle database. 20 by default. */
+  readonly pollMs?: number;
+}
+
+/** What a reconciliation of one topic has found so far. */
+export interface Reconciliation {
+  readonly topic: string;
+  /** First it reads the tables, and then looks in the rooms for rows that those lack. */
+  readonly phase: 'tables' | 'rooms' | 'done';
+  /** The rows of tables that it has read. */
+  readonly rows: number;
+  readonly added: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly rejected: number;
+  /** Rows that no table has, and that stay because they did not come from one. */
+  readonly foreign: number;
+  /** Keys that several rows of tables share in one room. */
+  readonly duplicates: number;
+}
+
+export interface ReconcileOptions {
+  /** By default all topics that tables go to. */
+  readonly topic?: { readonly name: string } | string;
+  /** Only compares, and counts what it would do. */
+  readonly dryRun?: boolean;
+  readonly onProgress?: (progress: Reconciliation) => void;
+}
+
+export interface FollowedTable {
+  readonly table: string;
+  readonly topic: string;
+  readonly name: string;
+  /** Why its rooms are not kept up to date. */
+  readonly problem: string | null;
+}
+
+export interface BridgeStatus {
+  /** The age of the oldest change that this log does not have. */
+  readonly lagSeconds: number;
+  /** How many such changes there are, counted up to 100,000. */
+  readonly backlog: number;
+  readonly tables: readonly FollowedTable[];
+  /** Those that are running or due. */
+  readonly reconciliations: readonly Reconciliation[];
+}
+
+/** A running bridge. Its methods answer for the whole log, on any server, and reject while Postgres cannot be reached. */
+export interface Bridge extends AsyncDisposable {
+  status(): Promise<BridgeStatus>;
+  /** Resolves when the rooms have all that committed before the call, with first copies. Rejects if a table has a problem. */
+  caughtUp(): Promise<void>;
+  /** Makes the rooms equal their tables. Rejects if a table has a problem. */
+  reconcile(options?: ReconcileOptions): Promise<Reconciliation[]>;
+  /** Gives its connection back. Call it before the broker stops and the pool ends. */
+  stop(): Promise<void>;
+}

@@ -1,0 +1,102 @@
+/** How a bridge talks to the database: whole transactions in one message each, which leave nothing behind in the session. */
+import { literal, type Pool, type PoolClient, type Statement } from '../pool.ts';
+
+/** After this the connection counts as dead. If it is not, the transaction still runs to its end. */
+const ANSWER_MS_MAX = 60_000;
+/** Well below `deadlock_timeout`, so that it is never a migration which has to give way. */
+const TABLE_LOCK_MS = 100;
+const TURN_LOCK_MS = 50_000;
+
+export const json = (value: unknown): string => literal(JSON.stringify(value));
+export const texts = (all: readonly string[]): string =>
+  `array[${all.map(literal).join()}]::text[]`;
+
+/** A crash that takes it back only repeats work. */
+export const bookkeeping = (...statements: string[]): string =>
+  `begin isolation level read committed; set local synchronous_commit = off; set local statement_timeout = ${ANSWER_MS_MAX};
+   ${statements.join(';\n')}; commit;`;
+
+/** The snapshot is taken after the lock, so it has what the last holder did. */
+export const inTurn = (...statements: string[]): string =>
+  `begin isolation level repeatable read; set local statement_timeout = 0; set local lock_timeout = ${TURN_LOCK_MS};
+   lock table odradek.turn in exclusive mode; set local lock_timeout = ${TABLE_LOCK_MS};
+   ${statements.join(';\n')}; commit;`;
+
+const ignore = (): void => {};
+
+/** Keeps one connection of a pool, so that a busy app does not starve the bridge. Whoever finds it in use borrows another. */
+export class ReservedConnection implements Pool {
+  readonly #pool: Pool;
+  /** Each function releases a connection that is in use. */
+  readonly #lent = new Set<(destroy: boolean) => void>();
+  #kept: PoolClient | undefined;
+  #waiting = 0;
+  #isClosed = false;
+
+  constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  async connect(): Promise<PoolClient> {
+    const kept = this.#kept;
+    this.#kept = undefined;
+    const client = kept ?? (await this.#borrow());
+    const release = (destroy = false): void => {
+      if (!this.#lent.delete(release)) return;
+      if (!destroy && this.#kept === undefined && this.#waiting === 0) this.#kept = client;
+      else giveBack(client, destroy);
+    };
+    this.#lent.add(release);
+    return {
+      query: (statement: string | Statement, values?: unknown[]) =>
+        client.query({
+          ...(typeof statement === 'string' ? { text: statement } : statement),
+          ...(values && { values }),
+          query_timeout: ANSWER_MS_MAX,
+        }),
+      on: (event, listener) => client.on(event, listener),
+      off: (event, listener) => client.off(event, listener),
+      release,
+    };
+  }
+
+  /** Resolves with the parsed texts of all columns named `answer`. */
+  async run<Answers extends unknown[] = []>(text: string): Promise<Answers> {
+    const client = await this.connect();
+    try {
+      const results: { rows: { answer?: string }[] }[] = [await client.query(text)].flat();
+      client.release();
+      return results
+        .flatMap(({ rows }) => rows)
+        .flatMap(({ answer }) => (answer === undefined ? [] : [JSON.parse(answer)])) as Answers;
+    } catch (error) {
+      client.release(true);
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const release of this.#lent) release(true);
+    if (this.#kept !== undefined) giveBack(this.#kept, false);
+    this.#kept = undefined;
+  }
+
+  async #borrow(): Promise<PoolClient> {
+    if (this.#isClosed) throw stopped();
+    this.#waiting++;
+    const client = await this.#pool.connect().finally(() => this.#waiting--);
+    // Without a listener a lost connection would end the process. The next statement fails with it.
+    client.on('error', ignore);
+    if (!this.#isClosed) return client;
+    giveBack(client, false);
+    throw stopped();
+  }
+}
+
+function giveBack(client: PoolClient, destroy: boolean): void {
+  if (!destroy) client.off('error', ignore);
+  client.release(destroy);
+}
+
+export const stopped = (): Error => new RangeError('the bridge has stopped');

@@ -1,0 +1,144 @@
+/** A log's rows in `odradek.cursors`, and the proof that the log still has what they say. */
+import type { BridgePort, SourceLog, Witness } from '@odradek/rooms/bridges';
+import { literal } from '../pool.ts';
+import type { Reconciliation } from './api.ts';
+import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+import type { Progress } from './progress.ts';
+
+/** The topic of rechecks. */
+export const RECHECKS = '';
+
+export interface Cursor {
+  readonly topic: string;
+  readonly holder: string | null;
+  /** The position of the first change that waits. */
+  readonly change: number | null;
+  readonly witnesses: Readonly<Record<number, Witness>>;
+  /** A reconciliation is due while this is below `goal`. */
+  readonly generation: number;
+  readonly goal: number;
+  readonly revision: number;
+  readonly reason: string;
+  readonly progress: Progress | null;
+/** Of the last reconciliation that has ended. */
+readonly report: Reconciliation | null;
+}
+
+/** A result of `odradek.poll`. */
+export interface Polled {
+  /** Null if there is nothing to collect. */
+  readonly note: number | null;
+  readonly cursors: readonly Cursor[];
+}
+
+export const isDue = ({ generation, goal }: Cursor): boolean => generation < goal;
+
+/** The bridge has to register again. */
+export class CursorsOutdated extends Error {}
+
+export class Cursors {
+  readonly sql: ReservedConnection;
+  readonly port: BridgePort;
+  readonly log: SourceLog;
+  /** The log and its topics, as the arguments of a function and as a condition. */
+  readonly args: string;
+  readonly own: string;
+  readonly polling: string;
+  readonly #id: string;
+  readonly #topics: readonly string[];
+  readonly #restarts: number;
+  /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
+  readonly #verified = new Map<string, number>();
+
+  constructor(sql: ReservedConnection, port: BridgePort, log: SourceLog, id: string) {
+    this.sql = sql;
+    this.port = port;
+    this.log = log;
+    this.#id = id;
+    this.#topics = [RECHECKS, ...port.app.topics.keys()];
+    this.#restarts = port.restarts();
+    this.args = `${literal(id)}, ${texts(this.#topics)}`;
+    this.own = `log = ${literal(id)} and topic = any(${texts(this.#topics)})`;
+    this.polling = `select odradek.poll(${this.args}) as answer`;
+  }
+
+  /** Whether the server has read the log anew since these were made. */
+  get hasLogRestarted(): boolean {
+    return this.port.restarts() !== this.#restarts;
+  }
+
+  /** A new log begins with what no other has. */
+  async register(): Promise<void> {
+    const lost = await this.sql.run<string[]>(
+      bookkeeping(
+        `select to_json(topic)::text as answer from odradek.cursors where ${this.own} and keeps = 'nothing' and topic <> ''`,
+        this.requesting('the log was away for long', "keeps <> 'all'"),
+        this.updating("keeps = 'all', seen_at = now()"),
+        `insert into odradek.cursors (log, topic, position, reason)
+         select ${literal(this.#id)}, name, coalesce((select max(position) from odradek.cursors where topic = name), 0), 'the log is new'
+         from unnest(${texts(this.#topics.toSorted())}) as name on conflict do nothing`,
+      ),
+    );
+    if (lost.length > 0)
+      this.port.logger.error(
+        'this log was away for too long: it lacks what odradek.publish has sent to other logs meanwhile',
+        { topics: lost.join() },
+      );
+  }
+
+  /** Locks the rows in the order of their topics, as all statements do that change several. */
+  updating(changes: string, condition = 'true'): string {
+    return `update odradek.cursors set ${changes} where (log, topic) in (
+      select log, topic from odradek.cursors where ${this.own} and ${condition} order by topic for update)`;
+  }
+
+  requesting(reason: string, condition?: string): string {
+    return this.updating(`requests = requests + 1, reason = ${literal(reason)}`, condition);
+  }
+
+  /** `witnesses` are in the order in which their writes ended. */
+  advancing(topic: string, position: number, witnesses: readonly Witness[]): string {
+    if (this.hasLogRestarted) throw new CursorsOutdated('the log has changed');
+    const last = new Map(witnesses.map((it) => [it.partition, it]));
+    for (const it of last.values()) this.#verified.set(`${topic}/${it.partition}`, it.position);
+    return `select odradek.advance(${literal(this.#id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})`;
+  }
+
+  /** For the other logs, when this one has found changes that no trigger has noted. */
+  alerting(topic: string): string {
+    return `update odradek.cursors set requests = requests + 1, reason = 'another log has found differences'
+      where topic = ${literal(topic)} and log <> ${literal(this.#id)}
+      and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`;
+  }
+
+  async poll(): Promise<Polled> {
+    const [polled] = await this.sql.run<[Polled]>(bookkeeping(this.polling));
+    return this.verified(polled);
+  }
+
+  async verified(polled: Polled): Promise<Polled> {
+    if (polled.cursors.length < this.#topics.length)
+      throw new CursorsOutdated('the database has no cursor for this log');
+    if (this.hasLogRestarted || (await this.log.id()) !== this.#id)
+      throw new CursorsOutdated('the log has changed');
+    for (const { topic, witnesses } of polled.cursors)
+      for (const witness of Object.values(witnesses))
+        if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)
+          await this.#verify(topic, witness);
+    return polled;
+  }
+
+  /** A log that is behind its cursors may be a copy of one that goes on using them. So it takes a new id. */
+  async #verify(topic: string, { partition, room, position }: Witness): Promise<void> {
+    await this.log.sync(topic);
+    if ((await this.log.positionOf(room, topic)) < position) {
+      await this.log.id(this.#id);
+      this.port.logger.warn(
+        'the log lacks changes from Postgres, as after a restore: tables are reconciled, but odradek.publish is not repeated',
+        { topic, room },
+      );
+      throw new CursorsOutdated('the log was restored');
+    }
+    this.#verified.set(`${topic}/${partition}`, position);
+  }
+}

@@ -1,0 +1,29 @@
+/** How far a reconciliation has come. It is stored with the cursor, so any bridge of the log can go on. */
+import type { Reconciliation } from './api.ts';
+
+export interface Progress {
+  /** Tells this run from all others. */
+  readonly run: number;
+  readonly steps: number;
+readonly goal: number;
+  readonly revision: number;
+  /** The id of the audience that is read. 0 before the first. */
+  readonly audience: number;
+  /** The second walk finds the rows that have left the table. */
+  readonly walk: 'table' | 'shown';
+  readonly after: string | null;
+  readonly idsAtOnce: number;
+  readonly report: Reconciliation;
+}
+
+export const emptyReport = (topic: string): Reconciliation => ({
+  topic,
+  phase: 'tables',
+  rows: 0,
+  added: 0,
+  changed: 0,
+  deleted: 0,
+  rejected: 0,
+  foreign: 0,
+  duplicates: 0,
+});

@@ -1,0 +1,64 @@
+/** Runs the reconciliations that are due, stores their progress, and logs it. */
+import { literal } from '../pool.ts';
+import type { Reconciliation } from './api.ts';
+import { bookkeeping, json } from './connection.ts';
+import type { Cursor, Cursors } from './cursors.ts';
+import type { Tallies } from './delivery.ts';
+import { Reconciler } from './reconciler.ts';
+
+const REPORT_MS = 10_000;
+
+interface OfTopic {
+  readonly reconciler: Reconciler;
+  reportedMs: number;
+  last?: Reconciliation;
+}
+
+export class Reconciliations {
+  readonly #cursors: Cursors;
+  readonly #tallies: Tallies;
+  readonly #topics = new Map<string, OfTopic>();
+
+  constructor(cursors: Cursors, tallies: Tallies) {
+    this.#cursors = cursors;
+    this.#tallies = tallies;
+  }
+
+  async step(cursor: Cursor, skipsLocked: boolean): Promise<void> {
+    const [cursors, { topic }] = [this.#cursors, cursor];
+    const ofTopic = this.#topics.get(topic) ?? {
+      reconciler: new Reconciler(cursors, this.#tallies, false),
+      reportedMs: -Infinity,
+    };
+    this.#topics.set(topic, ofTopic);
+    const before = ofTopic.reconciler.resume(cursor, cursor.progress);
+    const { progress, witnesses = [], hasDrifted } = await ofTopic.reconciler.step(before, skipsLocked);
+    const changes = [`progress = ${json({ ...progress, steps: progress.steps + 1 })}`];
+    // The first step reads no row.
+    if (before !== cursor.progress) changes.push('has_rejects = false');
+    if (progress.report.phase === 'done') changes.push(`generation = ${progress.goal}`, `report = ${json(progress.report)}`, 'reason = null');
+    // Another bridge may have got further.
+    const isUnchanged = `topic = ${literal(topic)} and coalesce(progress, 'null') = ${json(cursor.progress)}`;
+    await cursors.sql.run(
+      (hasDrifted ? bookkeeping(cursors.alerting(topic)) : '') +
+        bookkeeping(cursors.advancing(topic, 0, witnesses), cursors.updating(changes.join(), isUnchanged)),
+    );
+    this.#log(ofTopic, progress.report, cursor.reason);
+  }
+
+  #log(ofTopic: OfTopic, report: Reconciliation, reason: string): void {
+    const { logger, clock } = this.#cursors.port;
+    const { topic, foreign, duplicates } = report;
+    if (report.phase !== 'done') {
+      if (clock.monotonicMs() - ofTopic.reportedMs < REPORT_MS) return;
+      ofTopic.reportedMs = clock.monotonicMs();
+      return logger.info('rooms are being reconciled with Postgres', { ...report, reason });
+    }
+    logger.info('rooms have been reconciled with Postgres', { ...report, reason });
+    if (foreign > 0 && !ofTopic.last?.foreign)
+      logger.warn('rooms have rows that are from no table: `exclusive: true` would delete them', { topic, count: foreign });
+    if (duplicates > 0 && !ofTopic.last?.duplicates)
+      logger.error('several rows in Postgres have the same room and key, so only one is shown', { topic, count: duplicates });
+    ofTopic.last = report;
+  }
+}

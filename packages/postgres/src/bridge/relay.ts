@@ -1,0 +1,93 @@
+/** Takes the outbox to the rooms, and moves the log's cursors. */
+import type { BridgePort } from '@odradek/rooms/bridges';
+import { bookkeeping } from './connection.ts';
+import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
+import { Delivery, type Collected, type Tallies } from './delivery.ts';
+
+/** More become one recheck of everybody. */
+const RECHECKS_MAX = 100;
+
+/** A result of `odradek.read`. */
+interface Read {
+  readonly isAll: boolean;
+  readonly rows: readonly [
+    position: number,
+    transaction: string,
+    room: string,
+    topic: string,
+    key: string | null,
+    value: string | null,
+    version: number,
+    author: string | null,
+    call: Collected['call'] | null,
+    isOfTable: boolean,
+    hasMore: boolean,
+    problem: string | null,
+  ][];
+}
+
+interface RelayOptions {
+  /** A transaction that is sent in the same message, in front. */
+  readonly first?: string;
+  readonly lastPosition?: number;
+}
+
+/** Resolves with whether more changes wait. */
+export async function relay(
+  cursors: Cursors,
+  tallies: Tallies,
+  { first = '', lastPosition = Number.MAX_SAFE_INTEGER }: RelayOptions,
+): Promise<boolean> {
+  const { sql, port } = cursors;
+  const reading = `select odradek.read(${cursors.args}, ${lastPosition}, ${port.app.limits.recordBytes}) as answer`;
+  const [read, polled] = await sql.run<[Read, Polled]>(first + bookkeeping(reading, cursors.polling));
+  await cursors.verified(polled);
+  if (read.rows.length === 0) return false;
+  const taken = wholeTransactionsOf(read);
+  const changes = taken.filter(({ topic }) => topic !== RECHECKS);
+  const rechecks = taken.filter(({ topic }) => topic === RECHECKS);
+  const delivery = await Delivery.of(cursors, changes);
+  await recheck(port, rechecks);
+  await delivery.write(tallies);
+  // A rule may read the rows that have just been written.
+  if (changes.length > 0) await recheck(port, rechecks);
+  const reached = new Map<string, number>();
+  for (const { topic, position } of taken) reached.set(topic, position);
+  const advancing = [...reached.keys()]
+    .sort()
+    .map((topic) => cursors.advancing(topic, reached.get(topic)!, delivery.witnesses.get(topic) ?? []));
+  await sql.run(bookkeeping(...advancing));
+  return !read.isAll;
+}
+
+/** Leaves to the next step what belongs to changes that were not read. */
+function wholeTransactionsOf({ isAll, rows }: Read): Collected[] {
+  const all = rows.map(collectedOf);
+  if (isAll) return all;
+  const isEnd = (it: Collected, at: number): boolean =>
+    at + 1 < all.length && it.transaction !== all[at + 1]!.transaction;
+  const count =
+    all.findLastIndex((it, at) => !it.hasMore && (it.isOfTable || isEnd(it, at))) + 1 ||
+    all.findLastIndex(isEnd) + 1;
+  return count > 0 ? all.slice(0, count) : all;
+}
+
+function collectedOf(row: Read['rows'][number]): Collected {
+  const [position, transaction, room, topic, key, value, version, author, call, isOfTable, hasMore, problem] = row;
+  const it = { position, transaction, room, topic, key, value, version, author, isOfTable, hasMore, problem };
+  return call ? { ...it, call } : it;
+}
+
+async function recheck(port: BridgePort, rechecks: readonly Collected[]): Promise<void> {
+  const distinct = new Set(rechecks.map(({ value }) => value));
+  const selections = distinct.size > RECHECKS_MAX ? [{}] : Array.from(distinct, selectionOf);
+  await Promise.all(selections.map((it) => port.recheck(it)));
+}
+
+/** What cannot be understood selects everybody. */
+function selectionOf(value: string | null): { user?: string; room?: string } {
+  const entries = Object.entries(JSON.parse(value ?? '{}') as object);
+  return Object.fromEntries(
+    entries.filter(([name, it]) => ['user', 'room'].includes(name) && typeof it === 'string' && it.length <= 255),
+  );
+}

@@ -1,0 +1,161 @@
+/** What a bridge does in each state of machine.ts. */
+import type { AbortSignalLike } from '@odradek/ports';
+import type { BridgePort, Changes } from '@odradek/rooms/bridges';
+import { inTransaction, literal, type Pool } from '../pool.ts';
+import { install, sourceOf } from '../schema/install.ts';
+import { upgradeTriggers } from '../upgrade/first-triggers.ts';
+import { ReservedConnection, bookkeeping, inTurn } from './connection.ts';
+import { Cursors, isDue, type Polled } from './cursors.ts';
+import { Reconciliations } from './reconciliations.ts';
+import { relay } from './relay.ts';
+import { BridgeMetrics } from './status.ts';
+
+const STANDBY_POLL_MS = 500;
+/** A bridge takes the turn when the same work has waited for this long. */
+const STALL_MS = 2000;
+/** After so long without a change, a server without readers polls as rarely as a standby. */
+const QUIET_MS = 10_000;
+/** A table that has been locked for this long holds up the others no more. */
+const LOCKED_MS_MAX = 3000;
+const LOCK_NOT_AVAILABLE = '55P03';
+
+export const isLockTimeout = (error: unknown): boolean => (error as { code?: unknown } | undefined)?.code === LOCK_NOT_AVAILABLE;
+
+export class Worker {
+  readonly sql: ReservedConnection;
+  readonly metrics: BridgeMetrics;
+  /** Those of the last registration. */
+  cursors: Cursors | undefined;
+  readonly #port: BridgePort;
+  readonly #changes: Changes;
+  readonly #pollMs: number;
+  readonly #name: string;
+  #reconciliations: Reconciliations | undefined;
+  /** Settles when the step that is running has ended. */
+  #lastStep: Promise<unknown> = Promise.resolve();
+  #wakeups = 0;
+  #lockedSinceMs = Infinity;
+
+  constructor(pool: Pool, port: BridgePort, changes: Changes, pollMs: number) {
+    this.sql = new ReservedConnection(pool);
+    this.metrics = new BridgeMetrics(port);
+    this.#port = port;
+    this.#changes = changes;
+    this.#pollMs = pollMs;
+    this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
+  }
+
+  /** There is probably something to do. */
+  wake(): void {
+    this.#wakeups++;
+    this.#changes.notify();
+  }
+
+  async register(): Promise<void> {
+    const { sql } = this;
+    // A bridge upgrades the schema, but does not bring back one that was uninstalled.
+    const [isInstalled] = await sql.run<[boolean]>("select (to_regclass('odradek.source') is not null)::text as answer");
+    if (!isInstalled) throw new RangeError('the schema odradek is missing: call install() or syncTable()');
+    await install(sql);
+    await upgradeTriggers(sql);
+    const source = await inTransaction(sql, sourceOf);
+    const log = this.#port.logOf(source);
+    const cursors = new Cursors(sql, this.#port, log, await log.id());
+    await cursors.register();
+    await cursors.poll();
+    if (this.cursors?.hasLogRestarted) await sql.run(bookkeeping(cursors.requesting('the log has changed')));
+    // The newest server has the newest schemas, and its predecessor may be dead.
+    if (this.cursors === undefined) {
+      await this.takeTurn(cursors);
+      await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
+    }
+    this.metrics.setSource(source);
+    this.#reconciliations = new Reconciliations(cursors, this.metrics);
+    this.cursors = cursors;
+  }
+
+  /** The turn only saves work: the rooms recognise what two bridges bring. */
+  async takeTurn(cursors: Cursors): Promise<void> {
+    await this.sql.run(bookkeeping(cursors.updating(`holder = ${literal(this.#name)}`)));
+  }
+
+  async leaveTurn(): Promise<void> {
+    if (this.cursors !== undefined)
+      await this.sql.run(bookkeeping(this.cursors.updating('holder = null', `holder = ${literal(this.#name)}`)));
+  }
+
+  /** Resolves when this bridge has the turn. */
+  async standBy(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
+    const cursors = this.cursors!;
+    for (let [last, sinceMs] = ['', 0]; !signal.aborted; ) {
+      const polled = await cursors.poll();
+      if (this.#hasTurn(polled)) return;
+      onHealthy();
+      const work = workOf(polled);
+      if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
+      if (this.#nowMs() - sinceMs >= STALL_MS || polled.cursors.some(({ holder }) => holder === null))
+        return this.takeTurn(cursors);
+      await this.#changes.pause(STANDBY_POLL_MS);
+    }
+  }
+
+  /** Resolves when another bridge has taken the turn. */
+  async lead(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
+    const cursors = this.cursors!;
+    let busyMs = this.#nowMs();
+    /** A snapshot in which there was nothing to do. It stays the same until a transaction ends. */
+    let idle: string | undefined;
+    while (!signal.aborted) {
+      const wakeups = this.#wakeups;
+      const [snapshot] = await this.sql.run<[string]>('select to_json(pg_current_snapshot())::text as answer');
+      if (snapshot !== idle || cursors.hasLogRestarted) {
+        const polled = await cursors.poll();
+        if (!this.#hasTurn(polled)) return;
+        if (workOf(polled) === '') idle = snapshot;
+        else busyMs = this.#nowMs();
+        const hasMore = await this.step((skipsLocked) => this.#work(cursors, polled, skipsLocked));
+        onHealthy();
+        if (hasMore) continue;
+      }
+      const isQuiet = this.#nowMs() - busyMs > QUIET_MS && !this.#port.mayHaveReaders();
+      await this.#changes.until(() => this.#wakeups > wakeups, Math.max(this.#pollMs, isQuiet ? STANDBY_POLL_MS : 0));
+    }
+  }
+
+  /** Runs `work` while this bridge writes nothing else. */
+  step<T>(work: (skipsLocked: boolean) => Promise<T>): Promise<T> {
+    const step = this.#lastStep.then(() => work(this.#nowMs() - this.#lockedSinceMs > LOCKED_MS_MAX));
+    this.#lastStep = step.then(
+      () => (this.#lockedSinceMs = Infinity),
+      (error: unknown) => (this.#lockedSinceMs = isLockTimeout(error) ? Math.min(this.#lockedSinceMs, this.#nowMs()) : Infinity),
+    );
+    return step;
+  }
+
+  /** Resolves with whether there is more to do at once. */
+  async #work(cursors: Cursors, polled: Polled, skipsLocked: boolean): Promise<boolean> {
+    // While the outbox has changes, the notes wait. So those of one row merge, and a slow log gets less to write.
+    const isBehind = polled.cursors.some(({ change }) => change !== null);
+    const first = isBehind ? '' : inTurn(`select odradek.collect(${skipsLocked})`);
+    if ((isBehind || polled.note !== null) && (await relay(cursors, this.metrics, { first }))) return true;
+    const due = polled.cursors.filter(isDue);
+    for (const cursor of due) await this.#reconciliations!.step(cursor, skipsLocked);
+    return due.length > 0 || (isBehind && polled.note !== null);
+  }
+
+  #hasTurn({ cursors }: Polled): boolean {
+    return cursors.some(({ holder }) => holder === this.#name);
+  }
+
+  #nowMs(): number {
+    return this.#port.clock.monotonicMs();
+  }
+}
+
+/** Names the oldest work, or is empty. */
+function workOf({ note, cursors }: Polled): string {
+  const changes = cursors.flatMap(({ change }) => change ?? []);
+  if (changes.length > 0) return `change ${Math.min(...changes)}`;
+  if (note !== null) return `note ${note}`;
+  return cursors.filter(isDue).map(({ progress }) => `step ${progress?.run} ${progress?.steps}`).join();
+}
