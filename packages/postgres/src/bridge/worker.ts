@@ -57,7 +57,7 @@ export class Worker {
     const [isInstalled] = await sql.run<[boolean]>("select (to_regclass('odradek.source') is not null)::text as answer");
     if (!isInstalled) throw new RangeError('the schema odradek is missing: call install() or syncTable()');
     await install(sql);
-    await upgradeTriggers(sql);
+    await upgradeTriggers(sql, this.#port.logger);
     const source = await inTransaction(sql, sourceOf);
     const log = this.#port.logOf(source);
     const cursors = new Cursors(sql, this.#port, log, await log.id());

@@ -26,6 +26,7 @@ create table odradek.changes (
   author text check (octet_length(author) between 1 and 255),
   call json
 ) ${OF_QUEUE};
+create index on odradek.changes (transaction);
 
 create table odradek.rejected (
   position bigint primary key,
@@ -36,7 +37,8 @@ create table odradek.rejected (
   key text,
   value text,
   version integer not null,
-  author text
+  author text,
+  is_of_table boolean not null default false
 );
 
 create table odradek.calls (
@@ -48,11 +50,8 @@ create table odradek.calls (
 create index on odradek.calls (called_at);
 `;
 
-/** What format 2 adds to them. */
+/** What format 2 adds. An upgrade runs this while the app writes, so it must not touch the first tables. */
 export const SECOND_TABLES: string = `
-create index on odradek.changes (transaction);
-alter table odradek.rejected add is_of_table boolean not null default false;
-
 -- Which rows have changed. The tag 0 notes the commit of a transaction that has added to odradek.changes.
 create table odradek.notes (
   transaction xid8 not null default pg_current_xact_id(),
