@@ -1,33 +1,54 @@
 /** The module `odradek/postgres`. */
+import type { Logger } from '@odradek/ports';
 import type { Caller, Mutation } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
-import { startBridge, type Bridge } from './bridge.ts';
-import type { Pool } from './pool.ts';
-import { whileInstalling } from './schema.ts';
+import type { Bridge, BridgeOptions } from './bridge/api.ts';
+import { startBridge, type StartedBridge } from './bridge/bridge.ts';
+import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
-import { checkTableOptions, syncTable, type TableOptions } from './table-trigger.ts';
+import { checkNames } from './option-names.ts';
+import type { Pool } from './pool.ts';
+import { install, installSql } from './schema/install.ts';
+import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
+import { SecondAudienceGuard } from './second-audience.ts';
+import { checkTableOptions, type TableOptions } from './tables/options.ts';
+import { syncTable, tableSql, unsyncTable } from './tables/sync-table.ts';
+import { upgradeTriggers } from './upgrade/first-triggers.ts';
 
-export type { Bridge } from './bridge.ts';
-export type { Pool, PoolClient, Queryable, Statement } from './pool.ts';
+export type * from './bridge/api.ts';
+export type { SqlMutationOptions } from './mutations/options.ts';
 export type { SqlFunction, SqlTransaction } from './mutations/sql-mutation.ts';
-export type { TableOptions } from './table-trigger.ts';
+export type { Pool, PoolClient, Queryable, Statement } from './pool.ts';
+export type { UninstallOptions } from './schema/uninstall.ts';
+export type { TableOptions } from './tables/options.ts';
 
 /** The app's database, as its rooms use it. */
 export interface Postgres {
-  /** Creates the schema `odradek` with the function `odradek.publish`, unless it exists. Every server may call it at its start. */
+  /** Creates or upgrades the schema `odradek`, with `odradek.publish` and `odradek.recheck`. Every server may call it at its start. */
   install(): Promise<void>;
   /**
-   * Installs, makes the triggers that publish each change of a table, and copies its rows. While the options stay the
-   * same, a further call changes nothing. Resolves with the number of copied rows.
+   * Installs, and has the bridges copy and follow a table. While the options stay the same, a further call changes
+   * nothing. Resolves with the number of rows to be copied.
    */
   syncTable(table: string, options: TableOptions): Promise<number>;
+  /** Stops following a table, and has the bridges take its rows out of the rooms. Resolves with whether it was followed. */
+  unsyncTable(table: string, options: Pick<TableOptions, 'topic' | 'name'>): Promise<boolean>;
+  /** Removes the schema and all triggers. The rooms keep their rows. */
+  uninstall(options?: UninstallOptions): Promise<void>;
+  /** The SQL of these calls, for a migration tool. They change nothing. */
+  readonly sql: {
+    install(): string;
+    syncTable(table: string, options: TableOptions): Promise<string>;
+    uninstall(options?: UninstallOptions): string;
+  };
   /** The same mutation, with a transaction as its server's half. List the result in the app's rules. */
   mutation<Sent, Result, Args, In, Out, U extends Caller = Caller>(
     shared: Mutation<Sent, Result, Args, In, Out>,
     run: SqlFunction<Args, NoInfer<Result>, U>,
+    options?: SqlMutationOptions,
   ): Mutation<Sent, Result, Args, In, Out>;
   /** Brings what commits to the rooms of a broker or gateway. Start one on every server. It keeps one connection of the pool. */
-  bridge(server: { bridgePort(): BridgePort }): Bridge;
+  bridge(server: { bridgePort(): BridgePort }, options?: BridgeOptions): Bridge;
 }
 
 /**
@@ -38,17 +59,58 @@ export interface Postgres {
 export function postgres(pool: Pool): Postgres {
   if (typeof pool?.connect !== 'function' || !('totalCount' in pool))
     throw new TypeError('pass a Pool of the package pg');
+  const bridges = new Map<StartedBridge, Logger>();
+  const audiences = new SecondAudienceGuard();
+  const onCommit = (): void => bridges.forEach((_, it) => it.wake());
+  const prepare = (): Promise<void> => install(pool).then(() => upgradeTriggers(pool));
   return {
-    install: () => whileInstalling(pool, async () => {}),
+    install: prepare,
     async syncTable(table, options) {
       checkTableOptions(options);
-      return whileInstalling(pool, (sql) => syncTable(sql, table, options));
+      const count = await audiences.guard(table, options, bridges.size === 0, () =>
+        prepare().then(() => syncTable(pool, table, options)),
+      );
+      for (const logger of bridges.values()) audiences.report(logger);
+      return count;
     },
-    mutation(shared, run) {
+    async unsyncTable(table, options) {
+      checkTableOptions({ ...options, room: '' });
+      await prepare();
+      audiences.forget(table, options);
+      return unsyncTable(pool, table, options);
+    },
+    async uninstall(options = {}) {
+      checkNames(options, ['discard']);
+      await uninstall(pool, options);
+    },
+    sql: {
+      install: installSql,
+      async syncTable(table, options) {
+        checkTableOptions(options);
+        return tableSql(pool, table, options);
+      },
+      uninstall(options = {}) {
+        checkNames(options, ['discard']);
+        return uninstallSql(options);
+      },
+    },
+    mutation(shared, run, options = {}) {
       if (typeof shared?.encode !== 'function' || typeof run !== 'function')
         throw new TypeError('pass a result of mutation(), and a function');
-      return { ...shared, runOutside: outsideFunctionOf(pool, shared.name, run) };
+      checkNames(options, ['isolation']);
+      return {
+        ...shared,
+        runOutside: outsideFunctionOf(pool, shared.name, run, { ...options, onCommit }),
+      };
     },
-    bridge: (server) => startBridge(pool, server.bridgePort()),
+    bridge(server, options = {}) {
+      const port = server.bridgePort();
+      const started: StartedBridge = startBridge(pool, port, options, () =>
+        bridges.delete(started),
+      );
+      bridges.set(started, port.logger);
+      audiences.report(port.logger);
+      return started.bridge;
+    },
   };
 }

@@ -22,7 +22,12 @@ export interface StartedBridge {
   wake(): void;
 }
 
-export function startBridge(pool: Pool, port: BridgePort, options: BridgeOptions, onStop: () => void): StartedBridge {
+export function startBridge(
+  pool: Pool,
+  port: BridgePort,
+  options: BridgeOptions,
+  onStop: () => void,
+): StartedBridge {
   checkNames(options, ['pollMs']);
   const { pollMs = POLL_MS } = options;
   if (!(Number.isInteger(pollMs) && pollMs >= 1 && pollMs <= POLL_MS_MAX))
@@ -36,7 +41,9 @@ export function startBridge(pool: Pool, port: BridgePort, options: BridgeOptions
     for (let attempt = 1; ; attempt++)
       try {
         const { count } = life.registrations();
-        await changes.until(() => worker.cursors !== undefined || life.registrations().count > count);
+        await changes.until(
+          () => worker.cursors !== undefined || life.registrations().count > count,
+        );
         if (worker.cursors === undefined) throw life.registrations().error;
         return await answer({ cursors: worker.cursors, worker, changes });
       } catch (error) {

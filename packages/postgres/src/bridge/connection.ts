@@ -22,7 +22,11 @@ export const inTurn = (...statements: string[]): string =>
    lock table odradek.turn in exclusive mode; set local lock_timeout = ${TABLE_LOCK_MS};
    ${statements.join(';\n')}; commit;`;
 
-const ignore = (): void => {};
+const lost = new WeakSet<PoolClient>();
+
+function noteLoss(this: PoolClient): void {
+  lost.add(this);
+}
 
 /** Keeps one connection of a pool, so that a busy app does not starve the bridge. Whoever finds it in use borrows another. */
 export class ReservedConnection implements Pool {
@@ -40,7 +44,8 @@ export class ReservedConnection implements Pool {
   async connect(): Promise<PoolClient> {
     const kept = this.#kept;
     this.#kept = undefined;
-    const client = kept ?? (await this.#borrow());
+    if (kept && lost.has(kept)) giveBack(kept, true);
+    const client = kept && !lost.has(kept) ? kept : await this.#borrow();
     const release = (destroy = false): void => {
       if (!this.#lent.delete(release)) return;
       if (!destroy && this.#kept === undefined && this.#waiting === 0) this.#kept = client;
@@ -86,8 +91,8 @@ export class ReservedConnection implements Pool {
     if (this.#isClosed) throw stopped();
     this.#waiting++;
     const client = await this.#pool.connect().finally(() => this.#waiting--);
-    // Without a listener a lost connection would end the process. The next statement fails with it.
-    client.on('error', ignore);
+    // Without a listener a lost connection would end the process.
+    client.on('error', noteLoss);
     if (!this.#isClosed) return client;
     giveBack(client, false);
     throw stopped();
@@ -95,7 +100,7 @@ export class ReservedConnection implements Pool {
 }
 
 function giveBack(client: PoolClient, destroy: boolean): void {
-  if (!destroy) client.off('error', ignore);
+  if (!destroy) client.off('error', noteLoss);
   client.release(destroy);
 }
 

@@ -8,6 +8,11 @@ import type { Progress } from './progress.ts';
 /** The topic of rechecks. */
 export const RECHECKS = '';
 
+/** How long a bridge may go on under an id that another server has given up. */
+const ID_MS = 1000;
+/** For so long the index remembers a write. A position is at least 100 times the time at which it was given. */
+const WITNESS_MS = 30 * 24 * 60 * 60 * 1000;
+
 export interface Cursor {
   readonly topic: string;
   readonly holder: string | null;
@@ -20,8 +25,8 @@ export interface Cursor {
   readonly revision: number;
   readonly reason: string;
   readonly progress: Progress | null;
-/** Of the last reconciliation that has ended. */
-readonly report: Reconciliation | null;
+  /** Of the last reconciliation that has ended. */
+  readonly report: Reconciliation | null;
 }
 
 /** A result of `odradek.poll`. */
@@ -49,6 +54,7 @@ export class Cursors {
   readonly #restarts: number;
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
   readonly #verified = new Map<string, number>();
+  #idAskedMs = -Infinity;
 
   constructor(sql: ReservedConnection, port: BridgePort, log: SourceLog, id: string) {
     this.sql = sql;
@@ -119,7 +125,7 @@ export class Cursors {
   async verified(polled: Polled): Promise<Polled> {
     if (polled.cursors.length < this.#topics.length)
       throw new CursorsOutdated('the database has no cursor for this log');
-    if (this.hasLogRestarted || (await this.log.id()) !== this.#id)
+    if (this.hasLogRestarted || (await this.#hasNewId()))
       throw new CursorsOutdated('the log has changed');
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))
@@ -128,15 +134,31 @@ export class Cursors {
     return polled;
   }
 
+  async #hasNewId(): Promise<boolean> {
+    const nowMs = this.port.clock.monotonicMs();
+    if (nowMs - this.#idAskedMs < ID_MS) return false;
+    if ((await this.log.id()) !== this.#id) return true;
+    this.#idAskedMs = nowMs;
+    return false;
+  }
+
   /** A log that is behind its cursors may be a copy of one that goes on using them. So it takes a new id. */
   async #verify(topic: string, { partition, room, position }: Witness): Promise<void> {
     await this.log.sync(topic);
     if ((await this.log.positionOf(room, topic)) < position) {
-      await this.log.id(this.#id);
-      this.port.logger.warn(
-        'the log lacks changes from Postgres, as after a restore: tables are reconciled, but odradek.publish is not repeated',
-        { topic, room },
+      const id = await this.log.id(this.#id);
+      this.#idAskedMs = -Infinity;
+      await this.sql.run(
+        bookkeeping(
+          `insert into odradek.cursors (log, topic, position, reason) select ${literal(id)}, topic, position, 'the log may have been restored'
+           from odradek.cursors where ${this.own} order by topic on conflict do nothing`,
+        ),
       );
+      if (this.port.clock.wallTimeMs() - position / 100 < WITNESS_MS)
+        this.port.logger.warn(
+          'the log lacks changes from Postgres, as after a restore: tables are reconciled, but odradek.publish is not repeated',
+          { topic, room },
+        );
       throw new CursorsOutdated('the log was restored');
     }
     this.#verified.set(`${topic}/${partition}`, position);

@@ -50,14 +50,16 @@ export class Delivery {
   /** Drops the changes that would leave their rows as they are, and counts all. */
   async compare(): Promise<Record<Effect, number>> {
     const counts = { added: 0, changed: 0, deleted: 0, none: 0 };
-    for (const [name, lane] of this.#lanes) {
+    // Rooms that are compared at once share their reads of the log.
+    const comparing = Array.from(this.#lanes, async ([name, lane]) => {
       const last = new Map(lane.changes.map((it) => [it.key, it]));
       const changes = lane.changes.filter((it) => !it.isVoid && last.get(it.key) === it);
       const effects = await this.#cursors.log.effectsOf(lane.room, lane.topic, changes);
       for (const effect of effects) counts[effect]++;
       lane.changes = changes.filter((_, at) => effects[at] !== 'none');
       if (lane.changes.length === 0) this.#lanes.delete(name);
-    }
+    });
+    await Promise.all(comparing);
     return counts;
   }
 

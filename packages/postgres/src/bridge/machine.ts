@@ -52,7 +52,8 @@ export function startLifeCycle(worker: Worker, port: BridgePort, onChange: () =>
       })),
       countFailure: assign(({ context }) => ({ failures: context.failures + 1 })),
       reportFailure({ context: { failures }, event }) {
-        if (!isPassing(errorOf(event)) || failures > QUIET_FAILURES) warn(errorOf(event), failures === 1);
+        if (!isPassing(errorOf(event)) || failures > QUIET_FAILURES)
+          warn(errorOf(event), failures === 1);
       },
     },
     delays: { retry: ({ context }) => retryPauseMs(random, context.failures, RETRY_MS_MAX) },
@@ -92,5 +93,8 @@ export function startLifeCycle(worker: Worker, port: BridgePort, onChange: () =>
   const actor = createActor(machine, { clock });
   actor.subscribe(onChange);
   actor.start();
-  return { registrations: () => actor.getSnapshot().context.registrations, stop: () => void actor.stop() };
+  return {
+    registrations: () => actor.getSnapshot().context.registrations,
+    stop: () => void actor.stop(),
+  };
 }

@@ -5,7 +5,7 @@ export interface Progress {
   /** Tells this run from all others. */
   readonly run: number;
   readonly steps: number;
-readonly goal: number;
+  readonly goal: number;
   readonly revision: number;
   /** The id of the audience that is read. 0 before the first. */
   readonly audience: number;

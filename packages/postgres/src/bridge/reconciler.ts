@@ -15,7 +15,13 @@ const IDS_FIRST = 200;
 const IDS_MAX = 4000;
 const CHARACTERS_WANTED = 4 * 1024 * 1024;
 
-type Wanted = readonly [room: string, key: string, value: string | null, version: number, problem: string | null];
+type Wanted = readonly [
+  room: string,
+  key: string,
+  value: string | null,
+  version: number,
+  problem: string | null,
+];
 
 /** What a step has read. */
 interface Snapshot<Row> {
@@ -38,7 +44,13 @@ export class Reconciler {
   readonly #tallies: Tallies;
   readonly #isDry: boolean;
   /** A bridge that takes over reads the rooms from their start. `taken` stays until its step has succeeded. */
-  #sweep: { run: number; rows: AsyncIterator<readonly StoredRow[], void>; taken?: readonly StoredRow[] | void } | undefined;
+  #sweep:
+    | {
+        run: number;
+        rows: AsyncIterator<readonly StoredRow[], void>;
+        taken?: readonly StoredRow[] | void;
+      }
+    | undefined;
 
   constructor(cursors: Cursors, tallies: Tallies, isDry: boolean) {
     this.#cursors = cursors;
@@ -51,12 +63,24 @@ export class Reconciler {
     if (progress?.revision === revision && progress.report.phase !== 'done') return progress;
     const run = this.#cursors.port.random.uint32();
     const report = emptyReport(topic);
-    return { run, steps: 0, goal, revision, audience: 0, walk: 'table', after: null, idsAtOnce: IDS_FIRST, report };
+    return {
+      run,
+      steps: 0,
+      goal,
+      revision,
+      audience: 0,
+      walk: 'table',
+      after: null,
+      idsAtOnce: IDS_FIRST,
+      report,
+    };
   }
 
   /** A step that has to be repeated resolves with the same progress. */
   step(progress: Progress, skipsLocked: boolean): Promise<Step> {
-    return progress.report.phase === 'tables' ? this.#walk(progress, skipsLocked) : this.#sweepRooms(progress, skipsLocked);
+    return progress.report.phase === 'tables'
+      ? this.#walk(progress, skipsLocked)
+      : this.#sweepRooms(progress, skipsLocked);
   }
 
   async #walk(progress: Progress, skipsLocked: boolean): Promise<Step> {
@@ -102,7 +126,9 @@ export class Reconciler {
     const stored = (sweep.taken ??= (await sweep.rows.next()).value);
     if (!stored) return done;
     // Postgres has no NUL in a text, and no table's row has this character in its place.
-    const places = stored.map(({ room, key }) => [room, key].map((it) => it.replaceAll('\0', '\u0001')));
+    const places = stored.map(({ room, key }) =>
+      [room, key].map((it) => it.replaceAll('\0', '\u0001')),
+    );
     const read = await this.#read<[at: number, owners: number, isAdopted: boolean]>(
       progress,
       skipsLocked,
@@ -125,7 +151,11 @@ export class Reconciler {
   }
 
   /** The result is fetched after the commit, so that a bridge on a slow link does not keep the turn. */
-  async #read<Row>({ report }: Progress, skipsLocked: boolean, query: string): Promise<Snapshot<Row>> {
+  async #read<Row>(
+    { report }: Progress,
+    skipsLocked: boolean,
+    query: string,
+  ): Promise<Snapshot<Row>> {
     const topic = literal(report.topic);
     const [snapshot] = await this.#cursors.sql.run<[Snapshot<Row>]>(
       `${inTurn(
@@ -154,14 +184,24 @@ export class Reconciler {
     const { topic } = report;
     while (await relay(this.#cursors, this.#tallies, { lastPosition }));
     await this.#cursors.log.sync(topic);
-    const changes = wanted.map(
-      ([room, key, value, version, problem], at): Collected => ({
-        position: lastPosition + 1 + at, transaction: '0', room, topic, key, value, version, author: null, isOfTable: true, hasMore: false, problem,
-      }),
-    );
+    const changes = wanted.map(([room, key, value, version, problem], at): Collected => ({
+      position: lastPosition + 1 + at,
+      transaction: '0',
+      room,
+      topic,
+      key,
+      value,
+      version,
+      author: null,
+      isOfTable: true,
+      hasMore: false,
+      problem,
+    }));
     const delivery = await Delivery.of(this.#cursors, changes);
     const { added, changed, deleted } = await delivery.compare();
-    const isInTime = this.#isDry ? !(await delivery.isOvertaken()) : await delivery.write(this.#tallies);
+    const isInTime = this.#isDry
+      ? !(await delivery.isOvertaken())
+      : await delivery.write(this.#tallies);
     const witnesses = delivery.witnesses.get(topic);
     if (!isInTime) return { progress, witnesses };
     const counted: Reconciliation = {
@@ -185,8 +225,12 @@ function idsAfter(wanted: readonly Wanted[], idsAtOnce: number): number {
   return Math.min(IDS_MAX, Math.ceil((idsAtOnce * CHARACTERS_WANTED) / characters));
 }
 
-function nextWalk({ audience, walk, report }: Progress, all: Snapshot<unknown>['audiences']): Partial<Progress> {
-  if (walk === 'table' && all.some(({ id }) => id === audience)) return { walk: 'shown', after: null };
+function nextWalk(
+  { audience, walk, report }: Progress,
+  all: Snapshot<unknown>['audiences'],
+): Partial<Progress> {
+  if (walk === 'table' && all.some(({ id }) => id === audience))
+    return { walk: 'shown', after: null };
   const next = all.find(({ id }) => id > audience);
   return next
     ? { audience: next.id, walk: 'table', after: null, idsAtOnce: IDS_FIRST }

@@ -32,16 +32,28 @@ export class Reconciliations {
     };
     this.#topics.set(topic, ofTopic);
     const before = ofTopic.reconciler.resume(cursor, cursor.progress);
-    const { progress, witnesses = [], hasDrifted } = await ofTopic.reconciler.step(before, skipsLocked);
+    const {
+      progress,
+      witnesses = [],
+      hasDrifted,
+    } = await ofTopic.reconciler.step(before, skipsLocked);
     const changes = [`progress = ${json({ ...progress, steps: progress.steps + 1 })}`];
     // The first step reads no row.
     if (before !== cursor.progress) changes.push('has_rejects = false');
-    if (progress.report.phase === 'done') changes.push(`generation = ${progress.goal}`, `report = ${json(progress.report)}`, 'reason = null');
+    if (progress.report.phase === 'done')
+      changes.push(
+        `generation = ${progress.goal}`,
+        `report = ${json(progress.report)}`,
+        'reason = null',
+      );
     // Another bridge may have got further.
     const isUnchanged = `topic = ${literal(topic)} and coalesce(progress, 'null') = ${json(cursor.progress)}`;
     await cursors.sql.run(
       (hasDrifted ? bookkeeping(cursors.alerting(topic)) : '') +
-        bookkeeping(cursors.advancing(topic, 0, witnesses), cursors.updating(changes.join(), isUnchanged)),
+        bookkeeping(
+          cursors.advancing(topic, 0, witnesses),
+          cursors.updating(changes.join(), isUnchanged),
+        ),
     );
     this.#log(ofTopic, progress.report, cursor.reason);
   }
@@ -56,9 +68,15 @@ export class Reconciliations {
     }
     logger.info('rooms have been reconciled with Postgres', { ...report, reason });
     if (foreign > 0 && !ofTopic.last?.foreign)
-      logger.warn('rooms have rows that are from no table: `exclusive: true` would delete them', { topic, count: foreign });
+      logger.warn('rooms have rows that are from no table: `exclusive: true` would delete them', {
+        topic,
+        count: foreign,
+      });
     if (duplicates > 0 && !ofTopic.last?.duplicates)
-      logger.error('several rows in Postgres have the same room and key, so only one is shown', { topic, count: duplicates });
+      logger.error('several rows in Postgres have the same room and key, so only one is shown', {
+        topic,
+        count: duplicates,
+      });
     ofTopic.last = report;
   }
 }

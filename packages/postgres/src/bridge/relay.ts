@@ -40,7 +40,9 @@ export async function relay(
 ): Promise<boolean> {
   const { sql, port } = cursors;
   const reading = `select odradek.read(${cursors.args}, ${lastPosition}, ${port.app.limits.recordBytes}) as answer`;
-  const [read, polled] = await sql.run<[Read, Polled]>(first + bookkeeping(reading, cursors.polling));
+  const [read, polled] = await sql.run<[Read, Polled]>(
+    first + bookkeeping(reading, cursors.polling),
+  );
   await cursors.verified(polled);
   if (read.rows.length === 0) return false;
   const taken = wholeTransactionsOf(read);
@@ -55,7 +57,9 @@ export async function relay(
   for (const { topic, position } of taken) reached.set(topic, position);
   const advancing = [...reached.keys()]
     .sort()
-    .map((topic) => cursors.advancing(topic, reached.get(topic)!, delivery.witnesses.get(topic) ?? []));
+    .map((topic) =>
+      cursors.advancing(topic, reached.get(topic)!, delivery.witnesses.get(topic) ?? []),
+    );
   await sql.run(bookkeeping(...advancing));
   return !read.isAll;
 }
@@ -73,8 +77,33 @@ function wholeTransactionsOf({ isAll, rows }: Read): Collected[] {
 }
 
 function collectedOf(row: Read['rows'][number]): Collected {
-  const [position, transaction, room, topic, key, value, version, author, call, isOfTable, hasMore, problem] = row;
-  const it = { position, transaction, room, topic, key, value, version, author, isOfTable, hasMore, problem };
+  const [
+    position,
+    transaction,
+    room,
+    topic,
+    key,
+    value,
+    version,
+    author,
+    call,
+    isOfTable,
+    hasMore,
+    problem,
+  ] = row;
+  const it = {
+    position,
+    transaction,
+    room,
+    topic,
+    key,
+    value,
+    version,
+    author,
+    isOfTable,
+    hasMore,
+    problem,
+  };
   return call ? { ...it, call } : it;
 }
 
@@ -88,6 +117,8 @@ async function recheck(port: BridgePort, rechecks: readonly Collected[]): Promis
 function selectionOf(value: string | null): { user?: string; room?: string } {
   const entries = Object.entries(JSON.parse(value ?? '{}') as object);
   return Object.fromEntries(
-    entries.filter(([name, it]) => ['user', 'room'].includes(name) && typeof it === 'string' && it.length <= 255),
+    entries.filter(
+      ([name, it]) => ['user', 'room'].includes(name) && typeof it === 'string' && it.length <= 255,
+    ),
   );
 }

@@ -47,10 +47,14 @@ export async function caughtUp(
 
 async function checkTables(cursors: Cursors, topics: readonly string[]): Promise<void> {
   for (const { table, topic, problem } of (await statusOf(cursors)).tables)
-    if (problem !== null && topics.includes(topic)) throw new Error(`${table} cannot be followed: ${problem}`);
+    if (problem !== null && topics.includes(topic))
+      throw new Error(`${table} cannot be followed: ${problem}`);
 }
 
-export async function reconcile(request: Request, { topic, dryRun, onProgress }: ReconcileOptions): Promise<Reconciliation[]> {
+export async function reconcile(
+  request: Request,
+  { topic, dryRun, onProgress }: ReconcileOptions,
+): Promise<Reconciliation[]> {
   const { cursors } = request;
   const followed = new Set((await statusOf(cursors)).tables.map((it) => it.topic));
   const name = typeof topic === 'object' ? topic.name : topic;
@@ -58,7 +62,9 @@ export async function reconcile(request: Request, { topic, dryRun, onProgress }:
     throw new RangeError(`no table goes to a topic ${JSON.stringify(name)} of this app`);
   const topics = name === undefined ? [...followed].sort() : [name];
   if (!dryRun) {
-    await cursors.sql.run(bookkeeping(cursors.requesting('it was asked for', `topic = any(${texts(topics)})`)));
+    await cursors.sql.run(
+      bookkeeping(cursors.requesting('it was asked for', `topic = any(${texts(topics)})`)),
+    );
     return (await caughtUp(request, topics, onProgress)).map(({ report }) => report!);
   }
   await caughtUp(request, topics);
@@ -68,9 +74,13 @@ export async function reconcile(request: Request, { topic, dryRun, onProgress }:
   return reports;
 }
 
-async function compare({ cursors, worker }: Request, topic: string, onProgress: ReconcileOptions['onProgress']): Promise<Reconciliation> {
+async function compare(
+  { cursors, worker }: Request,
+  topic: string,
+  onProgress: ReconcileOptions['onProgress'],
+): Promise<Reconciliation> {
   const reconciler = new Reconciler(cursors, worker.metrics, true);
-  for (let progress: Progress | null = null; ; ) {
+  for (let progress: Progress | null = null; ;) {
     const cursor = (await cursors.poll()).cursors.find((it) => it.topic === topic)!;
     const before: Progress = reconciler.resume(cursor, progress);
     ({ progress } = await worker.step(() => reconciler.step(before, false)));

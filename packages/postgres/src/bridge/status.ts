@@ -56,7 +56,8 @@ export class BridgeMetrics implements Tallies {
         ({ table, topic, name }) => table === it.table && topic === it.topic && name === it.name,
       );
       if (it.problem === (before?.problem ?? null)) continue;
-      if (it.problem === null) logger.info('a table is followed again', { table: it.table, topic: it.topic });
+      if (it.problem === null)
+        logger.info('a table is followed again', { table: it.table, topic: it.topic });
       else logger.error('a table cannot be followed, so its rooms are out of date', { ...it });
     }
     [this.#status, this.#readMs] = [status, clock.monotonicMs()];
@@ -66,16 +67,45 @@ export class BridgeMetrics implements Tallies {
     const { lagSeconds, backlog, tables, reconciliations } = this.#status;
     const source = this.#source;
     const ageMs = this.#port.clock.monotonicMs() - this.#readMs;
-    const one = (name: string, help: string, value: number): MetricFamily => gauge(name, help, [{ labels: { source }, value }]);
+    const one = (name: string, help: string, value: number): MetricFamily =>
+      gauge(name, help, [{ labels: { source }, value }]);
     const byTopic = (name: string, help: string, counts: TopicCounts): MetricFamily =>
-      counter(name, help, Array.from(counts, ([topic, value]) => ({ labels: { source, topic }, value })));
+      counter(
+        name,
+        help,
+        Array.from(counts, ([topic, value]) => ({ labels: { source, topic }, value })),
+      );
     return [
-      one('odradek_postgres_lag_seconds', 'Age of the oldest change that the rooms lack; also grows while Postgres does not answer', lagSeconds + (ageMs > FRESH_MS ? ageMs / 1000 : 0)),
-      one('odradek_postgres_backlog_changes', 'Changes that the rooms lack, counted up to 100,000', backlog),
-      one('odradek_postgres_table_problems', 'Tables that cannot be followed', tables.filter(({ problem }) => problem !== null).length),
-      one('odradek_postgres_reconciliations', 'Topics that are being reconciled', reconciliations.length),
-      byTopic('odradek_postgres_changes_total', 'Changes that this server has written to rooms', this.written),
-      byTopic('odradek_postgres_rejected_total', 'Changes that this server has rejected', this.rejected),
+      one(
+        'odradek_postgres_lag_seconds',
+        'Age of the oldest change that the rooms lack; also grows while Postgres does not answer',
+        lagSeconds + (ageMs > FRESH_MS ? ageMs / 1000 : 0),
+      ),
+      one(
+        'odradek_postgres_backlog_changes',
+        'Changes that the rooms lack, counted up to 100,000',
+        backlog,
+      ),
+      one(
+        'odradek_postgres_table_problems',
+        'Tables that cannot be followed',
+        tables.filter(({ problem }) => problem !== null).length,
+      ),
+      one(
+        'odradek_postgres_reconciliations',
+        'Topics that are being reconciled',
+        reconciliations.length,
+      ),
+      byTopic(
+        'odradek_postgres_changes_total',
+        'Changes that this server has written to rooms',
+        this.written,
+      ),
+      byTopic(
+        'odradek_postgres_rejected_total',
+        'Changes that this server has rejected',
+        this.rejected,
+      ),
     ];
   }
 }

@@ -18,11 +18,14 @@ export class Upkeep {
   async run(cursors: Cursors): Promise<void> {
     const { sql, port } = cursors;
     this.#metrics.update(await statusOf(cursors));
-    const [isLimitDue] = await sql.run<[boolean]>(bookkeeping(`select ${IS_LIMIT_DUE}::text as answer`));
+    const [isLimitDue] = await sql.run<[boolean]>(
+      bookkeeping(`select ${IS_LIMIT_DUE}::text as answer`),
+    );
     if (isLimitDue) await sql.run(inTurn('select odradek.renew_note_limit()'));
     if (port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS) {
       const [hasMore] = await sql.run<[boolean]>(
-        bookkeeping(cursors.updating('seen_at = now()')) + bookkeeping('select odradek.purge()::text as answer'),
+        bookkeeping(cursors.updating('seen_at = now()')) +
+          bookkeeping('select odradek.purge()::text as answer'),
       );
       if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
     }

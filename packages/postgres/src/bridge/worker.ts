@@ -19,7 +19,8 @@ const QUIET_MS = 10_000;
 const LOCKED_MS_MAX = 3000;
 const LOCK_NOT_AVAILABLE = '55P03';
 
-export const isLockTimeout = (error: unknown): boolean => (error as { code?: unknown } | undefined)?.code === LOCK_NOT_AVAILABLE;
+export const isLockTimeout = (error: unknown): boolean =>
+  (error as { code?: unknown } | undefined)?.code === LOCK_NOT_AVAILABLE;
 
 export class Worker {
   readonly sql: ReservedConnection;
@@ -54,8 +55,11 @@ export class Worker {
   async register(): Promise<void> {
     const { sql } = this;
     // A bridge upgrades the schema, but does not bring back one that was uninstalled.
-    const [isInstalled] = await sql.run<[boolean]>("select (to_regclass('odradek.source') is not null)::text as answer");
-    if (!isInstalled) throw new RangeError('the schema odradek is missing: call install() or syncTable()');
+    const [isInstalled] = await sql.run<[boolean]>(
+      "select (to_regclass('odradek.source') is not null)::text as answer",
+    );
+    if (!isInstalled)
+      throw new RangeError('the schema odradek is missing: call install() or syncTable()');
     await install(sql);
     await upgradeTriggers(sql, this.#port.logger);
     const source = await inTransaction(sql, sourceOf);
@@ -63,7 +67,8 @@ export class Worker {
     const cursors = new Cursors(sql, this.#port, log, await log.id());
     await cursors.register();
     await cursors.poll();
-    if (this.cursors?.hasLogRestarted) await sql.run(bookkeeping(cursors.requesting('the log has changed')));
+    if (this.cursors?.hasLogRestarted)
+      await sql.run(bookkeeping(cursors.requesting('the log has changed')));
     // The newest server has the newest schemas, and its predecessor may be dead.
     if (this.cursors === undefined) {
       await this.takeTurn(cursors);
@@ -81,19 +86,24 @@ export class Worker {
 
   async leaveTurn(): Promise<void> {
     if (this.cursors !== undefined)
-      await this.sql.run(bookkeeping(this.cursors.updating('holder = null', `holder = ${literal(this.#name)}`)));
+      await this.sql.run(
+        bookkeeping(this.cursors.updating('holder = null', `holder = ${literal(this.#name)}`)),
+      );
   }
 
   /** Resolves when this bridge has the turn. */
   async standBy(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
     const cursors = this.cursors!;
-    for (let [last, sinceMs] = ['', 0]; !signal.aborted; ) {
+    for (let [last, sinceMs] = ['', 0]; !signal.aborted;) {
       const polled = await cursors.poll();
       if (this.#hasTurn(polled)) return;
       onHealthy();
       const work = workOf(polled);
       if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
-      if (this.#nowMs() - sinceMs >= STALL_MS || polled.cursors.some(({ holder }) => holder === null))
+      if (
+        this.#nowMs() - sinceMs >= STALL_MS ||
+        polled.cursors.some(({ holder }) => holder === null)
+      )
         return this.takeTurn(cursors);
       await this.#changes.pause(STANDBY_POLL_MS);
     }
@@ -107,7 +117,9 @@ export class Worker {
     let idle: string | undefined;
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
-      const [snapshot] = await this.sql.run<[string]>('select to_json(pg_current_snapshot())::text as answer');
+      const [snapshot] = await this.sql.run<[string]>(
+        'select to_json(pg_current_snapshot())::text as answer',
+      );
       if (snapshot !== idle || cursors.hasLogRestarted) {
         const polled = await cursors.poll();
         if (!this.#hasTurn(polled)) return;
@@ -118,16 +130,24 @@ export class Worker {
         if (hasMore) continue;
       }
       const isQuiet = this.#nowMs() - busyMs > QUIET_MS && !this.#port.mayHaveReaders();
-      await this.#changes.until(() => this.#wakeups > wakeups, Math.max(this.#pollMs, isQuiet ? STANDBY_POLL_MS : 0));
+      await this.#changes.until(
+        () => this.#wakeups > wakeups,
+        Math.max(this.#pollMs, isQuiet ? STANDBY_POLL_MS : 0),
+      );
     }
   }
 
   /** Runs `work` while this bridge writes nothing else. */
   step<T>(work: (skipsLocked: boolean) => Promise<T>): Promise<T> {
-    const step = this.#lastStep.then(() => work(this.#nowMs() - this.#lockedSinceMs > LOCKED_MS_MAX));
+    const step = this.#lastStep.then(() =>
+      work(this.#nowMs() - this.#lockedSinceMs > LOCKED_MS_MAX),
+    );
     this.#lastStep = step.then(
       () => (this.#lockedSinceMs = Infinity),
-      (error: unknown) => (this.#lockedSinceMs = isLockTimeout(error) ? Math.min(this.#lockedSinceMs, this.#nowMs()) : Infinity),
+      (error: unknown) =>
+        (this.#lockedSinceMs = isLockTimeout(error)
+          ? Math.min(this.#lockedSinceMs, this.#nowMs())
+          : Infinity),
     );
     return step;
   }
@@ -137,7 +157,8 @@ export class Worker {
     // While the outbox has changes, the notes wait. So those of one row merge, and a slow log gets less to write.
     const isBehind = polled.cursors.some(({ change }) => change !== null);
     const first = isBehind ? '' : inTurn(`select odradek.collect(${skipsLocked})`);
-    if ((isBehind || polled.note !== null) && (await relay(cursors, this.metrics, { first }))) return true;
+    if ((isBehind || polled.note !== null) && (await relay(cursors, this.metrics, { first })))
+      return true;
     const due = polled.cursors.filter(isDue);
     for (const cursor of due) await this.#reconciliations!.step(cursor, skipsLocked);
     return due.length > 0 || (isBehind && polled.note !== null);
@@ -157,5 +178,8 @@ function workOf({ note, cursors }: Polled): string {
   const changes = cursors.flatMap(({ change }) => change ?? []);
   if (changes.length > 0) return `change ${Math.min(...changes)}`;
   if (note !== null) return `note ${note}`;
-  return cursors.filter(isDue).map(({ progress }) => `step ${progress?.run} ${progress?.steps}`).join();
+  return cursors
+    .filter(isDue)
+    .map(({ progress }) => `step ${progress?.run} ${progress?.steps}`)
+    .join();
 }

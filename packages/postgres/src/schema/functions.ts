@@ -49,4 +49,5 @@ returns void language sql as $$
 $$;
 `;
 
-export const FUNCTIONS: string = OF_WRITERS + SHARED + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;
+export const FUNCTIONS: string =
+  OF_WRITERS + SHARED + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;

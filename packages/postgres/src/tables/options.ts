@@ -1,5 +1,6 @@
 /** What an app says about a table. */
 import type { AnyTopic } from '@odradek/rooms';
+import { checkNames } from '../option-names.ts';
 
 /** The options of `syncTable`. `room`, `key` and `value` are SQL expressions over the table's columns. They may read other tables. */
 export interface TableOptions {
