@@ -149,7 +149,7 @@ export const CAMPAIGNS = [
     name: 'postgres-tables',
     what: 'rooms follow tables through random DML, DDL, deploys, kills and restores',
     test: 'test/postgres/random/random.test.ts',
-    rounds: 8,
+    rounds: 9,
   },
   {
     name: 'yjs',

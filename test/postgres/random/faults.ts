@@ -39,13 +39,20 @@ export function faultsOf({ folder, database, admin, site, writers, checkpoint }:
     await meanwhile?.();
     await database.start();
   }
-  async function replaceLog(replace: () => Promise<void>): Promise<void> {
-    await site.whileKilled(() => replace().then(work));
+  /** A bridge that runs on sees it happen. A new one has only its cursors to tell. */
+  async function replaceLog(isSeen: boolean, replace: () => Promise<void>): Promise<void> {
+    const restart = (): Promise<void> => site.whileKilled(() => replace().then(work));
+    await (isSeen ? restart() : site.withoutBridge('gateway', restart));
     await writers.commitAll();
     // It is a new log to Postgres, and gets events from its registration on.
     writers.forgetEvents();
     await checkpoint();
     await site.bridges.gateway.caughtUp();
+  }
+  async function restoreLog(isSeen: boolean): Promise<void> {
+    await site.whileKilled(() => copy(site.dataDir, backup));
+    await deliver();
+    await replaceLog(isSeen, () => copy(backup, site.dataDir));
   }
   return {
     'kill Postgres': () => whileDown(),
@@ -57,12 +64,9 @@ export function faultsOf({ folder, database, admin, site, writers, checkpoint }:
         await site.whileKilled(work);
       }),
     'pause the preview': () => site.withoutBridge('preview', work),
-    'lose the folder': () => replaceLog(() => rm(site.dataDir, { recursive: true })),
-    async 'restore the folder'() {
-      await site.whileKilled(() => copy(site.dataDir, backup));
-      await deliver();
-      await replaceLog(() => copy(backup, site.dataDir));
-    },
+    'lose the folder': () => replaceLog(true, () => rm(site.dataDir, { recursive: true })),
+    'restore the folder': () => restoreLog(false),
+    'restore the folder under a bridge': () => restoreLog(true),
     async 'restore the files of Postgres'() {
       const files: string = (await admin.query('show data_directory')).rows[0].data_directory;
       await whileDown(() => copy(files, backup));

@@ -11,7 +11,7 @@ import { faultsOf } from './faults.ts';
 import { migrationsOf, type Steps } from './migrations.ts';
 import { startSite } from './site.ts';
 import { Statements } from './statements.ts';
-import { Layout, TABLES, deploy, expectedRows } from './tables.ts';
+import { Layout, PAYROLL, TABLES, deploy, expectedRows } from './tables.ts';
 import { watch } from './watcher.ts';
 import { Writers } from './writers.ts';
 
@@ -73,6 +73,7 @@ it.each(seeds)('every room comes to equal its query, with seed %i', async (seed)
     done.push('plain DML');
     gateway.halfTransfers.length = preview.halfTransfers.length = 0;
     for (const steps of [30, 60, 120]) await writers.work(steps).then(checkpoint);
+    await writers.alone(PAYROLL).then(checkpoint);
     expect([...gateway.halfTransfers, ...preview.halfTransfers], 'half a transfer').toEqual([]);
   }
   async function perform([name, step]: [string, Steps[string]]): Promise<void> {

@@ -7,10 +7,18 @@ import { TEAMS, UNLUCKY, topics } from './app.ts';
 export const LANES = 3;
 export const ACCOUNTS_PER_TEAM = 3 * LANES;
 
+/** More than a batch of the log takes. Their ids are negative. */
+const PAYEES = 1100;
+/** The second transaction takes the payer's row out of the first, if both are in one round. */
+export const PAYROLL = `begin;
+update accounts set balance = balance + case id when 0 then -${PAYEES} else 1 end where id <= 0; commit;
+update accounts set balance = balance + case id when 0 then -1 else 1 end where id in (0, -1)`;
+
 export const TABLES = `
 create table accounts (id int primary key, team int, balance int);
 insert into accounts select id, id / ${ACCOUNTS_PER_TEAM}, 0
 from generate_series(0, ${TEAMS * ACCOUNTS_PER_TEAM - 1}) as id;
+insert into accounts select -id, 0, 0 from generate_series(1, ${PAYEES}) as id;
 
 create table projects (id int primary key, team int);
 insert into projects select id, id % ${TEAMS} from generate_series(0, 5) as id;
