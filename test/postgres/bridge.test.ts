@@ -21,14 +21,12 @@ async function start(more?: (db: Postgres) => Mutation[]) {
   const { pool, db, broker } = site;
   await pool.query(TABLES);
   await Promise.all([db.install(), db.install()]);
-  const drained = () =>
-    until(async () => (await pool.query('table odradek.changes')).rowCount === 0);
   const read = async (room: string, of: { name: string } = inSql.issues) => {
-    await drained();
+    await site.caughtUp();
     return broker.room(room).read<unknown>(of.name, { last: 1000 });
   };
   const keysIn = async (room: string) => (await read(room)).map(({ key }) => key).sort();
-  return { ...site, drained, read, keysIn };
+  return { ...site, read, keysIn };
 }
 
 const PUBLISH = "select odradek.publish('sql/1', $1, $2, $3)";
@@ -66,9 +64,9 @@ describe('from the database', () => {
       { value: 4, author: 'ann' },
       { value: 3 },
     ]);
-    const { rows } = await pool.query('select problem from odradek.rejected order by position');
+    const { rows } = await pool.query('select problem from odradek.rejected order by problem');
     expect(rows.map(({ problem }) => problem)).toEqual(
-      ['votes', '300002 bytes', 'name of a room'].map((text) => expect.stringContaining(text)),
+      ['name of a room', 'votes', '300002 bytes'].map((text) => expect.stringContaining(text)),
     );
   });
 
@@ -79,11 +77,13 @@ describe('from the database', () => {
         `select odradek.publish('sql/' || n % 2, 'news', null, to_jsonb(n)) from generate_series(${from}, ${to}) n`,
       );
     await publish(1, 2500);
-    await pool.query('create table saved as table odradek.changes');
-    const stop = bridge();
+    await pool.query('select odradek.collect(false); create table saved as table odradek.outbox');
+    const first = bridge();
     await read('sql/1', news);
-    await stop();
-    await pool.query('insert into odradek.changes overriding system value table saved');
+    await first.stop();
+    await pool.query(
+      'insert into odradek.outbox table saved; update odradek.cursors set position = 0',
+    );
     await publish(2501, 2510);
     for (const _ of [1, 2]) bridge();
     const last = (await read('sql/1', news)).map(({ value }) => value);

@@ -1,5 +1,5 @@
 /** The tracker in this process, on a database of its own. Everything ends with the test. */
-import { postgres, type Postgres } from '@odradek/postgres';
+import { postgres, type Bridge, type Postgres } from '@odradek/postgres';
 import type { Mutation } from '@odradek/rooms';
 import type pg from 'pg';
 import { onTestFinished } from 'vitest';
@@ -12,8 +12,9 @@ export interface Site {
   readonly pool: pg.Pool;
   readonly db: Postgres;
   readonly broker: EmbeddedBroker;
-  /** Returns a function that stops it. */
-  bridge(): () => Promise<void>;
+  bridge(): Bridge;
+  /** Of the bridge that was started last. */
+  caughtUp(): Promise<void>;
 }
 
 let count = 0;
@@ -30,11 +31,17 @@ export async function startSite(
   const db = postgres(pool);
   const app = trackerApp(db, ...more(db));
   const broker = await startBroker({ app, port: 0, logger: quietLogger(name) });
-  const stops: (() => Promise<void>)[] = [];
+  const bridges: Bridge[] = [];
   onTestFinished(async () => {
-    for (const stop of stops) await stop();
+    for (const bridge of bridges) await bridge.stop();
     await broker.stop();
     await pool.end();
   });
-  return { pool, db, broker, bridge: () => stops[stops.push(db.bridge(broker).stop) - 1]! };
+  return {
+    pool,
+    db,
+    broker,
+    bridge: () => bridges[bridges.push(db.bridge(broker)) - 1]!,
+    caughtUp: () => bridges.at(-1)!.caughtUp(),
+  };
 }

@@ -1,6 +1,5 @@
 /** The issues as a table. Mutations are transactions, and every commit reaches the board, also one of another program. */
 import { existsSync, readFileSync } from 'node:fs';
-import type { ServerRoom } from 'odradek/app';
 import { postgres, type SqlFunction } from 'odradek/postgres';
 import pg from 'pg';
 import { EXISTS, changeIssue, changed, createIssue, created } from '../shared/mutations.ts';
@@ -39,27 +38,6 @@ const update: SqlFunction<{ id: string; change: Change }, void> = async (tx, { i
   ]);
 };
 
-/** After a restore of the database or of the data folder, they differ. Pages download only the rows that do. */
-async function repairBoard(pool: pg.Pool, board: ServerRoom): Promise<void> {
-  const shown = Object.fromEntries(
-    (await board.read(issues)).map(({ key, value }) => [key, value]),
-  );
-  const client = await pool.connect();
-  try {
-    await client.query('begin; lock table issues in share mode');
-    await client.query(
-      `select odradek.publish($1, $2, key, stored.value, version => $3)
-       from (select id as key, ${AS_JSON} as value from issues) stored
-       full join jsonb_each($4) shown using (key)
-       where stored.value is distinct from shown.value`,
-      [board.name, issues.name, issues.version ?? 1, JSON.stringify(shown)],
-    );
-    await client.query('commit');
-  } finally {
-    client.release(true);
-  }
-}
-
 export async function openPostgres(connectionString: string, dataDir: string): Promise<Database> {
   if (existsSync(sqliteFileIn(dataDir)))
     throw new Error(`${dataDir} was used without Postgres: choose another DATA_DIR`);
@@ -74,8 +52,12 @@ export async function openPostgres(connectionString: string, dataDir: string): P
     accounts: pool,
     mutations: [db.mutation(createIssue, insert), db.mutation(changeIssue, update)],
     async feed(broker) {
-      await db.syncTable('issues', { topic: issues, room: `'${BOARD}'`, value: AS_JSON });
-      await repairBoard(pool, broker.room(BOARD));
+      await db.syncTable('issues', {
+        topic: issues,
+        room: `'${BOARD}'`,
+        value: AS_JSON,
+        exclusive: true,
+      });
       return db.bridge(broker);
     },
     isReachable: () =>

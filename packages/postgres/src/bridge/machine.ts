@@ -2,6 +2,7 @@
 import type { AbortSignalLike } from '@odradek/ports';
 import { retryPauseMs, type BridgePort } from '@odradek/rooms/bridges';
 import { assign, createActor, fromPromise, setup } from 'xstate';
+import { stateOf } from '../tables/session.ts';
 import { CursorsOutdated } from './cursors.ts';
 import { Upkeep } from './upkeep.ts';
 import { isLockTimeout, type Worker } from './worker.ts';
@@ -19,7 +20,9 @@ export interface LifeCycle {
 }
 
 export const isPassing = (error: unknown): boolean =>
-  error instanceof CursorsOutdated || isLockTimeout(error) || /^40/.test(Object(error).code);
+  error instanceof CursorsOutdated ||
+  isLockTimeout(error) ||
+  stateOf(Object(error)).startsWith('40');
 
 export function startLifeCycle(worker: Worker, port: BridgePort, onChange: () => void): LifeCycle {
   const { clock, random, logger } = port;

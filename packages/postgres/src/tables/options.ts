@@ -40,9 +40,7 @@ export interface PlainOptions {
 const OPTIONS = ['topic', 'room', 'key', 'value', 'name', 'exclusive', 'copy'];
 
 export function checkTableOptions(options: TableOptions): void {
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
-  if (unknown !== undefined)
-    throw new RangeError(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
+  checkNames(options, OPTIONS);
   if (options.topic?.keep !== 'latest')
     throw new RangeError("`topic` must be a result of topic(), with keep: 'latest'");
   if (typeof options.room !== 'string')
