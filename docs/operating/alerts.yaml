@@ -69,6 +69,15 @@ groups:
         expr: max by (job, handler) (odradek_rooms_handler_failures) > 0 or max by (job) (odradek_rooms_handler_abandoned_records) > 0
         labels: { severity: warning }
         annotations: { summary: 'a handler has given up writes, or left a backlog' }
+      - alert: OdradekPostgresBehind
+        expr: odradek_postgres_lag_seconds > 60 or odradek_postgres_table_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'rooms are behind their tables' }
+      - alert: OdradekPostgresRejects
+        expr: increase(odradek_postgres_rejected_total[15m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: 'changes from Postgres do not fit their topic' }
       - alert: OdradekGroupStalled
         expr: max by (job, topic, partition) (kafka_log_high_watermark) - on (job, topic, partition) group_right max by (job, group, topic, partition) (kafka_group_committed_offset and changes(kafka_group_committed_offset[10m]) == 0) > 100
         for: 5m

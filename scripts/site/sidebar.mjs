@@ -13,6 +13,7 @@ const FIRST = {
     'rooms-page',
     'mutations',
     'postgres',
+    'postgres-mutations',
     'react',
     'yjs',
     'state',

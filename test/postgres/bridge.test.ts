@@ -66,7 +66,7 @@ describe('from the database', () => {
     ]);
     const { rows } = await pool.query('select problem from odradek.rejected order by problem');
     expect(rows.map(({ problem }) => problem)).toEqual(
-      ['name of a room', 'votes', '300002 bytes'].map((text) => expect.stringContaining(text)),
+      ['votes', 'name of a room', '300002 bytes'].map((text) => expect.stringContaining(text)),
     );
   });
 

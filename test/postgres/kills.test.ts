@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { postgres } from '@odradek/postgres';
 import type { RoomCall, RoomClient } from '@odradek/rooms';
 import { SeededRandom } from '../../packages/simulator/src/seeded-random.ts';
-import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { startServerProcess } from '../rooms/hosting/server-process.ts';
@@ -15,6 +14,7 @@ import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { buildServer } from './build-server.ts';
 import type { ServerTask } from './tracker-server.ts';
 import { SYNCED, TABLES, inLog, inSql, type Board, type Issue } from './tracker.ts';
 
@@ -85,16 +85,7 @@ it.each(seeds)(
     await pool.query(TABLES);
     await postgres(pool).syncTable('issues', SYNCED);
 
-    const program = join(folder.path, 'server.mjs');
-    const requires = JSON.stringify(import.meta.url);
-    await build({
-      ...{ entryPoints: [join(import.meta.dirname, 'tracker-server.ts')], outfile: program },
-      ...{ bundle: true, format: 'esm', platform: 'node', target: 'node20' },
-      external: ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'],
-      banner: {
-        js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${requires});`,
-      },
-    });
+    const program = await buildServer(join(import.meta.dirname, 'tracker-server.ts'), folder.path);
     const [kafkaPort, ports] = [
       await freePort(),
       { broker: await freePort(), gateway: await freePort() },

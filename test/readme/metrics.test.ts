@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { postgres } from '@odradek/postgres';
 import { beforeAll, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
 import { durable, host } from '../../packages/actors/src/entry.ts';
@@ -38,6 +39,9 @@ beforeAll(async () => {
     },
   });
   try {
+    // A bridge has its metrics also while the database does not answer.
+    const silent = { totalCount: 0, connect: () => new Promise<never>(() => {}) };
+    await using _ = postgres(silent).bridge(broker);
     await using bus = await broker.connect();
     const fail = (): never => {
       throw new Error('on purpose');

@@ -4,7 +4,7 @@ import { checkNames } from '../option-names.ts';
 import type { Pool } from '../pool.ts';
 import type { Bridge, BridgeOptions } from './api.ts';
 import { stopped } from './connection.ts';
-import { isPassing, startLifeCycle } from './machine.ts';
+import { isPassing, startLifeCycle } from './life-cycle.ts';
 import { caughtUp, reconcile, type Request } from './requests.ts';
 import { statusOf } from './status.ts';
 import { Worker } from './worker.ts';

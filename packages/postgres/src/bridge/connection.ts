@@ -80,6 +80,14 @@ export class ReservedConnection implements Pool {
     }
   }
 
+  /** It stays the same until some transaction that has written ends. */
+  async snapshot(): Promise<string> {
+    const [text] = await this.run<[string]>(
+      'select to_json(concat(pg_current_snapshot(), pg_postmaster_start_time()))::text as answer',
+    );
+    return text;
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const release of this.#lent) release(true);

@@ -7,6 +7,7 @@ import { RECHECKS, type Cursor, type Cursors, type Polled } from './cursors.ts';
 import type { Progress } from './progress.ts';
 import { Reconciler } from './reconciler.ts';
 import { reportOf, statusOf } from './status.ts';
+import { renewNoteLimit } from './upkeep.ts';
 import type { Worker } from './worker.ts';
 
 const POLL_MS_MAX = 250;
@@ -24,6 +25,7 @@ export async function caughtUp(
   onProgress?: ReconcileOptions['onProgress'],
 ): Promise<Cursor[]> {
   const { sql, port, log } = cursors;
+  while (await renewNoteLimit(sql)) await changes.pause(POLL_MS_MAX);
   await watchTables(sql, port.logger);
   const [position, first] = await sql.run<[number, Polled]>(
     inTurn('select odradek.collect(false)::text as answer', cursors.polling),

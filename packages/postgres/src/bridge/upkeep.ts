@@ -1,15 +1,25 @@
 /** What each bridge does now and then, beside relaying. */
 import { IS_LIMIT_DUE } from '../schema/upkeep.ts';
 import { watchTables } from '../tables/watch.ts';
-import { bookkeeping, inTurn } from './connection.ts';
+import type { BridgeStatus } from './api.ts';
+import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
 import type { Cursors } from './cursors.ts';
 import { statusOf, type BridgeMetrics } from './status.ts';
 
 const PURGE_MS = 60_000;
 
+/** Resolves with whether there was something to do. */
+export async function renewNoteLimit(sql: ReservedConnection): Promise<boolean> {
+  const [isDue] = await sql.run<[boolean]>(bookkeeping(`select ${IS_LIMIT_DUE}::text as answer`));
+  if (isDue) await sql.run(inTurn('select odradek.renew_note_limit()'));
+  return isDue;
+}
+
 export class Upkeep {
   readonly #metrics: BridgeMetrics;
   #purgedMs = -Infinity;
+  /** Set if there is nothing to do until the snapshot changes. */
+  #calm: { readonly snapshot: string; readonly status: BridgeStatus } | undefined;
 
   constructor(metrics: BridgeMetrics) {
     this.#metrics = metrics;
@@ -17,18 +27,22 @@ export class Upkeep {
 
   async run(cursors: Cursors): Promise<void> {
     const { sql, port } = cursors;
-    this.#metrics.update(await statusOf(cursors));
-    const [isLimitDue] = await sql.run<[boolean]>(
-      bookkeeping(`select ${IS_LIMIT_DUE}::text as answer`),
-    );
-    if (isLimitDue) await sql.run(inTurn('select odradek.renew_note_limit()'));
-    if (port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS) {
+    const snapshot = await sql.snapshot();
+    const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
+    if (snapshot === this.#calm?.snapshot && !isPurgeDue)
+      return this.#metrics.update(this.#calm.status);
+    const status = await statusOf(cursors);
+    this.#metrics.update(status);
+    const isLimitDue = await renewNoteLimit(sql);
+    if (isPurgeDue) {
       const [hasMore] = await sql.run<[boolean]>(
         bookkeeping(cursors.updating('seen_at = now()')) +
           bookkeeping('select odradek.purge()::text as answer'),
       );
       if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
     }
-    await watchTables(sql, port.logger);
+    const isSettled = await watchTables(sql, port.logger);
+    this.#calm =
+      isSettled && !isLimitDue && status.backlog === 0 ? { snapshot, status } : undefined;
   }
 }

@@ -1,4 +1,4 @@
-/** What a bridge does in each state of machine.ts. */
+/** What a bridge does in each state of postgres-bridge.machine.ts. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { BridgePort, Changes } from '@odradek/rooms/bridges';
 import { inTransaction, literal, type Pool } from '../pool.ts';
@@ -79,7 +79,6 @@ export class Worker {
     this.cursors = cursors;
   }
 
-  /** The turn only saves work: the rooms recognise what two bridges bring. */
   async takeTurn(cursors: Cursors): Promise<void> {
     await this.sql.run(bookkeeping(cursors.updating(`holder = ${literal(this.#name)}`)));
   }
@@ -113,13 +112,11 @@ export class Worker {
   async lead(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
     const cursors = this.cursors!;
     let busyMs = this.#nowMs();
-    /** A snapshot in which there was nothing to do. It stays the same until a transaction ends. */
+    /** A snapshot in which there was nothing to do.  */
     let idle: string | undefined;
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
-      const [snapshot] = await this.sql.run<[string]>(
-        'select to_json(pg_current_snapshot())::text as answer',
-      );
+      const snapshot = await this.sql.snapshot();
       if (snapshot !== idle || cursors.hasLogRestarted) {
         const polled = await cursors.poll();
         if (!this.#hasTurn(polled)) return;

@@ -134,9 +134,9 @@ begin
       from collected
       where id is not null or topic = any(array(select topic from odradek.cursors where keeps = 'all'))
       window lane as (
-        partition by room, topic order by turn, id nulls first rows between unbounded preceding and unbounded following
+        partition by room, topic order by turn, id nulls first, key rows between unbounded preceding and unbounded following
       )
-      order by room, topic, turn, id nulls first
+      order by room, topic, turn, id nulls first, key
     ) as it;
     get diagnostics added = row_count;
     for ended in select * from odradek.new_transactions() loop

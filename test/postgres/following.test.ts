@@ -1,0 +1,294 @@
+/** Tests reconciliation, the cursors of several logs, rechecks, and the limits of what waits in the database. */
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Logger } from '@odradek/ports';
+import { postgres } from '@odradek/postgres';
+import { defineApp, topic } from '@odradek/rooms';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { blocksOf } from '../readme/blocks.ts';
+import { freePort } from '../support/free-port.ts';
+import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
+
+const orders = topic('orders', { keep: 'latest', value: z.looseObject({ status: z.string() }) });
+const news = topic('news', { keep: 'forever' });
+const ALL = { topic: orders, room: "'team/1'", value: "jsonb_build_object('status', status)" };
+const NOTHING = { added: 0, changed: 0, deleted: 0 };
+
+let server: PostgresServer;
+let count = 0;
+beforeAll(async () => void (server = await startPostgres(await freePort())));
+afterAll(() => server[Symbol.asyncDispose]());
+
+async function start() {
+  const admin = poolOf(server.urlOf());
+  await admin.query(`create database shop${++count}`);
+  await admin.end();
+  const pool = poolOf(server.urlOf(`shop${count}`));
+  onTestFinished(() => pool.end());
+  await pool.query(`
+    create table members as select 'ann' as name;
+    create table projects (id int primary key, team_id int);
+    create table orders (id int primary key, project_id int references projects on delete cascade, technician text, status text, price int);
+    insert into projects values (1, 1);
+    insert into orders select n, 1, 'tom', 'open', 100 from generate_series(1, 3) n`);
+  const db = postgres(pool);
+  const countOf = async (from: string): Promise<number> =>
+    (await pool.query(`select from ${from}`)).rowCount!;
+  const app = defineApp({
+    topics: [orders, news],
+    authenticate: () => undefined,
+    rooms: { 'team/:id': { read: async () => (await countOf('members')) > 0 } },
+  });
+  async function serve(dataDir?: string) {
+    const logged: string[] = [];
+    const note = (message: string): void => void logged.push(message);
+    const logger: Logger = { debug() {}, info() {}, warn: note, error: note, child: () => logger };
+    const broker = await startBroker({
+      app,
+      port: 0,
+      httpPort: 0,
+      config: { 'odradek.websocket.rooms.only': false },
+      logger,
+      ...(dataDir && { dataDir }),
+    });
+    const site = {
+      broker,
+      logged,
+      bridge: db.bridge(broker),
+      async rows(room = 'team/1'): Promise<Record<string, unknown>> {
+        await site.bridge.caughtUp();
+        const rows = await broker.room(room).read(orders);
+        return Object.fromEntries(rows.map(({ key, value }) => [key, value!.status]));
+      },
+      async events(): Promise<unknown[]> {
+        await site.bridge.caughtUp();
+        return (await broker.room('team/1').read(news)).map(({ value }) => value);
+      },
+      stop: (): Promise<void> => site.bridge.stop().then(() => broker.stop()),
+    };
+    onTestFinished(site.stop);
+    await site.bridge.caughtUp();
+    return site;
+  }
+  return { pool, db, serve, countOf };
+}
+
+const publishing = (value: number): string =>
+  `select odradek.publish('team/1', 'news', null, '${value}')`;
+
+async function runFromGuide(text: string, names: Record<string, unknown>): Promise<void> {
+  const guide = readFileSync(new URL('../../docs/guides/postgres.md', import.meta.url), 'utf8');
+  const { code } = blocksOf(guide).find((block) => block.code.includes(text))!;
+  await new Function(...Object.keys(names), `return (async () => {${code}\n})()`)(
+    ...Object.values(names),
+  );
+}
+
+it('sends a table to two audiences, follows the parent, and ends one', async () => {
+  const { pool, db, serve } = await start();
+  await runFromGuide('technicians', { db, orders });
+  await expect(db.syncTable('orders', { topic: orders, room: "'dispatch'" })).rejects.toThrow(
+    '`name`',
+  );
+  const { rows, broker } = await serve();
+  await pool.query(
+    "update projects set team_id = 2; update orders set status = 'done' where id = 1",
+  );
+  const now = { 1: 'done', 2: 'open', 3: 'open' };
+  expect([await rows(), await rows('team/2'), await rows('tech/tom')]).toEqual([{}, now, now]);
+  const before = await broker.room('tech/tom').get(orders, '1');
+  await pool.query('update orders set price = 5');
+  await rows();
+  expect(await broker.room('tech/tom').get(orders, '1')).toEqual({
+    ...before,
+    value: { status: 'done' },
+  });
+  expect(await db.unsyncTable('orders', { topic: orders, name: 'technicians' })).toBe(true);
+  expect([await rows('team/2'), await rows('tech/tom')]).toEqual([now, {}]);
+  await pool.query('delete from projects');
+  expect(await rows('team/2')).toEqual({});
+});
+
+it('compares without writing, mends each log, and deletes foreign rows only when it may', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const [{ bridge, broker, rows, logged }, preview] = [await serve(), await serve()];
+  await broker.room('team/1').publish(orders, { key: 'own', value: { status: 'foreign' } });
+  await pool.query(
+    `update orders set status = 'done' where id = 1; update orders set id = 4 where id = 2; delete from odradek.notes`,
+  );
+  const before = await rows();
+  const found = {
+    topic: 'orders',
+    phase: 'done',
+    rows: 3,
+    added: 1,
+    changed: 1,
+    deleted: 1,
+    foreign: 1,
+  };
+  expect(await bridge.reconcile({ dryRun: true })).toMatchObject([found]);
+  expect(await rows()).toEqual(before);
+  const progress: unknown[] = [];
+  await runFromGuide('dryRun', {
+    bridge,
+    orders,
+    console: { log: (step: unknown) => progress.push(step) },
+  });
+  expect(progress).not.toEqual([]);
+  const table = { 1: 'done', 3: 'open', 4: 'open' };
+  expect([await rows(), await preview.rows()]).toEqual([{ ...table, own: 'foreign' }, table]);
+  expect(await bridge.reconcile()).toMatchObject([NOTHING]);
+  expect(logged.join()).toContain('from no table');
+  await db.syncTable('orders', { ...ALL, exclusive: true });
+  expect(await rows()).toEqual(table);
+  await expect(bridge.reconcile({ dryrun: true } as never)).rejects.toThrow('`dryrun` is unknown');
+  await expect(bridge.reconcile({ topic: news })).rejects.toThrow('no table');
+});
+
+it('shows the other row when one of two with the same key goes', async () => {
+  const { pool, db, serve } = await start();
+  await pool.query("update orders set status = 'is ' || id");
+  await db.syncTable('orders', { ...ALL, key: 'technician' });
+  const { bridge, rows } = await serve();
+  expect(await bridge.reconcile()).toMatchObject([{ duplicates: 1 }]);
+  await pool.query('delete from orders where id <> 2');
+  expect(await rows()).toEqual({ tom: 'is 2' });
+});
+
+it('takes a rejected row out of its room, and says so, as for a broken table', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await db.syncTable('orders', {
+    ...ALL,
+    value: "jsonb_build_object('status', status, 'share', 100 / price)",
+  });
+  const { rows, broker, bridge } = await serve();
+  await pool.query(
+    'update orders set status = null where id = 1; update orders set price = 0 where id = 2',
+  );
+  expect([await rows(), await countOf('odradek.rejected')]).toEqual([{ 3: 'open' }, 2]);
+  const metrics = await (await fetch(`${broker.url}/metrics`)).text();
+  expect(metrics).toMatch(/^odradek_postgres_rejected_total\{.*"orders"\} 2$/m);
+  await pool.query(
+    "alter table orders rename price to cost; update orders set cost = 1, status = 'done'",
+  );
+  await expect(bridge.caughtUp()).rejects.toThrow('"price" does not exist');
+  await pool.query('alter table orders rename cost to price');
+  expect(await rows()).toEqual({ 1: 'done', 2: 'done', 3: 'done' });
+});
+
+it('copies rows that are together larger than a step', async () => {
+  const { pool, db, serve } = await start();
+  await pool.query(
+    "insert into orders select n, 1, '', repeat('x', 200000) from generate_series(4, 100) n",
+  );
+  await db.syncTable('orders', ALL);
+  const { broker } = await serve();
+  expect((await broker.listRooms(orders)).rooms).toMatchObject([{ count: 100 }]);
+});
+
+it('gives a member who is deleted in SQL nothing of the same transaction', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { broker, rows } = await serve();
+  const view = (await broker.connectAs({ id: 'ann' })).room('team/1').rows(orders);
+  const seen = new Set<unknown>();
+  view.subscribe(() => seen.add(view.get('1')?.value.status));
+  await until(() => seen.has('open'));
+  await pool.query(
+    "update orders set status = 'secret'; delete from members; select odradek.recheck('ann', 'team/1')",
+  );
+  await until(() => view.getSnapshot().error !== undefined || seen.has('secret'));
+  expect([(await rows())[1], seen.has('secret')]).toEqual(['secret', false]);
+});
+
+it('gives an old copy of a log its own cursor', async () => {
+  const { pool, db, serve } = await start();
+  await using folder = await temporaryFolder();
+  const [first, second] = [join(folder.path, 'first'), join(folder.path, 'second')];
+  await db.syncTable('orders', ALL);
+  await (await serve(first)).stop();
+  cpSync(first, second, { recursive: true });
+  await pool.query('delete from orders where id > 1');
+  await (await serve(first)).stop();
+  await pool.query(publishing(1));
+  for (const dataDir of [second, first]) {
+    const { rows, events, logged, stop } = await serve(dataDir);
+    expect([await rows(), await events()]).toEqual([{ 1: 'open' }, [1]]);
+    expect(logged.join().includes('as after a restore')).toBe(dataDir === second);
+    await stop();
+  }
+});
+
+it.each([
+  { away: '2 hours', events: [1] },
+  { away: '8 days', events: [] },
+])('keeps no rows for a log that is away for $away', async ({ away, events }) => {
+  const { pool, db, serve, countOf } = await start();
+  await db.syncTable('orders', ALL);
+  const [production, preview] = [await serve(), await serve()];
+  await preview.bridge.stop();
+  await pool.query(`delete from orders where id > 1; ${publishing(1)}`);
+  expect([await production.events(), await countOf('odradek.outbox')]).toEqual([[1], 3]);
+  await pool.query(`update odradek.cursors set seen_at = now() - interval '${away}'
+    where log in (select log from odradek.cursors where topic = 'news' and position = 0); select odradek.purge(), odradek.purge()`);
+  expect(await countOf('odradek.outbox')).toBe(events.length);
+  preview.bridge = db.bridge(preview.broker);
+  expect([await preview.rows(), await preview.events()]).toEqual([{ 1: 'open' }, events]);
+  expect(preview.logged.join().includes('away for too long')).toBe(events.length === 0);
+});
+
+it('adds no notes beyond their limit, and reconciles when the transactions that met it have ended', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await db.syncTable('orders', ALL);
+  const site = await serve();
+  await site.bridge.stop();
+  await pool.query(
+    "select setval('odradek.note_numbers', last_value) from odradek.note_limit; delete from orders where id = 3",
+  );
+  expect(await countOf('odradek.notes')).toBe(0);
+  const slow = await pool.connect();
+  await slow.query('begin; delete from orders where id = 2');
+  for (const _ of [1, 2, 3, 4]) await pool.query('select odradek.renew_note_limit()');
+  site.bridge = db.bridge(site.broker);
+  await until(async () => (await site.bridge.status()).reconciliations.length === 0);
+  await slow.query('commit');
+  slow.release();
+  expect(await site.rows()).toEqual({ 1: 'open' });
+});
+
+it('goes on with other changes while a migration keeps a table locked', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const site = await serve();
+  await site.bridge.stop();
+  await pool.query(`delete from orders where id > 1; ${publishing(1)}`);
+  const migration = await pool.connect();
+  await migration.query('begin; lock table orders');
+  site.bridge = db.bridge(site.broker);
+  await until(async () => (await site.broker.room('team/1').read(news)).length === 1);
+  expect((await site.bridge.status()).tables).toMatchObject([{ problem: 'a table is locked' }]);
+  await migration.query('alter table orders add note text; commit');
+  migration.release();
+  expect(await site.rows()).toEqual({ 1: 'open' });
+});
+
+it('leaves no setting and no lock in the pool', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await db.syncTable('orders', ALL);
+  await (await serve()).stop();
+  const clients = await Promise.all(Array.from({ length: pool.totalCount }, () => pool.connect()));
+  const left = `select name from pg_settings where source = 'session' and setting <> reset_val union select name from pg_cursors
+    union select name from pg_prepared_statements union select pg_listening_channels()`;
+  const found = await Promise.all(
+    clients.map((client) => client.query(left).finally(() => client.release())),
+  );
+  expect([
+    found.flatMap(({ rows }) => rows),
+    await countOf("pg_locks where locktype = 'advisory'"),
+  ]).toEqual([[], 0]);
+});
