@@ -292,3 +292,20 @@ it('leaves no setting and no lock in the pool', async () => {
     await countOf("pg_locks where locktype = 'advisory'"),
   ]).toEqual([[], 0]);
 });
+
+it('holds no lock against writers while it waits for an answer', async () => {
+  const { pool, countOf } = await start();
+  const held: number[] = [];
+  const strong = `pg_locks where relation = 'orders'::regclass and mode ~ '^(Share|ShareRowExclusive|AccessExclusive)Lock'`;
+  async function connect() {
+    const client = await pool.connect();
+    const query = (text: string, values?: unknown[]) =>
+      client.query(text, values).finally(async () => held.push(await countOf(strong)));
+    return { query, on() {}, off() {}, release: client.release };
+  }
+  const watched = { totalCount: 0, connect };
+  await postgres(watched).syncTable('orders', ALL);
+  await postgres(watched).unsyncTable('orders', ALL);
+  await postgres(watched).uninstall();
+  expect(new Set(held)).toEqual(new Set([0]));
+});

@@ -89,7 +89,7 @@ describe('syncTable', () => {
     await pool.query('vacuum (freeze, analyze) t, pg_trigger');
     await takeReason();
     const commit = await holding('lock table t, odradek.turn');
-    expect([await sync('t'), await watch(), await takeReason()]).toEqual([0, undefined, undefined]);
+    expect([await sync('t'), await watch(), await takeReason()]).toEqual([0, 'settled', undefined]);
     await commit();
     expect([await unsyncTable(pool, 't', OPTIONS), await unsyncTable(pool, 't', OPTIONS)]).toEqual([
       true,

@@ -26,7 +26,7 @@ export async function caughtUp(
 ): Promise<Cursor[]> {
   const { sql, port, log } = cursors;
   while (await renewNoteLimit(sql)) await changes.pause(POLL_MS_MAX);
-  await watchTables(sql, port.logger);
+  while ((await watchTables(sql, port.logger)) === 'blocked') await changes.pause(POLL_MS_MAX);
   const [position, first] = await sql.run<[number, Polled]>(
     inTurn('select odradek.collect(false)::text as answer', cursors.polling),
   );

@@ -41,7 +41,7 @@ export class Upkeep {
       );
       if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
     }
-    const isSettled = await watchTables(sql, port.logger);
+    const isSettled = (await watchTables(sql, port.logger)) === 'settled';
     this.#calm =
       isSettled && !isLimitDue && status.backlog === 0 ? { snapshot, status } : undefined;
   }

@@ -6,8 +6,6 @@ import { EVALUATION } from './evaluation.ts';
 import { RECONCILIATION } from './reconciliation.ts';
 import { UPKEEP } from './upkeep.ts';
 
-export { FIXED_SETTINGS } from './settings.ts';
-
 const AS_DEFINER = 'security definer set search_path = pg_catalog, pg_temp';
 
 /** These run in the app's transactions. They only insert, so they neither wait nor conflict. */

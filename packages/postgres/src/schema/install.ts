@@ -2,7 +2,15 @@
 import { inTransaction, type Pool, type Queryable } from '../pool.ts';
 import { AS_FIRST_OWNER, fromFirstSchema } from '../upgrade/first-schema.ts';
 import { FUNCTIONS } from './functions.ts';
-import { GIVING_UP, INSTALL_LOCK, LOCK_MS, PATIENCE_MS, PAUSE, READ_COMMITTED } from './locks.ts';
+import {
+  COMMIT_AT_ONCE,
+  GIVING_UP,
+  INSTALL_LOCK,
+  LOCK_MS,
+  PATIENCE_MS,
+  PAUSE,
+  READ_COMMITTED,
+} from './locks.ts';
 import { block, executing } from './locks.ts';
 import { FIRST_TABLES, SECOND_TABLES } from './tables.ts';
 
@@ -92,9 +100,8 @@ export async function install(pool: Pool): Promise<void> {
   if (format !== FORMAT) await runBlock(pool, installSql());
 }
 
-/** It commits without a further round trip, during which it would hold its locks. */
 export async function runBlock(pool: Pool, statement: string): Promise<void> {
-  await inTransaction(pool, (sql) => sql.query(`${DDL_SETTINGS}; ${statement} commit and chain`));
+  await inTransaction(pool, (sql) => sql.query(`${DDL_SETTINGS}; ${statement} ${COMMIT_AT_ONCE}`));
 }
 
 /** Runs `work` while no bridge collects and no other server changes an audience. Repeats it until it gets its locks. */
@@ -127,7 +134,9 @@ async function readSource(sql: Queryable): Promise<{ format: number; id: string 
     'select format::text, id::text from odradek.source',
   );
   if (rows.length !== 1)
-    throw new RangeError('odradek.source must have one row: was the schema copied without data?');
+    throw new RangeError(
+      'odradek.source must have one row: if the schema was copied without its data, drop it with cascade',
+    );
   const { format, id } = rows[0]!;
   if (Number(format) > FORMAT) throw new RangeError(tooNew(format));
   return { format: Number(format), id };

@@ -7,6 +7,9 @@ export const PATIENCE_MS = 30_000;
 /** How long a server waits for the upgrade that another one runs. */
 const UPGRADE_MS_MAX = 600_000;
 
+/** Ends a message that has locked a table. Otherwise its writers would also wait for a slow link, or a busy server. */
+export const COMMIT_AT_ONCE = 'commit and chain';
+
 export const PAUSE = 'pg_sleep(0.05 + random() * 0.15)';
 
 /** Format 1 took the same lock. Its first half is "odra". */

@@ -1,6 +1,6 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
-import { retrying } from '../schema/locks.ts';
+import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
 import {
@@ -124,20 +124,15 @@ begin
 end;`;
 }
 
-/** Stores an audience, makes its triggers and requests a reconciliation. It may lock tables, so commit next. */
+/** Stores an audience, makes its triggers, requests a reconciliation, runs `last`, and commits. */
 export async function storeAudience(
   sql: Queryable,
   audience: Audience,
   reason: string,
+  last = '',
 ): Promise<void> {
-  await sql.query(
-    `do ${dollarQuoted(`declare
-  timeout text := current_setting('lock_timeout');
-begin
-  ${storing(audience, reason, urgentChores)}
-  perform set_config('lock_timeout', timeout, true);
-end`)}`,
-  );
+  const body = `begin ${storing(audience, reason, urgentChores)} end`;
+  await sql.query(`do ${dollarQuoted(body)}; ${last}; ${COMMIT_AT_ONCE}`);
 }
 
 /** The same as one statement, which takes the turn and repeats itself while a table is busy. */

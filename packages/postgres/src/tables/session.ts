@@ -1,6 +1,6 @@
 /** The transactions in which tables are examined. */
 import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
-import { FIXED_SETTINGS } from '../schema/functions.ts';
+import { FIXED_SETTINGS } from '../schema/settings.ts';
 
 /** Postgres overrates queries of its catalogue, and would compile them for longer than they run. */
 export const reading = <T>(pool: Pool, work: (sql: Queryable) => Promise<T>): Promise<T> =>

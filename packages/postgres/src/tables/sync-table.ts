@@ -67,19 +67,19 @@ function reasonFor(
   return difference === ONLY_INDEXES ? undefined : difference;
 }
 
-/** Within `whileChanging`. Resolves with whether it has changed something. */
+/** Within `whileChanging`. If it changes something, it runs `last`, commits, and resolves with true. */
 export async function defineAudience(
   sql: Queryable,
   table: string,
   plain: PlainOptions,
-  copies = false,
+  { copies = false, last = '' } = {},
 ): Promise<boolean> {
   const request = await requestOf(sql, table, plain);
   const stored = await readAudience(sql, request);
   const reason = reasonFor(request, stored, copies);
   if (reason === undefined) return false;
   const planned = await plan(sql, request.subject, stored);
-  await storeAudience(sql, { ...planned, ...request }, reason);
+  await storeAudience(sql, { ...planned, ...request }, reason, last);
   return true;
 }
 
@@ -121,7 +121,8 @@ export async function syncTable(pool: Pool, table: string, options: TableOptions
   const rehearsed = await reading(pool, (sql) => rehearse(sql, table, plain, copies));
   if (!rehearsed) return 0;
   await interruptVacuum(pool, rehearsed.tables);
-  if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, copies)))) return 0;
+  if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, { copies }))))
+    return 0;
   await tidyTriggers(pool);
   return rehearsed.count;
 }

@@ -3,9 +3,9 @@
  * partitions and other audiences the database has where it runs.
  */
 import { literal, type Pool } from '../pool.ts';
-import { FIXED_SETTINGS } from '../schema/functions.ts';
+import { FIXED_SETTINGS } from '../schema/settings.ts';
 import { whileChanging } from '../schema/install.ts';
-import { LOCK_MS } from '../schema/locks.ts';
+import { COMMIT_AT_ONCE, LOCK_MS } from '../schema/locks.ts';
 import { familyOf, oidOf, select } from './catalog.ts';
 import { SOURCES } from './fingerprint.ts';
 import { dollarQuoted, ignoreBusy, reading } from './session.ts';
@@ -164,7 +164,7 @@ export async function tidyTriggers(pool: Pool): Promise<string[]> {
     if (due.length === 0 || due.length >= before) return due.map((it) => it.statement);
     before = due.length;
     await whileChanging(pool, (sql) =>
-      sql.query(`do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}`),
+      sql.query(`do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}; ${COMMIT_AT_ONCE}`),
     );
   }
 }

@@ -123,8 +123,11 @@ async function watch(
   return true;
 }
 
-/** Plans again where the schema has changed, and sets or clears `problem`. Resolves with whether all was in order. */
-export async function watchTables(pool: Pool, logger: Logger): Promise<boolean> {
+/** Plans again where the schema has changed, and sets or clears `problem`. 'blocked' means that a lock has prevented that. */
+export async function watchTables(
+  pool: Pool,
+  logger: Logger,
+): Promise<'settled' | 'unsettled' | 'blocked'> {
   const memory: Memory = memories.get(pool) ?? { audiences: new Map(), tidying: new Backoff() };
   memories.set(pool, memory);
   const [seen] = await reading(pool, (sql) =>
@@ -142,11 +145,14 @@ export async function watchTables(pool: Pool, logger: Logger): Promise<boolean> 
     memory.tidying.isDue(memory.undone !== undefined) || triggers !== memory.tidied;
   for (const audience of audiences)
     if (await watch(pool, audience, watched.get(audience.id)!, logger)) needsTidying = true;
-  if (!needsTidying) return memory.undone === undefined && !audiences.some((it) => it.has_problem);
+  if (!needsTidying)
+    return memory.undone === undefined && !audiences.some((it) => it.has_problem)
+      ? 'settled'
+      : 'unsettled';
   const [statement] = await tidyTriggers(pool);
   if (statement !== undefined && statement !== memory.undone)
     logger.warn('a lock or a lack of rights delays the upkeep of triggers', { statement });
   memory.undone = statement;
   memory.tidied = triggers;
-  return false;
+  return [...watched.values()].some((it) => it.busyCalls > 0) ? 'blocked' : 'unsettled';
 }

@@ -2,7 +2,7 @@
 import type { Logger } from '@odradek/ports';
 import { identifier, inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { DDL_SETTINGS, whileChanging } from '../schema/install.ts';
-import { INSTALL_LOCK } from '../schema/locks.ts';
+import { COMMIT_AT_ONCE, INSTALL_LOCK } from '../schema/locks.ts';
 import { readAudience } from '../tables/audience.ts';
 import { qualified, select } from '../tables/catalog.ts';
 import type { Analysis } from '../tables/planner.ts';
@@ -66,23 +66,22 @@ const replacing = ({ name }: Routine, options: FirstOptions): string => `
   create or replace function ${name}() returns trigger language plpgsql
   security definer set search_path from current as ${literal(bodyOf(options))}`;
 
-const define: Step = async (sql, routine, options) => {
+/** Resolves with whether it has run `last` and committed. */
+async function define(
+  sql: Queryable,
+  routine: Routine,
+  options: FirstOptions,
+  last: string,
+): Promise<boolean> {
   const { table, topic, version, room, key } = options;
-  if (await readAudience(sql, { table_name: table, topic, name: '' })) return;
+  if (await readAudience(sql, { table_name: table, topic, name: '' })) return false;
   const alias = identifier(routine.relname!);
   const value =
     options.value === `to_jsonb(${options.alias}.*)` ? `to_jsonb(${alias}.*)` : options.value;
   await sql.query('savepoint defining');
   try {
-    await defineAudience(sql, table, {
-      topic,
-      version,
-      name: '',
-      room,
-      key,
-      value,
-      isExclusive: false,
-    });
+    const plain = { topic, version, name: '', room, key, value, isExclusive: false };
+    return await defineAudience(sql, table, plain, { last });
   } catch (error) {
     if (!isLasting(error)) throw error;
     await sql.query('rollback to defining');
@@ -104,28 +103,29 @@ const define: Step = async (sql, routine, options) => {
       JSON.stringify(analysis),
       (error as Error).message,
     ]);
+    return false;
   }
-};
+}
 
 const switchOver: Step = async (sql, routine, options) => {
   await sql.query(replacing(routine, { ...options, stage: 'adopting' }));
-  await define(sql, routine, options);
   // This waits for the transactions that have run the earlier body, and needs no right that the owner might lack.
-  await sql.query(`create or replace trigger ${identifier(routine.tgname!)} after update or delete
-    on ${options.table} for each row execute function ${routine.name}()`);
+  const last = `create or replace trigger ${identifier(routine.tgname!)} after update or delete
+    on ${options.table} for each row execute function ${routine.name}()`;
+  if (!(await define(sql, routine, options, last))) await sql.query(`${last}; ${COMMIT_AT_ONCE}`);
 };
 
 /** On a large table it may outlast the client's timeout, and must count even then. */
 const adopt: Step = async (sql, routine, options) => {
   await sql.query(
-    `${adoptionOf(options)}; ${replacing(routine, { ...options, stage: 'adopted' })}; commit and chain`,
+    `${adoptionOf(options)}; ${replacing(routine, { ...options, stage: 'adopted' })}; ${COMMIT_AT_ONCE}`,
   );
 };
 
 const finish: Step = async (sql, { name }, { table, topic }) => {
   const reason = `${table}: its triggers were upgraded`;
   await sql.query('select odradek.request_reconciliation($1, $2, true)', [topic, reason]);
-  await sql.query(`drop function ${name}() cascade`);
+  await sql.query(`drop function ${name}() cascade; ${COMMIT_AT_ONCE}`);
 };
 
 function obstacleTo({ name, body, owner, is_ours }: Routine): string | undefined {
