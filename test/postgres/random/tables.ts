@@ -10,9 +10,13 @@ export const ACCOUNTS_PER_TEAM = 3 * LANES;
 /** More than a batch of the log takes. Their ids are negative. */
 const PAYEES = 1100;
 /** The second transaction takes the payer's row out of the first, if both are in one round. */
-export const PAYROLL = `begin;
-update accounts set balance = balance + case id when 0 then -${PAYEES} else 1 end where id <= 0; commit;
-update accounts set balance = balance + case id when 0 then -1 else 1 end where id in (0, -1)`;
+export const PAYROLL: string = [0, -1]
+  .map(
+    (half) => `begin;
+    update accounts set balance = balance + case id when 0 then -${PAYEES / 2} else 1 end
+    where id = 0 or (id < 0 and id % 2 = ${half}); commit`,
+  )
+  .join(';');
 
 export const TABLES = `
 create table accounts (id int primary key, team int, balance int);
