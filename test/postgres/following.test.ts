@@ -188,7 +188,7 @@ it('copies rows that are together larger than a step', async () => {
   );
   await db.syncTable('orders', ALL);
   const { broker } = await serve();
-  expect((await broker.listRooms(orders)).rooms).toMatchObject([{ count: 100 }]);
+  expect((await broker.listRooms('orders')).rooms).toMatchObject([{ count: 100 }]);
 });
 
 it('gives a member who is deleted in SQL nothing of the same transaction', async () => {
