@@ -120,7 +120,8 @@ begin
       select it.*, coalesce(commits.sequence, it.sequence) as turn from (
         select *, null::bigint as id, null::text as author, null::json as call from of_tables
         union all
-        select topic, room, key, value, version, null, transaction, null, id, author, call from published
+        -- No topic has so long a name, and the index of the outbox might not take it.
+        select left(topic, 256), room, key, value, version, null, transaction, null, id, author, call from published
       ) as it full join commits using (transaction) offset 0
     )
     insert into odradek.outbox

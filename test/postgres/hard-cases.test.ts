@@ -1,0 +1,61 @@
+/** Tests values, expressions and combinations of servers that could hold up a bridge. */
+import type { Logger } from '@odradek/ports';
+import { postgres } from '@odradek/postgres';
+import { defineApp, topic, type AnyTopic } from '@odradek/rooms';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { freePort } from '../support/free-port.ts';
+import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+
+const orders = topic('orders', { keep: 'latest' });
+const ALL = { topic: orders, room: "'all'" };
+
+let server: PostgresServer;
+let count = 0;
+beforeAll(async () => void (server = await startPostgres(await freePort())));
+afterAll(() => server[Symbol.asyncDispose]());
+
+async function start(rows = 3) {
+  const admin = poolOf(server.urlOf());
+  await admin.query(`create database shop${++count}`);
+  await admin.end();
+  const pool = poolOf(server.urlOf(`shop${count}`));
+  onTestFinished(() => pool.end());
+  await pool.query(`
+    create table orders (id int primary key, status text);
+    insert into orders select generate_series(1, ${rows}), 'open'`);
+  const db = postgres(pool);
+  async function serve(topics: AnyTopic[] = [orders]) {
+    const logged: string[] = [];
+    const note = (message: string): void => void logged.push(message);
+    const logger: Logger = { debug() {}, info() {}, warn: note, error: note, child: () => logger };
+    const app = defineApp({
+      topics,
+      authenticate: () => undefined,
+      rooms: { all: { read: () => true } },
+    });
+    const broker = await startBroker({ app, port: 0, logger });
+    const site = {
+      broker,
+      logged,
+      bridge: db.bridge(broker),
+      async keys(): Promise<unknown[]> {
+        await site.bridge.caughtUp();
+        return (await broker.room('all').read(topics[0]!)).map(({ key }) => key).sort();
+      },
+    };
+    onTestFinished(() => site.bridge.stop().then(() => broker.stop()));
+    await site.bridge.caughtUp();
+    return site;
+  }
+  return { pool, db, serve };
+}
+
+it('goes on after a change whose topic is too long for an index', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  await pool.query(
+    "select odradek.publish('all', string_agg(md5(n::text), ''), 'a', '1') from generate_series(1, 200) n",
+  );
+  expect(await (await serve()).keys()).toEqual(['1', '2', '3']);
+});
