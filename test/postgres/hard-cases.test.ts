@@ -59,3 +59,13 @@ it('goes on after a change whose topic is too long for an index', async () => {
   );
   expect(await (await serve()).keys()).toEqual(['1', '2', '3']);
 });
+
+it('reads a table a few times when many rows with the same key go', async () => {
+  const { pool, db, serve } = await start(30);
+  await db.syncTable('orders', { ...ALL, key: 'status' });
+  await (await serve()).bridge.stop();
+  await pool.query('delete from orders');
+  const results = await pool.query(`set local track_functions = 'pl'; select odradek.collect(false);
+    select calls::int from pg_stat_xact_user_functions where funcname = 'evaluate'`);
+  expect([results].flat().at(-1)!.rows[0].calls).toBeLessThan(10);
+});

@@ -89,12 +89,18 @@ begin
   select it.id, it.room, it.key, coalesce(it.value, other.value), coalesce(other.version, source.version), null, true
   from (
     -- Unlike a left join, this cannot become a nested loop.
-    select vacated.*, present.value from vacated full join present using (room, key) offset 0
+    select vacated.*, present.value from (select distinct on (room, key) * from vacated) as vacated
+    full join present using (room, key) offset 0
   ) as it left join lateral (
     select taken.value, audiences.version
-    from (select audience, id from odradek.shown where place = it.place and ctid <> it.tuple offset 0) as rival
+    from (
+      -- Usually the first is still there, but all may have gone. So the batches grow.
+      select audience, array_agg(id collate "default") as ids from (
+        select audience, id, ceil(ln(row_number() over ())) as batch from odradek.shown where place = it.place and ctid <> it.tuple
+      ) as it group by batch, audience order by batch
+    ) as rival
     join odradek.audiences on audiences.id = rival.audience and audiences.problem is null,
-    lateral odradek.evaluate(audiences, array[rival.id collate "default"]) as taken
+    lateral odradek.evaluate(audiences, rival.ids) as taken
     where it.value is null and (taken.room, taken.key) = (it.room, it.key) limit 1
   ) as other on true
   where it.tuple is not null;
