@@ -69,3 +69,16 @@ it('reads a table a few times when many rows with the same key go', async () => 
     select calls::int from pg_stat_xact_user_functions where funcname = 'evaluate'`);
   expect([results].flat().at(-1)!.rows[0].calls).toBeLessThan(10);
 });
+
+it('takes out rows that the rooms had before a new installation', async () => {
+  const { db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const site = await serve();
+  await site.bridge.stop();
+  await db.uninstall();
+  await db.syncTable('orders', ALL);
+  site.bridge = db.bridge(site.broker);
+  expect(await site.keys()).toEqual(['1', '2', '3']);
+  await db.unsyncTable('orders', { topic: orders });
+  expect(await site.keys()).toEqual([]);
+});

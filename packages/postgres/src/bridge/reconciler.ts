@@ -126,9 +126,10 @@ export class Reconciler {
     const stored = (sweep.taken ??= (await sweep.rows.next()).value);
     if (!stored) return done;
     // Postgres has no NUL in a text, and no table's row has this character in its place.
-    const places = stored.map(({ room, key }) =>
-      [room, key].map((it) => it.replaceAll('\0', '\u0001')),
-    );
+    const places = stored.map(({ room, key, isOfTable }) => [
+      ...[room, key].map((it) => it.replaceAll('\0', '\u0001')),
+      !isOfTable && !this.#isDry,
+    ]);
     const read = await this.#read<[at: number, owners: number, isAdopted: boolean]>(
       progress,
       skipsLocked,

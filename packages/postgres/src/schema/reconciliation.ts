@@ -42,9 +42,15 @@ exception when others then
   if not odradek.suspend(source.id, sqlstate, sqlerrm, skips_locked) then raise; end if;
 end $$;
 
--- Takes [[room, key], …], and gives those places that have no row of a table, or several.
+-- Takes [[room, key, adopts], …], and gives those places that have no row of a table, or several. A record that already
+-- had the value of its row was not written again, so its place is adopted.
 create function odradek.sweep(topic text, places json)
 returns table (at bigint, owners bigint, is_adopted boolean) language sql ${ON_OWN_TABLES} as $$
+  insert into odradek.adopted select place
+  from (select odradek.place($1, it ->> 0, it ->> 1) as place from json_array_elements($2) as it where it ->> 2 = 'true' offset 0) as asked
+  where (select true from odradek.shown where place = asked.place limit 1)
+    and (select true from odradek.adopted where place = asked.place limit 1) is null;
+
   select at - 1, owners, (select true from odradek.adopted where place = asked.place limit 1) is not null
   from (
     select at, odradek.place($1, it ->> 0, it ->> 1) as place from json_array_elements($2) with ordinality as given (it, at) offset 0
