@@ -82,3 +82,17 @@ it('takes out rows that the rooms had before a new installation', async () => {
   await db.unsyncTable('orders', { topic: orders });
   expect(await site.keys()).toEqual([]);
 });
+
+it('lets two logs come to rest although a value differs each time', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', { ...ALL, value: 'to_jsonb(now())' });
+  const first = await serve();
+  await first.bridge.stop();
+  await (await serve()).bridge.stop();
+  first.bridge = db.bridge(first.broker);
+  await first.bridge.caughtUp();
+  const due =
+    await pool.query(`select it.reason from odradek.cursors as it join odradek.topics using (topic)
+    where it.generation < topics.generation + requests`);
+  expect(due.rows).toEqual([]);
+});

@@ -8,6 +8,9 @@ import type { Progress } from './progress.ts';
 /** The topic of rechecks. */
 export const RECHECKS = '';
 
+/** A run with this reason alerts nobody: with an expression such as `now()`, each run finds differences. */
+export const ALERTED = 'another log has found differences';
+
 /** How long a bridge may go on under an id that another server has given up. */
 const ID_MS = 1000;
 /** For so long the index remembers a write. A position is at least 100 times the time at which it was given. */
@@ -112,7 +115,7 @@ export class Cursors {
 
   /** For the other logs, when this one has found changes that no trigger has noted. */
   alerting(topic: string): string {
-    return `update odradek.cursors set requests = requests + 1, reason = 'another log has found differences'
+    return `update odradek.cursors set requests = requests + 1, reason = ${literal(ALERTED)}
       where topic = ${literal(topic)} and log <> ${literal(this.#id)}
       and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`;
   }

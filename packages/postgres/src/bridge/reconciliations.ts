@@ -2,7 +2,7 @@
 import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json } from './connection.ts';
-import type { Cursor, Cursors } from './cursors.ts';
+import { ALERTED, type Cursor, type Cursors } from './cursors.ts';
 import type { Tallies } from './delivery.ts';
 import { Reconciler } from './reconciler.ts';
 
@@ -49,7 +49,7 @@ export class Reconciliations {
     // Another bridge may have got further.
     const isUnchanged = `topic = ${literal(topic)} and coalesce(progress, 'null') = ${json(cursor.progress)}`;
     await cursors.sql.run(
-      (hasDrifted ? bookkeeping(cursors.alerting(topic)) : '') +
+      (hasDrifted && cursor.reason !== ALERTED ? bookkeeping(cursors.alerting(topic)) : '') +
         bookkeeping(
           cursors.advancing(topic, 0, witnesses),
           cursors.updating(changes.join(), isUnchanged),
