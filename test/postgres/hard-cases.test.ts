@@ -96,3 +96,13 @@ it('lets two logs come to rest although a value differs each time', async () => 
     where it.generation < topics.generation + requests`);
   expect(due.rows).toEqual([]);
 });
+
+it('rejects only the row on which a function raises a code of its own', async () => {
+  const { pool, db, serve } = await start();
+  await pool.query(`create function checked(status text) returns text immutable language plpgsql as $$
+    begin if status = 'bad' then raise sqlstate 'U0001'; end if; return status; end $$`);
+  await db.syncTable('orders', { ...ALL, value: 'to_jsonb(checked(status))' });
+  const { keys } = await serve();
+  await pool.query("update orders set status = 'bad' where id = 1");
+  expect(await keys()).toEqual(['2', '3']);
+});

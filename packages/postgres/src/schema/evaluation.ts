@@ -39,8 +39,9 @@ begin
         select *, sum(octet_length(value)) over (rows unbounded preceding) as bytes
         from ((%s) offset 0) as it (id, room, key, value) where value is not null
       ) as it$sql$, audience.evaluator) into evaluated, problem using ids;
-  exception when data_exception or cardinality_violation or integrity_constraint_violation
-    or plpgsql_error or program_limit_exceeded then
+  exception when others or assert_failure then
+    -- These are not about one row. Functions and extensions raise any other code.
+    if sqlstate ~ '^(08|0A|25|28|3D|3F|40|42|53|55|57|58|72|F0|HV|XX00[12])' then raise; end if;
     problem := sqlerrm;
   end;
   if problem is null then
