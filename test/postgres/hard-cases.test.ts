@@ -106,3 +106,14 @@ it('rejects only the row on which a function raises a code of its own', async ()
   await pool.query("update orders set status = 'bad' where id = 1");
   expect(await keys()).toEqual(['2', '3']);
 });
+
+it('takes small steps while an expression is slow', async () => {
+  const { pool, db, serve } = await start(700);
+  await pool.query(`create function slow(id int) returns text language sql as $$
+    select pg_sleep(0.15) where id = 1; select 'x' $$`);
+  await db.syncTable('orders', { ...ALL, value: 'to_jsonb(slow(id))' });
+  await pool.query('alter table odradek.shown add step xid8 default pg_current_xact_id()');
+  await serve();
+  const steps = await pool.query('select distinct step from odradek.shown');
+  expect(steps.rowCount).toBeGreaterThan(2);
+});

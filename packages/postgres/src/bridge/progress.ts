@@ -13,6 +13,8 @@ export interface Progress {
   readonly walk: 'table' | 'shown';
   readonly after: string | null;
   readonly idsAtOnce: number;
+  /** Of the fastest step of this walk. */
+  readonly leastMs?: number;
   readonly report: Reconciliation;
 }
 

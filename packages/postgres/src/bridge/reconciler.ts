@@ -13,6 +13,8 @@ import { relay } from './relay.ts';
 
 const IDS_FIRST = 200;
 const IDS_MAX = 4000;
+/** No change is collected during a step. */
+const STEP_MS_WANTED = 250;
 const CHARACTERS_WANTED = 4 * 1024 * 1024;
 
 type Wanted = readonly [
@@ -29,6 +31,8 @@ interface Snapshot<Row> {
   readonly position: number;
   readonly rows: readonly Row[];
   readonly revision: number;
+  /** How long Postgres took for the rows. */
+  readonly ms: number;
   readonly audiences: readonly { id: number; isExclusive: boolean; hasProblem: boolean }[];
 }
 
@@ -108,7 +112,7 @@ export class Reconciler {
     if (step.progress === progress) return { ...step, hasDrifted };
     const end = read.rows.find((it) => it[0] === null);
     const next = end
-      ? { after: end[1] as string, idsAtOnce: idsAfter(wanted, idsAtOnce) }
+      ? { after: end[1] as string, ...paceAfter(progress, wanted, read.ms) }
       : nextWalk(step.progress, read.audiences);
     return { ...step, hasDrifted, progress: { ...step.progress, ...next } };
   }
@@ -161,9 +165,11 @@ export class Reconciler {
     const [snapshot] = await this.#cursors.sql.run<[Snapshot<Row>]>(
       `${inTurn(
         `select odradek.collect(${skipsLocked})`,
+        "select set_config('odradek.began', extract(epoch from clock_timestamp())::text, true)",
         `declare odradek_step no scroll cursor with hold for select json_build_object(
            'rows', coalesce(json_agg(found), '[]'),
            'position', setval('odradek.positions', nextval('odradek.positions') + count(*)) - count(*),
+           'ms', ceil(1000 * (extract(epoch from clock_timestamp()) - current_setting('odradek.began')::numeric)),
            'revision', (select revision from odradek.topics where topic = ${topic}),
            'audiences', array(
              select json_build_object('id', id, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
@@ -221,9 +227,17 @@ export class Reconciler {
 
 const isRow = ([, , value, , problem]: Wanted): boolean => value !== null || problem !== null;
 
-function idsAfter(wanted: readonly Wanted[], idsAtOnce: number): number {
+function paceAfter(
+  { idsAtOnce, after, leastMs = Infinity }: Progress,
+  wanted: readonly Wanted[],
+  ms: number,
+): Partial<Progress> {
   const characters = wanted.reduce((sum, [, , value]) => sum + (value?.length ?? 0), 1);
-  return Math.min(IDS_MAX, Math.ceil((idsAtOnce * CHARACTERS_WANTED) / characters));
+  const least = after === null ? ms : Math.min(leastMs, ms);
+  // If each step scans the table, smaller ones would not be faster.
+  const wantedMs = Math.max(STEP_MS_WANTED, 2 * least);
+  const factor = Math.min(CHARACTERS_WANTED / characters, wantedMs / Math.max(1, ms));
+  return { idsAtOnce: Math.min(IDS_MAX, Math.ceil(idsAtOnce * factor)), leastMs: least };
 }
 
 function nextWalk(
