@@ -2,6 +2,7 @@
 import type { Logger } from '@odradek/ports';
 import { postgres } from '@odradek/postgres';
 import { defineApp, topic, type AnyTopic } from '@odradek/rooms';
+import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { freePort } from '../support/free-port.ts';
@@ -116,4 +117,26 @@ it('takes small steps while an expression is slow', async () => {
   await serve();
   const steps = await pool.query('select distinct step from odradek.shown');
   expect(steps.rowCount).toBeGreaterThan(2);
+});
+
+it("fetches a step for longer than the app's statement timeout", async () => {
+  const { db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const site = await serve();
+  await site.bridge.stop();
+  const pool = new pg.Pool({
+    connectionString: server.urlOf(`shop${count}`),
+    statement_timeout: 9000,
+  });
+  const check = "select 1 / (current_setting('statement_timeout') <> '9s')::int; $&";
+  pool.on('connect', (client) => {
+    const query = client.query.bind(client);
+    Object.assign(client, {
+      query: (it: pg.QueryConfig) =>
+        query({ ...it, text: it.text.replace('fetch odradek_step', check) }),
+    });
+  });
+  const bridge = postgres(pool).bridge(site.broker);
+  onTestFinished(() => bridge.stop().then(() => pool.end()));
+  expect(await bridge.reconcile({ dryRun: true })).toMatchObject([{ rows: 3 }]);
 });

@@ -5,7 +5,7 @@
 import type { StoredRow, Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
-import { inTurn, json } from './connection.ts';
+import { bookkeeping, inTurn, json } from './connection.ts';
 import type { Cursor, Cursors } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
 import { emptyReport, type Progress } from './progress.ts';
@@ -176,7 +176,7 @@ export class Reconciler {
              from odradek.audiences where topic = ${topic} order by id
            )
          )::text as answer from (${query}) as it (found)`,
-      )} fetch odradek_step; close odradek_step`,
+      )} ${bookkeeping('fetch odradek_step', 'close odradek_step')}`,
     );
     return snapshot;
   }
