@@ -140,3 +140,16 @@ it("fetches a step for longer than the app's statement timeout", async () => {
   onTestFinished(() => bridge.stop().then(() => pool.end()));
   expect(await bridge.reconcile({ dryRun: true })).toMatchObject([{ rows: 3 }]);
 });
+
+it('reconciles if a bulk change needs more temporary space than Postgres has', async () => {
+  const { pool, db, serve } = await start(300);
+  await db.syncTable('orders', ALL);
+  const site = await serve();
+  await site.bridge.stop();
+  await pool.query(`update orders set status = repeat('x', 1000); delete from orders where id = 1;
+    select odradek.publish('all', 'orders', '0', '1')`);
+  await pool.query(`set local temp_file_limit = 0; set local work_mem = 64;
+    select odradek.collect(false)`);
+  site.bridge = db.bridge(site.broker);
+  expect((await site.keys()).slice(0, 2)).toEqual(['0', '10']);
+});

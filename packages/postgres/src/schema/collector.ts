@@ -147,6 +147,12 @@ begin
 
   update odradek.collector set snapshot = pg_current_snapshot(), incarnation = odradek.incarnation();
   return setval('odradek.positions', first + added);
+exception when configuration_limit_exceeded or disk_full then
+  -- Each later round would be larger still, whereas a reconciliation works in steps.
+  delete from odradek.notes where tag <> 0;
+  if not found then raise; end if;
+  perform odradek.request_reconciliation(topic, 'a change was too large: ' || sqlerrm) from odradek.topics;
+  return odradek.collect(skips_locked);
 end $$;
 `;
 
