@@ -284,6 +284,15 @@ describe('settings', () => {
     },
   );
 
+  it('refuses a function that returns with half of its queries unsent', async () => {
+    const run: Run = (tx) =>
+      [1, 2].forEach(async (id) => {
+        await tx.query(add(id));
+        await tx.query(add(10 + id));
+      });
+    expect([await call(run), await stored()]).toMatchObject([{ errorName: 'MutationFailed' }, []]);
+  });
+
   it('reads nothing of its own under serializable', async () => {
     // While this is open, Postgres keeps the predicate locks of later transactions.
     const other = otherPool({ max: 1, idleTimeoutMillis: 0 });

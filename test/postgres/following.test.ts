@@ -309,3 +309,13 @@ it('holds no lock against writers while it waits for an answer', async () => {
   await postgres(watched).uninstall();
   expect(new Set(held)).toEqual(new Set([0]));
 });
+
+it('keeps the order of a published row and a change of its table within a transaction', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { rows } = await serve();
+  const publish = (id: number) =>
+    `select odradek.publish('team/1', 'orders', '${id}', '{"status": "published"}')`;
+  await pool.query(`${publish(1)}; update orders set status = 'done'; ${publish(2)}`);
+  expect(await rows()).toEqual({ 1: 'done', 2: 'published', 3: 'done' });
+});

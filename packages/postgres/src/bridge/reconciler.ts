@@ -31,8 +31,6 @@ interface Snapshot<Row> {
   readonly position: number;
   readonly rows: readonly Row[];
   readonly revision: number;
-  /** How long Postgres took for the rows. */
-  readonly ms: number;
   readonly audiences: readonly { id: number; isExclusive: boolean; hasProblem: boolean }[];
 }
 
@@ -89,7 +87,9 @@ export class Reconciler {
 
   async #walk(progress: Progress, skipsLocked: boolean): Promise<Step> {
     const { walk, after, idsAtOnce, report } = progress;
-    const { recordBytes } = this.#cursors.port.app.limits;
+    const { app, clock } = this.#cursors.port;
+    const { recordBytes } = app.limits;
+    const startMs = clock.monotonicMs();
     const read = await this.#read<[room: string | null, ...rest: unknown[]]>(
       progress,
       skipsLocked,
@@ -112,7 +112,10 @@ export class Reconciler {
     if (step.progress === progress) return { ...step, hasDrifted };
     const end = read.rows.find((it) => it[0] === null);
     const next = end
-      ? { after: end[1] as string, ...paceAfter(progress, wanted, read.ms) }
+      ? {
+          after: end[1] as string,
+          ...paceAfter(progress, wanted, Math.ceil(clock.monotonicMs() - startMs)),
+        }
       : nextWalk(step.progress, read.audiences);
     return { ...step, hasDrifted, progress: { ...step.progress, ...next } };
   }
@@ -165,11 +168,9 @@ export class Reconciler {
     const [snapshot] = await this.#cursors.sql.run<[Snapshot<Row>]>(
       `${inTurn(
         `select odradek.collect(${skipsLocked})`,
-        "select set_config('odradek.began', extract(epoch from clock_timestamp())::text, true)",
         `declare odradek_step no scroll cursor with hold for select json_build_object(
            'rows', coalesce(json_agg(found), '[]'),
            'position', setval('odradek.positions', nextval('odradek.positions') + count(*)) - count(*),
-           'ms', ceil(1000 * (extract(epoch from clock_timestamp()) - current_setting('odradek.began')::numeric)),
            'revision', (select revision from odradek.topics where topic = ${topic}),
            'audiences', array(
              select json_build_object('id', id, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
@@ -234,9 +235,10 @@ function paceAfter(
 ): Partial<Progress> {
   const characters = wanted.reduce((sum, [, , value]) => sum + (value?.length ?? 0), 1);
   const least = after === null ? ms : Math.min(leastMs, ms);
-  // If each step scans the table, smaller ones would not be faster.
+  // If each step scans the table, or the link is slow, smaller ones would not be faster.
   const wantedMs = Math.max(STEP_MS_WANTED, 2 * least);
-  const factor = Math.min(CHARACTERS_WANTED / characters, wantedMs / Math.max(1, ms));
+  const inTime = Math.max(IDS_FIRST / idsAtOnce, wantedMs / Math.max(1, ms));
+  const factor = Math.min(CHARACTERS_WANTED / characters, inTime);
   return { idsAtOnce: Math.min(IDS_MAX, Math.ceil(idsAtOnce * factor)), leastMs: least };
 }
 

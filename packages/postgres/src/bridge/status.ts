@@ -55,12 +55,23 @@ export class BridgeMetrics implements Tallies {
       const before = this.#status.tables.find(
         ({ table, topic, name }) => table === it.table && topic === it.topic && name === it.name,
       );
+      if (before === undefined) this.#warnOfMutations(it.topic);
       if (it.problem === (before?.problem ?? null)) continue;
       if (it.problem === null)
         logger.info('a table is followed again', { table: it.table, topic: it.topic });
       else logger.error('a table cannot be followed, so its rooms are out of date', { ...it });
     }
     [this.#status, this.#readMs] = [status, clock.monotonicMs()];
+  }
+
+  #warnOfMutations(topic: string): void {
+    const { app, logger } = this.#port;
+    for (const it of app.mutations?.values() ?? [])
+      if (it.topic.name === topic && it.runOutside === undefined)
+        logger.warn(
+          'a mutation changes rooms that follow a table, but not Postgres: list the result of db.mutation in the rules',
+          { mutation: it.name, topic },
+        );
   }
 
   read(): MetricFamily[] {

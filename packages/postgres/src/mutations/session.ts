@@ -48,7 +48,8 @@ export class Session {
   #queue: Promise<unknown> = Promise.resolve();
   #hasBegun = false;
   #hasOwnLockTimeout = false;
-  #hasEnded = false;
+  /** 'draining': the function has returned, and its statements are awaited. */
+  #phase: 'running' | 'draining' | 'ended' = 'running';
 
   constructor(sql: Queryable, isolation: Isolation) {
     this.#sql = sql;
@@ -94,11 +95,19 @@ export class Session {
       if (isAccepted && !this.abortedBy)
         await this.#send({ text: 'set constraints all immediate' });
     });
-    this.#hasEnded = true;
+    this.#phase = 'draining';
     await last.catch(() => {});
+    this.#phase = 'ended';
   }
 
   async #query(client: object | undefined, config: Statement): Promise<Result | Result[]> {
+    if (this.#phase === 'draining') {
+      this.misuse ??= new RangeError(
+        'the mutation has returned before its last query: add `await`, and use for…of',
+      );
+      // Nobody awaits the code that asks, so a rejection would end the process.
+      return new Promise(() => {});
+    }
     const parts = statementsOf(config.text);
     this.#hasOwnLockTimeout ||= /\block_timeout\b/i.test(config.text);
     // Savepoints cannot overlap, so the clients' transactions take turns.
@@ -135,7 +144,7 @@ export class Session {
 
   #enqueue<T>(work: () => Promise<T>, onEnd?: () => void): Promise<T> {
     const done = (
-      this.#hasEnded
+      this.#phase !== 'running'
         ? Promise.reject(new RangeError('the mutation has ended'))
         : this.#queue.then(work)
     ).finally(onEnd);

@@ -121,7 +121,7 @@ begin
         select *, null::bigint as id, null::text as author, null::json as call from of_tables
         union all
         -- No topic has so long a name, and the index of the outbox might not take it.
-        select left(topic, 256), room, key, value, version, null, transaction, null, id, author, call from published
+        select left(topic, 256), room, key, value, version, null, transaction, sequence, id, author, call from published
       ) as it full join commits using (transaction) offset 0
     )
     insert into odradek.outbox
@@ -135,9 +135,9 @@ begin
       from collected
       where id is not null or topic = any(array(select topic from odradek.cursors where keeps = 'all'))
       window lane as (
-        partition by room, topic order by turn, id nulls first, key rows between unbounded preceding and unbounded following
+        partition by room, topic order by turn, sequence, id, key rows between unbounded preceding and unbounded following
       )
-      order by room, topic, turn, id nulls first, key
+      order by room, topic, turn, sequence, id, key
     ) as it;
     get diagnostics added = row_count;
     for ended in select * from odradek.new_transactions() loop

@@ -13,8 +13,8 @@ const OF_WRITERS = `
 create or replace function odradek.publish(
   room text, topic text, key text, value jsonb, author text default null, version integer default 1
 ) returns void language sql ${AS_DEFINER} as $$
-  insert into odradek.changes (room, topic, key, value, author, version)
-  values ($1, $2, $3, nullif($4, 'null')::text, $5, $6)
+  insert into odradek.changes (room, topic, key, value, author, version, sequence)
+  values ($1, $2, $3, nullif($4, 'null')::text, $5, $6, nextval('odradek.note_numbers'))
 $$;
 
 create function odradek.recheck(user_id text default null, room text default null)

@@ -24,7 +24,9 @@ create table odradek.changes (
   value text,
   version integer not null default 1 check (version >= 1),
   author text check (octet_length(author) between 1 and 255),
-  call json
+  call json,
+  -- Its place among the notes of its transaction. A call has none, and comes last.
+  sequence bigint
 ) ${OF_QUEUE};
 create index on odradek.changes (transaction);
 
@@ -112,7 +114,7 @@ create table odradek.shown (
 create index on odradek.shown (audience, id);
 create index on odradek.shown (place);
 
--- The places that triggers of format 1 have filled. Their records do not say that they are of a table.
+-- Places whose records are of a table, but do not say so, as in format 1.
 create table odradek.adopted (place uuid not null);
 create index on odradek.adopted (place);
 

@@ -78,7 +78,7 @@ begin
   ${COPY}
   drop trigger take_position on odradek.changes;
   drop function odradek.take_position();
-  alter table odradek.changes drop position, set (vacuum_truncate = off);
+  alter table odradek.changes drop position, add sequence bigint, set (vacuum_truncate = off);
   truncate odradek.changes;
   create index on odradek.changes (transaction);
   alter table odradek.rejected add is_of_table boolean not null default false;
