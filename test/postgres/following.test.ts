@@ -319,3 +319,44 @@ it('keeps the order of a published row and a change of its table within a transa
   await pool.query(`${publish(1)}; update orders set status = 'done'; ${publish(2)}`);
   expect(await rows()).toEqual({ 1: 'done', 2: 'published', 3: 'done' });
 });
+
+it('gives way to a migration in the middle of a slow read', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await pool.query(
+    `insert into orders select n, 1, '', 'open', 100 from generate_series(4, 500) n`,
+  );
+  const options = {
+    ...ALL,
+    value:
+      "jsonb_build_object('status', status || pg_sleep(case price when 0 then 0.06 else 0 end))",
+  };
+  await db.syncTable('orders', options);
+  const { rows, bridge } = await serve();
+  const migrate = async (): Promise<void> => {
+    await until(async () => (await countOf("pg_stat_activity where wait_event = 'PgSleep'")) > 0);
+    // The whole read would take twice as long.
+    await pool.query(
+      "set local lock_timeout = '15s'; lock table orders; update orders set price = 1, status = 'done'",
+    );
+  };
+  await pool.query('update orders set price = 0');
+  await migrate();
+  expect(new Set(Object.values(await rows()))).toEqual(new Set(['done']));
+  await bridge.stop();
+  await pool.query('update orders set price = 0');
+  const [copied] = await Promise.all([
+    db.syncTable('orders', { ...options, copy: true }),
+    migrate(),
+  ]);
+  expect(copied).toBe(500);
+});
+
+it('warns of a topic that the app lacks, and of a subquery without an index', async () => {
+  const { db, serve } = await start();
+  const value = '(select to_jsonb(sum(price)) from orders where project_id = projects.id)';
+  await db.syncTable('projects', { ...ALL, value, topic: topic('totals', { keep: 'latest' }) });
+  const { logged } = await serve();
+  expect(logged.join()).toMatch(
+    /topic that the app lacks.*scans public.orders: no index finds its rows by project_id/,
+  );
+});

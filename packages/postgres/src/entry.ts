@@ -1,5 +1,4 @@
 /** The module `odradek/postgres`. */
-import type { Logger } from '@odradek/ports';
 import type { Caller, Mutation } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
@@ -10,7 +9,7 @@ import { checkNames } from './option-names.ts';
 import type { Pool } from './pool.ts';
 import { install, installSql } from './schema/install.ts';
 import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
-import { SecondAudienceGuard } from './second-audience.ts';
+import { SyncCalls } from './sync-calls.ts';
 import { checkTableOptions, type TableOptions } from './tables/options.ts';
 import { syncTable, tableSql, unsyncTable } from './tables/sync-table.ts';
 import { upgradeTriggers } from './upgrade/first-triggers.ts';
@@ -59,8 +58,8 @@ export interface Postgres {
 export function postgres(pool: Pool): Postgres {
   if (typeof pool?.connect !== 'function' || !('totalCount' in pool))
     throw new TypeError('pass a Pool of the package pg');
-  const bridges = new Map<StartedBridge, Logger>();
-  const audiences = new SecondAudienceGuard();
+  const bridges = new Map<StartedBridge, BridgePort>();
+  const audiences = new SyncCalls();
   const onCommit = (): void => bridges.forEach((_, it) => it.wake());
   const prepare = (): Promise<void> => install(pool).then(() => upgradeTriggers(pool));
   return {
@@ -70,7 +69,7 @@ export function postgres(pool: Pool): Postgres {
       const count = await audiences.guard(table, options, bridges.size === 0, () =>
         prepare().then(() => syncTable(pool, table, options)),
       );
-      for (const logger of bridges.values()) audiences.report(logger);
+      audiences.report([...bridges.values()]);
       return count;
     },
     async unsyncTable(table, options) {
@@ -108,8 +107,8 @@ export function postgres(pool: Pool): Postgres {
       const started: StartedBridge = startBridge(pool, port, options, () =>
         bridges.delete(started),
       );
-      bridges.set(started, port.logger);
-      audiences.report(port.logger);
+      bridges.set(started, port);
+      audiences.report([port]);
       return started.bridge;
     },
   };

@@ -3,6 +3,8 @@ import { ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
 const IDS_AT_ONCE = 2000;
+/** All other changes wait meanwhile. */
+const ROUND_MAX = '30 seconds';
 
 const NEW_NOTES = `
 create function odradek.incarnation() returns text language sql stable
@@ -45,6 +47,7 @@ declare
   part record;
   finder text;
   is_truncated boolean;
+  deadline timestamptz := clock_timestamp() + interval '${ROUND_MAX}';
 begin
   for noted in
     select tag, array_agg(columns collate "default") as notes, array_agg(transaction) as transactions, array_agg(sequence) as sequences
@@ -71,6 +74,10 @@ begin
         ) as it
       ) as it group by batch
     loop
+      if clock_timestamp() > deadline then
+        perform odradek.request_reconciliation(source.topic, 'a change of ' || source.table_name || ' takes too long');
+        return;
+      end if;
       return query
       select room, key, value, version, problem, noted.transactions[note], noted.sequences[note] from (
         select * from odradek.refresh(source, part.ids, false) full join unnest(part.ids, part.notes) as asked (id, note) using (id)
@@ -137,8 +144,9 @@ begin
       window lane as (
         partition by room, topic order by turn, sequence, id, key rows between unbounded preceding and unbounded following
       )
-      order by room, topic, turn, sequence, id, key
-    ) as it;
+      order by room, topic, turn, sequence, id, key offset 0
+    ) as it
+    where case when random() < 0.001 and not skips_locked then odradek.give_way() else true end;
     get diagnostics added = row_count;
     for ended in select * from odradek.new_transactions() loop
       delete from odradek.notes where transaction between ended.low and ended.high;

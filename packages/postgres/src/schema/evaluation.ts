@@ -1,4 +1,5 @@
 /** The functions that run an audience's statements, and keep `odradek.shown` equal to the result. */
+import { givingWay } from './giving-way.ts';
 import { ON_APP_TABLES, ON_OWN_TABLES } from './settings.ts';
 
 /** Of the values that are in memory at once. No topic takes a single value of this size. */
@@ -37,7 +38,7 @@ begin
         case when max(bytes) > ${BYTES_MAX} then 'the value has ' || max(bytes) || ' bytes' end
       from (
         select *, sum(octet_length(value)) over (rows unbounded preceding) as bytes
-        from ((%s) offset 0) as it (id, room, key, value) where value is not null
+        from (${givingWay('(%s) offset 0')}) as it (id, room, key, value) where value is not null
       ) as it$sql$, audience.evaluator) into evaluated, problem using ids;
   exception when others or assert_failure then
     -- These are not about one row. Functions and extensions raise any other code.

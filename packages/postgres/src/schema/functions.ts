@@ -3,6 +3,7 @@
 import { COLLECTOR } from './collector.ts';
 import { CURSORS } from './cursors.ts';
 import { EVALUATION } from './evaluation.ts';
+import { GIVING_WAY } from './giving-way.ts';
 import { RECONCILIATION } from './reconciliation.ts';
 import { UPKEEP } from './upkeep.ts';
 
@@ -48,4 +49,4 @@ $$;
 `;
 
 export const FUNCTIONS: string =
-  OF_WRITERS + SHARED + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;
+  OF_WRITERS + SHARED + GIVING_WAY + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;

@@ -13,8 +13,10 @@ import {
   withoutIndexes,
 } from './fingerprint.ts';
 import type { Planned } from './planner.ts';
-import { dollarQuoted } from './session.ts';
+import { dollarQuoted, stateOf } from './session.ts';
 import { allChores, FIELDS, HAS_FIELD, urgentChores } from './triggers.ts';
+
+const NOT_PERMITTED = '42501';
 
 export interface AudienceKey {
   /** As `syncTable` has found it. It stays when the table is renamed, since another may take that name. */
@@ -132,7 +134,11 @@ export async function storeAudience(
   last = '',
 ): Promise<void> {
   const body = `begin ${storing(audience, reason, urgentChores)} end`;
-  await sql.query(`do ${dollarQuoted(body)}; ${last}; ${COMMIT_AT_ONCE}`);
+  await sql.query(`do ${dollarQuoted(body)}; ${last}; ${COMMIT_AT_ONCE}`).catch((error: Error) => {
+    if (stateOf(error) === NOT_PERMITTED)
+      error.message += `. If the triggers for ${audience.table_name} have to change, apply db.sql.syncTable(…) as its owner`;
+    throw error;
+  });
 }
 
 /** The same as one statement, which takes the turn and repeats itself while a table is busy. */

@@ -1,6 +1,13 @@
 /** Turns expressions into a plan, and into what that needs of the app's schema. It leaves nothing in the database. */
 import type { Queryable } from '../pool.ts';
-import { describe, FIRST_USER_OID, qualified, select, type Relation } from './catalog.ts';
+import {
+  describe,
+  hasIndexFor,
+  FIRST_USER_OID,
+  qualified,
+  select,
+  type Relation,
+} from './catalog.ts';
 import { finderOf, routesOf, startOf } from './finders.ts';
 import { enclosed, evaluatorOf, identityOf, listerOf, meaningOf, shownRows } from './identity.ts';
 import { allNodesOf, nodesOf, parseTree, type Node } from './node-tree.ts';
@@ -35,6 +42,9 @@ export interface Analysis extends Subject {
 export interface Planned extends Plan {
   readonly options: Analysis;
 }
+
+/** How the warning begins that the expressions are slow. */
+export const SCANS_FOR_EACH_ROW = 'reading each row';
 
 const FUNCTIONS = `
 select distinct ${qualified('pronamespace', 'proname')} as name, provolatile = 'i' as "isImmutable"
@@ -201,6 +211,13 @@ async function analyse(sql: Queryable, subject: Subject, query: Node): Promise<P
       warnings.add(
         `each change of ${name} scans ${to.name}: no index finds its rows by ${matches.map((it) => it.sought.name).join(', ')}`,
       );
+    for (const route of routes.filter((it) => it.length > 0)) {
+      const columns = startOf(route, identity);
+      if (!hasIndexFor(relation, columns))
+        warnings.add(
+          `${SCANS_FOR_EACH_ROW} of ${main.name} scans ${name}: no index finds its rows by ${columns.map((it) => it.name).join(', ')}`,
+        );
+    }
     finders[tag] = [...new Set(routes.map((it) => finderOf(it, identity)))].join(' union all ');
     return { name, tag, fields: routes.flatMap((it) => startOf(it, identity)).map(fieldOf) };
   }

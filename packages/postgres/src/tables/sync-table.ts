@@ -1,5 +1,6 @@
 /** Begins, changes and ends the following of a table. All but `tableSql` need the installed schema. */
 import { identifier, type Pool, type Queryable } from '../pool.ts';
+import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
 import {
   idOfAudience,
@@ -12,13 +13,24 @@ import {
 import { qualified, select } from './catalog.ts';
 import { differenceOf, ONLY_INDEXES } from './fingerprint.ts';
 import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
-import { allRowsOf, hasSameExpressions, plan, type Planned, type Subject } from './planner.ts';
-import { reading, SEARCH_PATH, stateOf, useSettings } from './session.ts';
+import {
+  allRowsOf,
+  hasSameExpressions,
+  plan,
+  SCANS_FOR_EACH_ROW,
+  type Planned,
+  type Subject,
+} from './planner.ts';
+import { isBusy, reading, SEARCH_PATH, stateOf, useSettings } from './session.ts';
 import { interruptVacuum, tidyTriggers } from './triggers.ts';
 
 interface Request extends Omit<Audience, keyof Planned> {
   readonly subject: Subject;
 }
+
+const SLOW_REHEARSAL_MS = 10_000;
+const REHEARSALS_MAX = 20;
+const QUERY_CANCELED = '57014';
 
 const RESOLVE = `
 select ${qualified('relnamespace', 'relname')} as table_name, relname,
@@ -93,32 +105,49 @@ async function rehearse(
   const request = await requestOf(sql, table, plain);
   const stored = await readAudience(sql, request);
   if (reasonFor(request, stored, copies) === undefined) return undefined;
-  const tables = (await plan(sql, request.subject, stored)).options.sources.map((it) => it.name);
+  const { sources, warnings } = (await plan(sql, request.subject, stored)).options;
+  const tables = sources.map((it) => it.name);
+  const isSlow = warnings.some((it) => it.startsWith(SCANS_FOR_EACH_ROW));
+  const countOf = async (query: string): Promise<number> =>
+    (await select<{ count: number }>(sql, query))[0]!.count;
   await sql.query('savepoint counting');
   try {
-    const [row] = await select<{ count: number }>(
-      sql,
-      `select count(*), count(key) as keys from (${allRowsOf(request.subject)}) as it`,
-    );
-    return { count: row!.count, tables };
+    if (isSlow) await sql.query(`set local statement_timeout = ${SLOW_REHEARSAL_MS}`);
+    const rows = givingWay(allRowsOf(request.subject));
+    return {
+      count: await countOf(`select count(*), count(key) as keys from (${rows}) as it`),
+      tables,
+    };
   } catch (error) {
+    // The bridge warns of the missing index.
+    const isTooSlow = isSlow && stateOf(error) === QUERY_CANCELED;
     // One bad row must not keep an unchanged app from starting after a migration. The bridge reports it.
-    if (
-      copies ||
-      !stored ||
-      !hasSameOptions(request, stored) ||
-      !/^(2[123]|P0)/.test(stateOf(error))
-    )
-      throw error;
+    const isUnchanged = !copies && stored !== undefined && hasSameOptions(request, stored);
+    if (!isTooSlow && !(isUnchanged && /^(2[123]|P0)/.test(stateOf(error)))) throw error;
     await sql.query('rollback to counting');
-    return { count: 0, tables };
+    return {
+      count: isTooSlow ? await countOf(`select count(*) from ${request.table_name}`) : 0,
+      tables,
+    };
   }
+}
+
+/** Repeats `work` when it has given way to a migration. */
+async function persisting<T>(work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await work();
+    } catch (error) {
+      if (!isBusy(error) || attempt === REHEARSALS_MAX) throw error;
+    }
 }
 
 /** Resolves with the number of rows that are in a room, or with 0 if there was nothing to do. */
 export async function syncTable(pool: Pool, table: string, options: TableOptions): Promise<number> {
   const [plain, copies] = [plainOf(options), Boolean(options.copy)];
-  const rehearsed = await reading(pool, (sql) => rehearse(sql, table, plain, copies));
+  const rehearsed = await persisting(() =>
+    reading(pool, (sql) => rehearse(sql, table, plain, copies)),
+  );
   if (!rehearsed) return 0;
   await interruptVacuum(pool, rehearsed.tables);
   if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, { copies }))))

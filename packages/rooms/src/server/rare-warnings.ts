@@ -13,12 +13,15 @@ export class RareWarnings {
     this.#clock = clock;
   }
 
-  /** @param message - a constant text */
-  warn(message: string, fields: LogFields): void {
+  /**
+   * @param message - a constant text
+   * @param subject - a name from the app's code, whose warnings are counted apart
+   */
+  warn(message: string, fields: LogFields, subject = ''): void {
     const nowMs = this.#clock.monotonicMs();
-    const kind = this.#kinds.get(message);
+    const kind = this.#kinds.get(message + subject);
     if (kind !== undefined && nowMs - kind.loggedMs < INTERVAL_MS) return void kind.leftOut++;
-    this.#kinds.set(message, { loggedMs: nowMs, leftOut: 0 });
+    this.#kinds.set(message + subject, { loggedMs: nowMs, leftOut: 0 });
     this.#logger.warn(message, kind?.leftOut ? { ...fields, leftOut: kind.leftOut } : fields);
   }
 }

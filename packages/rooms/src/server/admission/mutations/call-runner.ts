@@ -126,7 +126,7 @@ export class CallRunner {
     }
     if (await this.#partition.changes.until(calling.hasEnded, app.limits.ruleTimeoutMs))
       return { offset: -1 };
-    warnings.warn('the rows of a mutation have not arrived: does a bridge run?', {
+    warnings.warn('the rows of a mutation have not arrived: does a bridge run? Is it behind?', {
       mutation: name,
     });
     throw new Error(`no bridge has brought the rows of ${name}`);
@@ -153,7 +153,11 @@ export class CallRunner {
       // Only the database can refuse the call, since another attempt may have committed.
       if (this.#failures.add(cause, ruleCalls.healthOf(this.mutation), clock.monotonicMs()))
         this.#givenUpFor = cause;
-      warnings.warn('a mutation waits for its database', { mutation: name, room, error: cause });
+      warnings.warn(
+        'a mutation waits for its database',
+        { mutation: name, room, error: cause },
+        name,
+      );
       throw new RuleFailed('the database has failed: the server tries again', { cause });
     }
   }
@@ -181,9 +185,11 @@ export class CallRunner {
 
   #refusal(room: string, { errorName, reason, cause }: DraftRefused): Refused {
     if (cause !== undefined)
-      this.#services.warnings.warn('a mutation has thrown, so its call is refused', {
-        ...{ mutation: this.mutation.name, room, error: cause },
-      });
+      this.#services.warnings.warn(
+        'a mutation has thrown, so its call is refused',
+        { mutation: this.mutation.name, room, error: cause },
+        this.mutation.name,
+      );
     return { errorName, reason };
   }
 }

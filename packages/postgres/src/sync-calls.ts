@@ -1,15 +1,19 @@
-/** Without a `name`, a second audience looks like changed options. Those come with a deploy, and so in another process. */
-import type { Logger } from '@odradek/ports';
+/**
+ * Finds slips among this process's calls of `syncTable`. Without a `name`, a second audience looks like changed options.
+ * But those come with a deploy, and so in another process.
+ */
+import type { BridgePort } from '@odradek/rooms/bridges';
 import type { TableOptions } from './tables/options.ts';
 
 const ADVICE = 'for a second audience, give it a `name`';
 
 const textsIn = (expression: string): string[] => expression.match(/'[^']*'/g) ?? [];
 
-export class SecondAudienceGuard {
+export class SyncCalls {
   /** The last `room` of each audience. */
   readonly #rooms = new Map<string, string>();
   readonly #replaced = new Set<string>();
+  readonly #uncheckedTopics = new Set<string>();
 
   /**
    * Resolves as `sync` does.
@@ -37,6 +41,7 @@ export class SecondAudienceGuard {
     try {
       const result = await sync();
       if (differs) this.#replaced.add(table);
+      this.#uncheckedTopics.add(topic.name);
       return result;
     } catch (error) {
       if (before === undefined) this.#rooms.delete(audience);
@@ -49,7 +54,14 @@ export class SecondAudienceGuard {
     this.#rooms.delete(JSON.stringify([table, topic.name, name]));
   }
 
-  report(logger: Logger): void {
+  /** Only a bridge knows the app, and has a logger. */
+  report(ports: readonly BridgePort[]): void {
+    const logger = ports[0]?.logger;
+    if (logger === undefined) return;
+    for (const topic of this.#uncheckedTopics)
+      if (!ports.some(({ app }) => app.topics.has(topic)))
+        logger.warn('a table goes to a topic that the app lacks: add it to `topics`', { topic });
+    this.#uncheckedTopics.clear();
     for (const table of this.#replaced)
       logger.warn(`syncTable has replaced the rooms that this process gave a table: ${ADVICE}`, {
         table,
