@@ -219,9 +219,9 @@ export async function postgresBulk(context: Context): Promise<Measurement[]> {
   await using page = await openPage(bridge!, database);
   const update = `update of ${(BULK_ROWS / 2).toLocaleString('en')} rows`;
   const statement = `update counters set n = n + 1 where id between 1 and ${BULK_ROWS / 2}`;
-  // The first commit behind it may be collected with it. The second arrives after all of it.
+  // The first commit behind it may be collected with it. The second arrives after all of it, but for what is left to a reconciliation.
   const updating = time(`${update}, until its commit`, database.pool.query(statement)).then(() =>
-    time(`${update}, from its commit`, page.delayMs().then(page.delayMs)),
+    time(`${update}, from its commit`, page.delayMs().then(page.delayMs).then(bridge!.copied)),
   );
   await watch(update, updating);
   return samples.measurements(context.windowMs);

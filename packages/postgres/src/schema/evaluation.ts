@@ -71,7 +71,9 @@ begin
   ), pairs as (
     select id, room, key, value, problem, present.digest, before.digest as old_digest, before.tuple, before.place
     from present full join (
-      select ctid as tuple, * from odradek.shown where audience = source.id and id = any(ids) offset 0
+      -- With "= any", Postgres may read all rows of the audience.
+      select it.* from unnest(ids) as asked,
+      lateral (select ctid as tuple, * from odradek.shown where audience = source.id and id = asked offset 0) as it offset 0
     ) as before using (id, room, key)
   ), vacated as (
     select id, room, key, tuple, place from pairs where tuple is not null and value is null
