@@ -74,6 +74,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'rooms are behind their tables' }
+      - alert: OdradekPostgresReconciling
+        expr: odradek_postgres_reconciliations > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations: { summary: 'a reconciliation does not end, or begins again and again' }
       - alert: OdradekPostgresRejects
         expr: increase(odradek_postgres_rejected_total[15m]) > 0
         labels: { severity: warning }
