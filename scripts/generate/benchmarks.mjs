@@ -191,6 +191,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   - *From a commit to the page* lasts from sending an update until the page has the row. Updates are up to 100 ms apart, at random.
   - An *idle bridge* is measured once: 11 s after its last work, and then with a page. A query is one round trip. The server's CPU time includes its broker.
   - For *writes*, each transaction of \`pgbench\` updates one of 10,000 rows. Each candidate gets a new database in each round.
+    Rounds differ by more than the two triggers do, so their ratio is rough: Odradek's does more work than the plain one.
     Nobody reads what the plain trigger inserts, and the slot's stream is discarded, while Odradek's bridge also stores the rows.
     The *lag* is the time from a commit to the page, for a row that changes every 50 ms, and once more when the load has ended.
   - *In bulk* is measured once, until the log has all rows. Meanwhile a connection with \`lock_timeout = 50\` updates another row of
