@@ -1,0 +1,2 @@
+export { createMemoryEngine } from './engine/memory.ts';
+export * from './engine/port.ts';
