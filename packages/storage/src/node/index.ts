@@ -5,12 +5,15 @@
 import * as nodeFs from 'node:fs';
 import type { BufferPool, Volume } from '@odradek/ports';
 import type { JournalOptions } from '../journal/journal.ts';
+import { syncFolder } from './create-folder.ts';
 import { createIo, type NodeFs } from './io.ts';
 import { withQuickCalls } from './quick-calls.ts';
 import { openFolder } from './node-volume.ts';
 
 export type { JournalOptions } from '../journal/journal.ts';
 export type { NodeFs } from './io.ts';
+export { Semaphore } from './semaphore.ts';
+export { FILE_MODE } from './small-files.ts';
 export { FolderInUse } from './take-lock.ts';
 
 export interface NodeVolumeOptions {
@@ -65,6 +68,9 @@ export function openNodeVolume(options: NodeVolumeOptions): Promise<Volume> {
     journal: journal && { io: createIo(fs), options: journal },
   });
 }
+
+/** Makes the entries of a folder durable. */
+export const flushFolder = (path: string): Promise<void> => syncFolder(createIo(nodeFs), path);
 
 /** Returns how many files this process may open. Infinity if the system is not Linux. */
 function filesAllowed(): number {
