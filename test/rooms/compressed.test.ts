@@ -1,6 +1,7 @@
 /** A room server on a cluster that compresses, where one fetch can hold a thousand times its size. */
 import { defineApp, topic } from '@odradek/rooms';
-import { openIndexStore, startRoomServer } from '@odradek/rooms/server';
+import { startRoomServer } from '@odradek/rooms/server';
+import { createMemoryEngine, openStores } from '@odradek/rooms/store';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -28,8 +29,8 @@ it('unpacks a few megabytes at a time, and misses no record', async () => {
   const { cluster } = bus;
   const ask = vi.spyOn(cluster, 'ask');
   const volume = createMemoryVolume({ random: cluster.host.random });
-  const indexes = openIndexStore({ ...cluster.host, volume, logger });
-  const server = startRoomServer({ app, cluster, indexes, logger });
+  const stores = openStores({ ...cluster.host, engine: createMemoryEngine(), logger });
+  const server = startRoomServer({ app, cluster, stores, logger });
   onTestFinished(() => server.close());
   await server.ready;
   const offsets = ask.mock.calls.flatMap(([, , body]) => {

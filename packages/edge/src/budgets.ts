@@ -60,7 +60,7 @@ export const EDGE_BUDGETS = {
   /** `budgets` of the room server. */
   rooms: {
     recentBytes: MIB,
-    stretchBytes: 2 * MIB,
+
     chunkBytes: 2 * MIB,
     serverWriteBytes: 8 * MIB,
   },

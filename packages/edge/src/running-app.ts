@@ -6,7 +6,8 @@ import { runUpkeep } from '@odradek/broker/upkeep';
 import { Admin, Cluster } from '@odradek/client';
 import { createHttpHandler, type HttpHandler, type Identification } from '@odradek/http';
 import type { Connection } from '@odradek/ports';
-import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { createMemoryEngine, openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import { forgetFailedAlarms } from './alarm-retries.ts';
 import { EDGE_BUDGETS } from './budgets.ts';
@@ -153,11 +154,11 @@ export class RunningApp implements Wakeful {
       app: identification.app,
       cluster: this.#clusterOf('odradek-rooms'),
       localBroker: localBrokerOf(broker),
-      indexes: openIndexStore({
-        volume,
+      stores: openStores({
+        engine: createMemoryEngine(),
         clock,
         random,
-        crc32c,
+
         logger,
         memoryBytes: EDGE_BUDGETS.indexBytes,
         isWorthStoring: (logBytes) => !waking.isLight || logBytes > STRETCH_BYTES,

@@ -11,7 +11,8 @@ import type { LocalBroker, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { isApp, type App } from '@odradek/rooms/app';
-import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { createMemoryEngine, openStores } from '@odradek/rooms/store';
 import { createOriginCheck } from '@odradek/transport/websocket';
 import { attachTo, checkPath } from '../entrances/attach.ts';
 import { SharedPortClaim } from '../entrances/shared-port.ts';
@@ -209,18 +210,18 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     const { app, logger } = this.#options;
     try {
       this.#folder = await openIndexFolder(place, this.#handover);
-      const indexes = openIndexStore({
-        volume: this.#folder.volume,
+      const stores = openStores({
+        engine: createMemoryEngine(),
         clock: this.#clock,
         random: createNodeRandom(),
-        crc32c: createNodeCrc32c(),
+
         logger,
       });
       this.#server = startRoomServer({
         app,
         cluster,
         localBroker,
-        indexes,
+        stores,
         logger,
         replicationFactor,
       });

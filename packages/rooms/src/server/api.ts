@@ -3,7 +3,7 @@ import type { Cluster } from '@odradek/client';
 import type { Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../app/rules.ts';
-import type { IndexStore } from '../index-store/partition-index.ts';
+import type { Stores } from '../store/open-stores.ts';
 import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
@@ -30,8 +30,8 @@ export interface RoomServerOptions {
   readonly cluster: Cluster;
   /** The broker of `cluster` that runs in this process. The partitions that it leads need no requests. */
   readonly localBroker?: LocalBroker | undefined;
-  /** The server closes it. */
-  readonly indexes: IndexStore;
+  /** The server closes them. */
+  readonly stores: Stores;
   readonly logger: Logger;
   /** For the topics that the server creates. By default the cluster decides. */
   readonly replicationFactor?: number | undefined;
@@ -101,6 +101,6 @@ export interface RoomServer {
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;
   readonly suspension: Suspension;
-  /** Says goodbye to the pages, stores the indexes, and closes the cluster. */
+  /** Says goodbye to the pages, writes the stores, and closes the cluster. */
   close(): Promise<void>;
 }

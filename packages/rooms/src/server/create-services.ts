@@ -34,7 +34,7 @@ export function createServices(
   serverId: string,
   { whyClosed, hasReaders, writerOf, recheck, onGap }: Entrances,
 ): { readonly services: Services; readonly channel: ControlChannel } {
-  const { app, cluster, localBroker, indexes, logger, budgets, isAlone = false } = options;
+  const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
@@ -44,7 +44,7 @@ export function createServices(
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);
   const presence = new Presence(channel, { clock, warnings, rechecks });
   const logs: RoomLogs = new RoomLogs({
-    ...{ brokers, indexes, budgets, logger, warnings, writerOf },
+    ...{ brokers, stores, budgets, logger, warnings, writerOf },
     counters,
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),

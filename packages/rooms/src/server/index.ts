@@ -1,4 +1,3 @@
-export * from '../index-store/index.ts';
 export { ParsedJson } from './admission/exact-numbers.ts';
 export type * from './api.ts';
 export { RoomsConfigError, controlTopicOf, stateTopicOf } from './log/create-topics.ts';

@@ -37,7 +37,7 @@ const LISTED_ROOMS_DEFAULT = 100;
 export function startRoomServer(given: RoomServerOptions): RoomServer {
   // An app that an earlier version of this package has defined lacks the newer limits.
   const options = { ...given, app: { ...given.app, limits: limitsOf(given.app.limits) } };
-  const { app, cluster, indexes, logger, isAlone = false } = options;
+  const { app, cluster, stores, logger, isAlone = false } = options;
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
   const hasReaders = (): boolean => pages.hasReaders || streams.hasReaders;
@@ -62,7 +62,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     ready: () => ready,
   });
 
-  // `recheck` needs only the control topic, so it does not wait until the index is built.
+  // `recheck` needs only the control topic, so it does not wait until the store is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
   const ready = topicsExist.then(async (topics) => {
     void channel.run(() => createControlTopic(app, cluster, options.replicationFactor, logger));
@@ -104,7 +104,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     const stopped = logs.close();
     cluster.close();
     await ready.catch(() => {});
-    await Promise.all([indexes.close(), stopped]);
+    await Promise.all([stores.close(), stopped]);
   };
   let closing: Promise<void> | undefined;
   const server: RoomServer = {

@@ -19,13 +19,15 @@ import type {
   UpdateOptions,
 } from './api.ts';
 import { changeMark } from './log/change-marks.ts';
-import { readAllCurrent } from './log/current-events.ts';
+import { eventsAt } from './log/current-events.ts';
 import type { Services } from './services.ts';
 import { admitMessage } from './admission/app-writes.ts';
 import { preload } from './readers/preload.ts';
 import { deleteRoom } from './erasure/delete-room.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
+import { mapRows } from './log/room-rows.ts';
+import type { LogRecord } from './log/log-record.ts';
 
 const LAST_DEFAULT = 50;
 
@@ -118,12 +120,23 @@ export class TrustedRoom implements ServerRoom {
     await this.#ready;
     const { partition } = this.#services.logs.of(topic.name, this.name);
     await partition.sync();
-    const offsets = await partition.ask(async (index) =>
-      partition.hasRows
-        ? Array.from((await index.rows(this.name, -1)).offsets)
-        : index.events(this.name, { after: -1, before }, last, 'newest'),
+    const decode = (records: readonly LogRecord[]): Promise<ServerRecord<V>[]> =>
+      this.#decoded(topic, records, onUnfit);
+    if (partition.hasRows) return mapRows(partition, this.name, decode);
+    const offsets = await partition.ask(({ events }) =>
+      events.offsets(this.name, { after: -1, before }, last, 'newest'),
     );
-    const records = await readAllCurrent(partition, this.name, offsets);
+    const events: ServerRecord<V>[] = [];
+    for await (const step of eventsAt(partition, this.name, offsets))
+      events.push(...(await decode(step)));
+    return events;
+  }
+
+  async #decoded<V>(
+    topic: ReturnType<typeof topicOf>,
+    records: readonly LogRecord[],
+    onUnfit: RoomReadOptions['onUnfit'],
+  ): Promise<ServerRecord<V>[]> {
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);

@@ -66,7 +66,7 @@ export function decodeContent(body: Uint8Array, headersMax: number): Content {
   return record;
 }
 
-function readRecord(reader: Reader, headersMax: number): RoomRecord {
+export function readRecord(reader: Reader, headersMax: number): RoomRecord {
   const offset = reader.varlong();
   const timestampMs = reader.varlong();
   const key = readText(reader);

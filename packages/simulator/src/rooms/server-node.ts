@@ -3,7 +3,8 @@ import type { Broker } from '@odradek/broker';
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { LocalBroker } from '@odradek/ports';
 import type { App, AppRequest } from '@odradek/rooms/app';
-import { openIndexStore, startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { createMemoryEngine, openStores } from '@odradek/rooms/store';
 import { VirtualDisk } from '../disk/virtual-disk.ts';
 import { traceLogger } from '../nodes/broker-node.ts';
 import { SeededRandom } from '../seeded-random.ts';
@@ -92,9 +93,9 @@ export class ServerNode implements SimulatedClient {
       process,
     );
     const volume = this.disk.mount(process);
-    const indexes = openIndexStore({
+    const stores = openStores({
       ...cluster.host,
-      volume,
+      engine: createMemoryEngine(),
       logger,
       memoryBytes: INDEX_MEMORY_BYTES,
     });
@@ -102,7 +103,7 @@ export class ServerNode implements SimulatedClient {
       app,
       cluster,
       localBroker,
-      indexes,
+      stores,
       logger,
       replicationFactor: Math.min(3, bootstrap.length),
     });

@@ -39,7 +39,8 @@ export async function eventOfPage(
   // The page may know the event, or its removal, from a server that is ahead of this one.
   await partition.sync();
   const name = targetWriteOf(changer.author, write);
-  const written = name && (await partition.ask((it) => it.write(room, name.writer, name.sequence)));
+  const written =
+    name && (await partition.ask((store) => store.writes.find(room, name.writer, name.sequence)));
   return typeof written === 'object'
     ? currentEvent(partition, room, written.offset)
     : eventAt(partition, room, position);

@@ -105,7 +105,9 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
   }
   const name = provenTarget(sender, write);
   if (name === undefined) return it.authorize();
-  const written = await partition.ask((index) => index.write(room, name.writer, name.sequence));
+  const written = await partition.ask((store) =>
+    store.writes.find(room, name.writer, name.sequence),
+  );
   // The event was removed, or can never come back.
   if (written !== undefined) return it.authorize();
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))

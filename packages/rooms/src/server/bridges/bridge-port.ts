@@ -5,7 +5,7 @@ import type { Services } from '../services.ts';
 import type { BridgePort, SourceLog } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf, type Source } from './chunks.ts';
-import { RowComparer, rowsOf } from './stored-rows.ts';
+import { effectsOf, rowsOf } from './stored-rows.ts';
 import { validateChange } from './validate-change.ts';
 
 interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
@@ -46,7 +46,7 @@ function logOf(
   source: Source,
 ): SourceLog {
   const { logs } = services;
-  const comparer = new RowComparer();
+
   return {
     async id(outdated) {
       await ready;
@@ -63,11 +63,11 @@ function logOf(
     async positionOf(room, topic) {
       await ready;
       const { partition } = logs.of(topic, room);
-      return partition.ask((index) => index.lastWrite(room, source.writer));
+      return partition.ask((store) => store.writes.last(room, source.writer));
     },
     async effectsOf(room, topic, changes) {
       await ready;
-      return comparer.effectsOf(logs.of(topic, room).partition, room, changes);
+      return effectsOf(logs.of(topic, room).partition, room, changes);
     },
     async *rows(topic, count) {
       await ready;

@@ -1,4 +1,4 @@
-/** Takes the changes of a database into the log, each once. The index knows the last position of each room and topic. */
+/** Takes the changes of a database into the log, each once. The store knows the last position of each room and topic. */
 import { problemOfRoom } from '../../records/keys.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
@@ -62,9 +62,7 @@ export class ChangeWriter {
       scope: 'room',
       as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
       async decide() {
-        last = await partition.router.positions.get(room, id, () =>
-          partition.ask((index) => index.lastWrite(room, id)),
-        );
+        last = await partition.ask(({ writes }) => writes.last(room, id));
         const rest = chunk.filter(({ position }) => position > last);
         const isAwaited = partition.router.rounds.isOpen(room);
         return rest.some(({ isVoid }) => isAwaited || !isVoid)

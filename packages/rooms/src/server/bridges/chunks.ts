@@ -13,7 +13,7 @@ const CHUNK_BYTES_MAX = 768 * 1024;
 /** For the lengths, and the headers of the servers. */
 const RECORD_OVERHEAD_BYTES = 220;
 
-/** A database, as records and the index name it. */
+/** A database, as records and the store name it. */
 export interface Source {
   readonly id: string;
   readonly writer: string;

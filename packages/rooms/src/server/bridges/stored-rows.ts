@@ -1,102 +1,61 @@
 /** Reads the rows of a partition for a reconciliation. */
 import { versionOf } from '@odradek/client/versions';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import type { LogRecord } from '../log/log-record.ts';
+import type { RoomRecord } from '../../records/room-record.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import type { Effect, OutsideChange, StoredRow } from './api.ts';
 import type { Source } from './chunks.ts';
+import { rowsIn } from '../log/room-rows.ts';
 
-/** Each pass over the index finds so many rows. */
-const OFFSETS_MAX = 500_000;
-const OFFSETS_PER_READ = 4000;
-const PARALLEL_LOOKUPS = 32;
+const LOOKUPS_PER_STEP = 64;
 
 export async function* rowsOf(
   partition: FollowedPartition,
   { tag }: Source,
   count: number,
 ): AsyncGenerator<StoredRow[], void> {
-  const { restarts, nextOffset: before } = partition;
+  const { restarts, nextOffset } = partition;
   const rows: StoredRow[] = [];
-  for (let after: number | undefined = -1; after !== undefined;) {
-    const range = { after, before };
-    const offsets: Float64Array = await partition.ask((index) => index.allRows(range, OFFSETS_MAX));
-    for await (const records of recordsAt(partition, offsets)) {
-      for (const { room, key, group } of records)
-        rows.push({ room, key: key!, isOfTable: group?.table === tag });
+  const names = await partition.ask(({ rooms }) => rooms.names());
+  const nextRoom = (): Promise<string | undefined> =>
+    partition.ask((store) => store.step(() => names.next().value));
+  for (let room = await nextRoom(); room !== undefined; room = await nextRoom())
+    for await (const records of rowsIn(partition, room)) {
+      for (const { key, offset, group } of records)
+        if (offset < nextOffset) rows.push({ room, key: key!, isOfTable: group?.table === tag });
       while (rows.length >= count) yield rows.splice(0, count);
     }
-    after = offsets[OFFSETS_MAX - 1];
-  }
   if (partition.restarts !== restarts)
     throw new Error(`the log of ${partition.client.topic} was replaced while its rows were read`);
   if (rows.length > 0) yield rows;
 }
 
-async function* recordsAt(
+export async function effectsOf(
   partition: FollowedPartition,
-  offsets: Float64Array,
-): AsyncGenerator<LogRecord[], void> {
-  for (let at = 0; at < offsets.length;) {
-    const read = await partition.readSome([...offsets.subarray(at, at + OFFSETS_PER_READ)]);
-    at += read.count;
-    yield read.records;
+  room: string,
+  changes: readonly OutsideChange[],
+): Promise<Effect[]> {
+  const effects: Effect[] = [];
+  for (let at = 0; at < changes.length; at += LOOKUPS_PER_STEP) {
+    const some = changes.slice(at, at + LOOKUPS_PER_STEP);
+    effects.push(
+      ...(await partition.ask((store) =>
+        store.step(() => some.map((it) => effectOf(store, room, it))),
+      )),
+    );
   }
+  return effects;
 }
 
-interface Comparison {
-  readonly room: string;
-  readonly change: OutsideChange;
-  effect: Effect;
+function effectOf({ rows }: RoomStore, room: string, change: OutsideChange): Effect {
+  if (change.call || change.isVoid) return 'none';
+  const row = change.key === null ? undefined : rows.get(room, change.key);
+  if (row === undefined) return change.value === null ? 'none' : 'added';
+  if (change.value === null) return 'deleted';
+  return isSame(row.record, change) ? 'none' : 'changed';
 }
 
-/** Calls that come together share their reads, because one batch of the log has the rows of many rooms. */
-export class RowComparer {
-  readonly #gathering = new Map<FollowedPartition, { all: Comparison[][]; done: Promise<void> }>();
-
-  async effectsOf(
-    partition: FollowedPartition,
-    room: string,
-    changes: readonly OutsideChange[],
-  ): Promise<Effect[]> {
-    if (!this.#gathering.has(partition)) {
-      const all: Comparison[][] = [];
-      const done = Promise.resolve().then(() => {
-        this.#gathering.delete(partition);
-        return compare(partition, all.flat());
-      });
-      this.#gathering.set(partition, { all, done });
-    }
-    const gathered = this.#gathering.get(partition)!;
-    const own = changes.map((change): Comparison => ({ room, change, effect: 'none' }));
-    gathered.all.push(own.filter(({ change }) => !change.call && !change.isVoid));
-    await gathered.done;
-    return own.map(({ effect }) => effect);
-  }
-}
-
-async function compare(partition: FollowedPartition, all: readonly Comparison[]): Promise<void> {
-  const byOffset = new Map<number, Comparison[]>();
-  const lookUp = async (it: Comparison): Promise<void> => {
-    const { key, value } = it.change;
-    const offset =
-      key === null ? undefined : await partition.ask((index) => index.row(it.room, key));
-    if (offset === undefined) it.effect = value === null ? 'none' : 'added';
-    else if (value === null) it.effect = 'deleted';
-    else {
-      it.effect = 'changed';
-      byOffset.set(offset, [...(byOffset.get(offset) ?? []), it]);
-    }
-  };
-  for (let at = 0; at < all.length; at += PARALLEL_LOOKUPS)
-    await Promise.all(all.slice(at, at + PARALLEL_LOOKUPS).map(lookUp));
-  for await (const records of recordsAt(partition, Float64Array.from(byOffset.keys()).sort()))
-    for (const record of records)
-      for (const it of byOffset.get(record.offset)!)
-        if (record.room === it.room && isSame(record, it.change)) it.effect = 'none';
-}
-
-const isSame = (row: LogRecord, { key, value, version }: OutsideChange): boolean =>
-  row.key === key &&
+const isSame = (row: RoomRecord, { value, version }: OutsideChange): boolean =>
   versionOf(row) === version &&
   row.value?.length === value!.length &&
   row.value.every((byte, at) => byte === value![at]);

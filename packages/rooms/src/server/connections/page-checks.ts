@@ -91,9 +91,7 @@ export class PageChecks {
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
     const { partition } = services.logs.of(topic, room);
-    const [deletedAt, { erasedAt }] = await partition.ask((index) =>
-      Promise.all([index.deletedAt(room), index.lastChanges(room)]),
-    );
+    const { deletedAt, erasedAt } = await partition.ask(({ rooms }) => rooms.get(room));
     const isOutdated = Math.max(deletedAt, erasedAt) > check.after.offset;
     return { type: 'checked', id, verdict: isOutdated ? 'deleted' : 'valid' };
   }

@@ -5,6 +5,7 @@ import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
 import { eraseErrors } from './stored-errors.ts';
+import { rowsIn } from '../log/room-rows.ts';
 
 const ROWS_PER_STEP = 500;
 
@@ -59,11 +60,7 @@ async function markDeleted(services: Services, log: RoomLog, room: string): Prom
   const { partition } = log;
   await partition.sync();
   // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
-  const rows = partition.hasRows
-    ? Array.from((await partition.ask((index) => index.rows(room, -1))).offsets)
-    : [];
-  for (let at = 0; at < rows.length;) {
-    const { records, count } = await partition.read(room, rows.slice(at, at + ROWS_PER_STEP));
+  for await (const records of partition.hasRows ? rowsIn(partition, room) : []) {
     const tombstone = { value: null, headers: [] };
     // A Kafka program's row whose key is only the room has the key '' here.
     await Promise.all(
@@ -71,7 +68,6 @@ async function markDeleted(services: Services, log: RoomLog, room: string): Prom
         serverWriter.append(log, { room, key: key || null, author: null }, tombstone),
       ),
     );
-    at += count;
   }
   await serverWriter.append(
     log,

@@ -7,7 +7,6 @@ import {
   ERASED_ERROR,
   FAILURES_ROOM,
   PROGRESS_ROOM,
-  countRows,
   encodeFailure,
   parseFailure,
   type StoredFailure,
@@ -16,11 +15,12 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';
 import { inSteps, scan } from './steps.ts';
+import { countRows } from '../log/room-rows.ts';
 
 /** A mark needs an author. Failures have none, so it takes only the rows that it names. */
 const NOBODY = '-';
 
-/** The index lacks discarded failures, so the log is read, but each part only once. */
+/** The store lacks discarded failures, so the log is read, but each part only once. */
 const scans = new WeakMap<
   FollowedPartition,
   { readonly restarts: number; readonly end: number; readonly offsets: readonly number[] }

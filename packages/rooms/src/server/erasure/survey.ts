@@ -1,4 +1,4 @@
-/** Finds what an author has written in a partition. The index has neither replaced rows nor their authors, so the log is read. */
+/** Finds what an author has written in a partition. The store has neither replaced rows nor their authors, so the log is read. */
 import { Admin } from '@odradek/client';
 import type { App } from '../../app/rules.ts';
 import { erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';

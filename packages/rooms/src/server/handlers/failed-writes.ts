@@ -8,10 +8,8 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import {
   ERASED_ERROR,
   FAILURES_ROOM,
-  countRows,
   encodeFailure,
   parseFailure,
-  readRows,
   topicOfFailure,
   type StoredFailure,
 } from '../log/handler-rows.ts';
@@ -20,6 +18,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
+import { countRows, readRows } from '../log/room-rows.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;

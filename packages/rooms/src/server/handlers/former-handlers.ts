@@ -2,9 +2,10 @@
 import type { Logger } from '@odradek/ports';
 import { deleteIn } from '../erasure/delete-room.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { FAILURES_ROOM, PROGRESS_ROOM, countRows, readRows } from '../log/handler-rows.ts';
+import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
+import { countRows, readRows } from '../log/room-rows.ts';
 
 interface Left {
   readonly topic: string;

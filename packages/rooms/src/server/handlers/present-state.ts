@@ -2,6 +2,7 @@
 import { changeIn, erasedBefore, ownerOf } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import { rowsIn } from '../log/room-rows.ts';
 
 const OFFSETS_PER_STEP = 500;
 
@@ -22,13 +23,14 @@ export async function isWithdrawn(
 ): Promise<boolean> {
   const { room, offset, value } = record;
   if (value === null) return false;
-  const [deletedAt, { erasedAt }] = await partition.ask((index) =>
-    Promise.all([index.deletedAt(room), index.lastChanges(room, ownerOf(record) ?? '')]),
+  const [deletedAt, erasedAt] = await partition.ask(
+    ({ rooms, events }) =>
+      [rooms.get(room).deletedAt, events.erasedAt(room, ownerOf(record) ?? '')] as const,
   );
   if (offset < deletedAt) return true;
   if (offset > erasedAt) return false;
   // A row that was written during the erasure stays.
-  return !partition.hasRows || (await partition.ask((it) => it.row(room, record.key!))) !== offset;
+  return !partition.hasRows || (await partition.row(room, record.key!))?.offset !== offset;
 }
 
 /** The record that has the present value of this one's row or event. Undefined if that is gone. */
@@ -38,14 +40,8 @@ export async function latestOf(
 ): Promise<LogRecord | undefined> {
   const { room } = record;
   if (partition.hasRows) return partition.row(room, record.key!);
-  const offset = eventOffsetOf(record);
-  const range = { after: offset - 1, before: offset + 1 };
-  const [events, edits] = await partition.ask((index) =>
-    Promise.all([index.events(room, range, 1, 'oldest'), index.edits(room, range)]),
-  );
-  return events.length === 0
-    ? undefined
-    : (await partition.read(room, [edits.get(offset) ?? offset])).records[0];
+  const offset = await partition.ask(({ events }) => events.valueAt(room, eventOffsetOf(record)));
+  return offset === undefined ? undefined : (await partition.read(room, [offset])).records[0];
 }
 
 /** The events or rows below `end` that came too late for an erasure, but that a handler takes for erased when it hears of it. */
@@ -55,23 +51,21 @@ export async function* survivorsOf(
   end: number,
 ): AsyncGenerator<LogRecord, void, undefined> {
   const { room, mark, author } = erasure;
-  for (let after = erasedBefore(erasure) - 1; after + 1 < end;) {
+  const survives = (it: LogRecord): boolean =>
+    it.offset < end && it.value !== null && (mark === 'deleted' || it.author === author);
+  let after = erasedBefore(erasure) - 1;
+  if (partition.hasRows) {
+    for await (const records of rowsIn(partition, room, { after })) yield* records.filter(survives);
+    return;
+  }
+  while (after + 1 < end) {
     const range = { after, before: end };
-    const offsets = await partition.ask(async (index) =>
-      partition.hasRows
-        ? Array.from((await index.rows(room, range.after)).offsets).filter((it) => it < end)
-        : index.events(room, range, OFFSETS_PER_STEP, 'oldest'),
+    const offsets = await partition.ask(({ events }) =>
+      events.offsets(room, range, OFFSETS_PER_STEP, 'oldest'),
     );
-    for (let at = 0; at < offsets.length;) {
-      const { records, count } = await partition.read(
-        room,
-        offsets.slice(at, at + OFFSETS_PER_STEP),
-      );
-      yield* records.filter(
-        (it) => it.value !== null && (mark === 'deleted' || it.author === author),
-      );
-      at += count;
-    }
-    after = offsets.at(-1) ?? end;
+    if (offsets.length === 0) return;
+    const { records, count } = await partition.read(room, offsets);
+    yield* records.filter(survives);
+    after = offsets[count - 1]!;
   }
 }

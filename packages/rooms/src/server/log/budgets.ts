@@ -2,8 +2,7 @@
 export interface RoomBudgets {
   /** For the latest records of each partition. 2 MiB by default. */
   readonly recentBytes?: number;
-  /** For the older records of each partition that are in demand. 32 MiB by default. */
-  readonly stretchBytes?: number;
+
   /** For the chunks of all streams that were read last. 16 MiB by default. */
   readonly chunkBytes?: number;
   /** For the unanswered writes of the app's server code. 64 MiB by default. */

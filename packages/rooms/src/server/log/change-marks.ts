@@ -1,6 +1,6 @@
 /** How the log stores an edit, a removal or an erasure: as a mark, which servers and programs that do not know it skip. */
 import { utf8Decode } from '@odradek/protocol/core';
-import type { Change } from '../../index-store/partition-index.ts';
+import type { Change } from '../../store/state/events.ts';
 import {
   ALL_OF_AUTHOR,
   EDITED_HEADER,

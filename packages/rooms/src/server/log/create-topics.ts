@@ -16,7 +16,7 @@ import {
 } from '../../operator/stored-topic.ts';
 
 const DAY_MS = 86_400_000;
-/** A server that builds its index anew recognises a repeated write only while the write's record is in the log. */
+/** A server that builds its store anew recognises a repeated write only while the write's record is in the log. */
 const REPLACED_ROWS_MS = 7 * DAY_MS;
 /** As the hosts of durable actors set it. Pages never write states, so replaced ones need not stay. */
 const ACTOR_STATES = { 'segment.bytes': String(128 * 1024 * 1024) };

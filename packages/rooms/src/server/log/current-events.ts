@@ -14,20 +14,24 @@ export async function readCurrent(
   offsets: readonly number[],
 ): Promise<Read> {
   const read = await partition.read(room, offsets);
-  if (partition.hasRows && read.records.every(({ mark }) => mark === undefined)) return read;
-  const events = read.records.map(editedOffsetOf);
-  const range = { after: Math.min(...events) - 1, before: Math.max(...events) + 1 };
-  const edits = await partition.ask((index) => index.edits(room, range));
+  if (partition.hasRows)
+    return {
+      ...read,
+      records: read.records.map((it) => (it.mark === undefined ? it : asSent(it))),
+    };
+  const values = await partition.ask(({ events }) =>
+    read.records.map((record) => events.valueAt(room, editedOffsetOf(record))),
+  );
   const records: LogRecord[] = [];
   let bytes = 0;
   for (const [at, record] of read.records.entries()) {
     if (bytes > EDIT_BYTES_MAX) return { records, count: offsets.indexOf(record.offset) };
-    const editedAt = edits.get(events[at]!);
+    const valueAt = values[at];
     if (record.mark !== undefined) {
-      if (record.mark !== 'edited' || editedAt === record.offset) records.push(asSent(record));
-    } else if (editedAt === undefined) records.push(record);
-    else {
-      const [edit] = (await partition.read(room, [editedAt])).records;
+      if (record.mark !== 'edited' || valueAt === record.offset) records.push(asSent(record));
+    } else if (valueAt === record.offset) records.push(record);
+    else if (valueAt !== undefined) {
+      const [edit] = (await partition.read(room, [valueAt])).records;
       // An edit is missing only if its event has just been erased, too.
       if (edit !== undefined) records.push(withEdit(record, edit));
       bytes += edit?.sizeBytes ?? 0;
@@ -36,18 +40,17 @@ export async function readCurrent(
   return { records, count: read.count };
 }
 
-export async function readAllCurrent(
+/** All of the offsets, a step at a time. */
+export async function* eventsAt(
   partition: FollowedPartition,
   room: string,
   offsets: readonly number[],
-): Promise<LogRecord[]> {
-  const records: LogRecord[] = [];
+): AsyncGenerator<LogRecord[], undefined> {
   for (let at = 0; at < offsets.length;) {
-    const read = await readCurrent(partition, room, offsets.slice(at, at + 1000));
-    records.push(...read.records);
-    at += read.count;
+    const { records, count } = await readCurrent(partition, room, offsets.slice(at, at + 1000));
+    at += count;
+    yield records;
   }
-  return records;
 }
 
 /** Undefined if the room does not have it, or not any more. */
@@ -57,7 +60,7 @@ export async function currentEvent(
   offset: number,
 ): Promise<LogRecord | undefined> {
   const range = { after: offset - 1, before: offset + 1 };
-  const found = await partition.ask((index) => index.events(room, range, 1, 'oldest'));
+  const found = await partition.ask((store) => store.events.offsets(room, range, 1, 'oldest'));
   return found.length === 0 ? undefined : (await readCurrent(partition, room, found)).records[0];
 }
 

@@ -24,7 +24,9 @@ export async function earlyChangeOf(
   room: string,
   { writer, sequence }: WriteName,
 ): Promise<LogRecord | undefined> {
-  const found = await partition.ask((it) => it.write(room, earlyChangesKeyOf(writer), sequence));
+  const found = await partition.ask((store) =>
+    store.writes.find(room, earlyChangesKeyOf(writer), sequence),
+  );
   if (typeof found !== 'object') return undefined;
   return (await partition.read(room, [found.offset])).records[0];
 }

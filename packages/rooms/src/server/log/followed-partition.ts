@@ -1,15 +1,16 @@
 /**
- * Follows one partition of the app's topics. Each committed record goes into the index, and then to those who listen
+ * Follows one partition of the app's topics. Each committed record goes into the store, and then to those who listen
  * to its room. Everything that the server knows about a room comes through here, including its own writes.
  */
 import { Fetched } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@odradek/protocol';
-import { DamagedIndex, type PartitionIndex } from '../../index-store/partition-index.ts';
+import { DamagedStore } from '../../store/engine/port.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import type { RoomBudgets } from './budgets.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
-import { Changes, retryPauseMs } from '../waiting.ts';
+import { Changes, retryPauseMs, type MaybePromise } from '../waiting.ts';
 import {
   MarkOfBatch,
   NOTHING_READ,
@@ -22,6 +23,8 @@ import { LogEnd } from './log-end.ts';
 import type { FetchedData } from './log-port.ts';
 import { LogRecord } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
+import { ReadProgress } from './read-progress.ts';
+import { remainsOf } from './remains.ts';
 import { RecordReader } from './record-reader.ts';
 import { RecordRouter, type RoomListener, type RouterOptions } from './record-router.ts';
 import { TopicSeals } from '@odradek/protocol/seal';
@@ -79,13 +82,14 @@ export class FollowedPartition {
   readonly #options: FollowOptions;
   readonly #reader: RecordReader;
   readonly #end: LogEnd;
+  readonly #progress: ReadProgress;
   #checkpoint: Checkpoint;
   #checkedTopicId: string;
   #askedEnd: Promise<void> | undefined;
   #nextEnd: Promise<number> | undefined;
   #hasCaughtUp = false;
   #isDamaged = false;
-  /** Set while the index has no memory for further records. */
+  /** Set while the store has no memory for further records. */
   #stored: Promise<void> | undefined;
   #fetchedMs = -Infinity;
   #verifiedMs = -Infinity;
@@ -102,15 +106,17 @@ export class FollowedPartition {
     this.router = new RecordRouter(options.client, options, this.changes);
     options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
     this.#end = new LogEnd(options.client, this.changes);
-    this.#checkpoint = (options.index.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
+    this.#checkpoint = (options.store.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
+    options.store.onDamage = (error) => this.doubt(error);
+    this.#progress = new ReadProgress(options.client, options.logger);
   }
 
-  /** The index has everything below. */
+  /** The store has everything below. */
   get nextOffset(): number {
     return this.#checkpoint.nextOffset;
   }
 
-  /** The index knows each record that the log has ever had from this offset on. */
+  /** The store knows each record that the log has ever had from this offset on. */
   get wholeFrom(): number {
     return this.#checkpoint.wholeFrom ?? this.nextOffset;
   }
@@ -126,7 +132,7 @@ export class FollowedPartition {
     return this.#checkpoint.nextSequence;
   }
 
-  /** Whether the index has reached the end of the log, and the leader has answered lately. */
+  /** Whether the store has reached the end of the log, and the leader has answered lately. */
   get isCurrent(): boolean {
     return this.#hasCaughtUp && this.#nowMs() - this.#fetchedMs < SILENCE_MS_MAX;
   }
@@ -135,7 +141,7 @@ export class FollowedPartition {
     return this.changes.until(() => this.isCurrent, timeoutMs);
   }
 
-  /** Resolves when the index has everything that was acknowledged before the call, to whichever server. */
+  /** Resolves when the store has everything that was acknowledged before the call, to whichever server. */
   async sync(): Promise<void> {
     await this.#readUpTo(await this.#latestEnd());
   }
@@ -175,18 +181,23 @@ export class FollowedPartition {
       );
   }
 
-  /** Asks the index, at once. A damaged index is built again. */
-  async ask<T>(query: (index: PartitionIndex) => Promise<T>): Promise<T> {
+  /** Asks the store, at once. A damaged store is built again. */
+  async ask<T>(query: (store: RoomStore) => MaybePromise<T>): Promise<T> {
     if (!this.#hasCaughtUp) throw this.client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
     try {
-      return await query(this.#options.index);
+      return await query(this.#options.store.state);
     } catch (error) {
-      if (error instanceof DamagedIndex) [this.#isDamaged, this.#hasCaughtUp] = [true, false];
+      if (error instanceof DamagedStore) this.#options.store.fail(error);
       throw error;
     }
   }
 
-  /** Reads the first of a room's offsets. The index has only hashes, so the room of each record is checked. */
+  /** Resolves when no file of the store has a row that was deleted or replaced so far. */
+  whenErased(): Promise<void> {
+    return this.#options.store.whenErased();
+  }
+
+  /** Reads the first of a room's offsets from the log. Some are found by hashes, so the room of each record is checked. */
   async read(room: string, offsets: readonly number[]): ReturnType<RecordReader['read']> {
     const { records, count } = await this.#reader.read(offsets);
     return { records: records.filter((record) => record.room === room), count };
@@ -203,9 +214,8 @@ export class FollowedPartition {
   }
 
   async row(room: string, key: string, orTombstone = false): Promise<LogRecord | undefined> {
-    const offset = await this.ask((index) => index.row(room, key, orTombstone));
-    if (offset === undefined) return undefined;
-    return (await this.read(room, [offset])).records.find((record) => record.key === key);
+    const row = await this.ask(({ rows }) => rows.get(room, key, orTombstone));
+    return row && new LogRecord({ room, row });
   }
 
   /** Returns a function that removes the listener. */
@@ -241,7 +251,10 @@ export class FollowedPartition {
   /** Nothing that the server has concluded from the log counts any more. */
   doubt(error: unknown): void {
     const { topic, partition } = this.client;
-    this.#options.logger.error('the room server has failed', { topic, partition, error });
+    this.#options.logger.error(
+      error instanceof DamagedStore ? 'a store of rooms is damaged' : 'the room server has failed',
+      { topic, partition, error },
+    );
     [this.#isDamaged, this.#hasCaughtUp] = [true, false];
   }
 
@@ -255,9 +268,9 @@ export class FollowedPartition {
       );
     const cause = await this.#whyOutdated(topicId);
     if (cause !== undefined) {
-      this.#options.logger.warn('the index of rooms is built again', { topic, partition, cause });
+      this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
       this.#restart();
-      await this.#options.index.clear();
+      await this.#options.store.clear();
       [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
     }
     if (topicId !== this.#checkedTopicId) {
@@ -289,7 +302,7 @@ export class FollowedPartition {
     this.#hasCaughtUp = false;
     this.logStart = 0;
     this.#reader.forget();
-    this.router.positions.clear();
+
     this.#options.onGap();
     this.changes.notify();
   }
@@ -310,7 +323,12 @@ export class FollowedPartition {
     if (this.nextOffset >= end) this.#reader.remember(records, bytes + unpackedBytes);
     this.#hasCaughtUp ||= this.nextOffset >= end && !this.#isDamaged;
     this.#fetchedMs = fetchedMs;
-    this.#stored = bytes > 0 ? this.#options.index.advance(this.#checkpoint, bytes) : undefined;
+    this.#stored = this.#advance(bytes);
+    this.#progress.note(
+      this.nextOffset,
+      data.logStartOffset,
+      this.#hasCaughtUp ? this.nextOffset : end,
+    );
     this.changes.notify();
     await this.#stored;
     this.#stored = undefined;
@@ -340,14 +358,29 @@ export class FollowedPartition {
       maxTimestampMs: timestampMs,
     };
     this.#passed(header, baseOffset + records.length, records.length);
-    this.#stored = this.#options.index.advance(this.#checkpoint, sizeBytes);
+    this.#stored = this.#advance(sizeBytes);
     this.changes.notify();
     return true;
   }
 
+  #advance(logBytes: number): Promise<void> | undefined {
+    const { store, warnings } = this.#options;
+    if (this.#hasCaughtUp && store.isExpiryDue(this.#checkpoint.wallTimeMs))
+      store
+        .expire(() => remainsOf(this))
+        .catch((error: unknown) => {
+          if (!this.changes.isClosed)
+            warnings.warn('old entries stay in a store of rooms for another day', {
+              store: store.name,
+              error,
+            });
+        });
+    return store.advance(this.#checkpoint, logBytes);
+  }
+
   #setLogStart(offset: number): void {
     this.logStart = Math.max(this.logStart, offset);
-    this.#options.index.setLogStart(this.logStart);
+    this.#options.store.setLogStart(this.logStart);
   }
 
   /** Retention has removed records before this server read them. */

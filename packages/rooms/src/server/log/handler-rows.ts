@@ -1,7 +1,5 @@
 /** Where the state topic has the progress and the failures of handlers. No page can name these rooms. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { FollowedPartition } from './followed-partition.ts';
-import type { LogRecord } from './log-record.ts';
 
 /** Its keys are `HANDLER/TOPIC/PARTITION`. */
 export const PROGRESS_ROOM = '\u0000handlers';
@@ -30,11 +28,3 @@ export const parseFailure = (value: Uint8Array): StoredFailure =>
 
 export const encodeFailure = (failure: StoredFailure): Uint8Array =>
   utf8Encode(JSON.stringify(failure));
-
-export const countRows = async (state: FollowedPartition, room: string): Promise<number> =>
-  (await state.ask((index) => index.rows(room, -1))).offsets.length;
-
-export async function readRows(state: FollowedPartition, room: string): Promise<LogRecord[]> {
-  const { offsets } = await state.ask((index) => index.rows(room, -1));
-  return (await state.readAll(Array.from(offsets))).filter((row) => row.room === room);
-}

@@ -42,10 +42,9 @@ export async function deletedMs(
   author: string,
 ): Promise<number | undefined> {
   const { partition } = logs.of(topic, room);
-  const [deletedAt, { erasedAt }] = await partition.ask((index) =>
-    Promise.all([index.deletedAt(room), index.lastChanges(room, author)]),
+  const offset = await partition.ask(({ rooms, events }) =>
+    Math.max(rooms.get(room).deletedAt, events.erasedAt(room, author)),
   );
-  const offset = Math.max(deletedAt, erasedAt);
   const [mark] = offset < 0 ? [] : (await partition.read(room, [offset])).records;
   const erasure = await logs.state.partition.row(ERASURES, `${topic}|${author}`);
   return (mark || erasure) && Math.max(mark?.timestampMs ?? 0, erasure?.timestampMs ?? 0);
@@ -66,11 +65,11 @@ async function isLost(
   [sequence, offset]: Receipt,
 ): Promise<boolean> {
   const isInLog = offset < partition.nextOffset;
-  const found = await partition.ask((index) => index.write(room, writer, sequence));
+  const found = await partition.ask((store) => store.writes.find(room, writer, sequence));
   if (typeof found === 'object') return false;
   if (!isInLog) return true;
   if (offset < partition.logStart) return false;
   if (offset >= partition.wholeFrom) return true;
-  // The index was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
+  // The store was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
   return (await partition.readAll([offset])).some(({ mark }) => mark !== 'gap');
 }

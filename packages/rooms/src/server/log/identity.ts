@@ -22,8 +22,10 @@ export async function eventAt(
 ): Promise<LogRecord | undefined> {
   const { offset, timestampMs } = position;
   // First, because a page can claim any position for a lost event.
-  if (await partition.ask((index) => index.hasEvent(room, offset, timestampMs)))
+  if (await partition.ask((store) => store.events.has(room, offset, timestampMs)))
     return currentEvent(partition, room, offset);
-  const resent = await partition.ask((index) => index.write(room, firstPositionKeyOf(position), 0));
+  const resent = await partition.ask((store) =>
+    store.writes.find(room, firstPositionKeyOf(position), 0),
+  );
   return typeof resent === 'object' ? currentEvent(partition, room, resent.offset) : undefined;
 }

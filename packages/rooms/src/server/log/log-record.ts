@@ -19,6 +19,7 @@ import {
   type Mark,
 } from '../../records/keys.ts';
 import type { Position, RoomRecord } from '../../records/room-record.ts';
+import type { StoredRow } from '../../store/state/row-format.ts';
 import { encodeRecord } from '../../wire/records.ts';
 import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
 import { REPLACES_HEADER } from '../../records/changes.ts';
@@ -38,14 +39,14 @@ export const writerKeyOf = (author: string | null, writerId: string): string =>
 /** Takes a result of `writerKeyOf`. Its beginning says nothing, because a user's id can begin like a server's writer. */
 export const isOfPage = (writerKey: string): boolean => writerKey.includes('|');
 
-/** The writer of a server's write with an idempotency key. The index remembers it as it does a page. No page's key is equal. */
+/** The writer of a server's write with an idempotency key. The store remembers it as it does a page. No page's key is equal. */
 export const keyedWriterOf = (key: string): string =>
   `${SERVER_WRITER}|=${encodeURIComponent(key)}`;
 
 /** The writer of a bridge, by the id of its database. */
 export const sourceWriterOf = (id: string): string => `${SERVER_WRITER}|@${id}`;
 
-/** Under these keys the index has the last state of a stream, and a producer's last request. No page's writer has one. */
+/** Under these keys the store has the last state of a stream, and a producer's last request. No page's writer has one. */
 export const STREAM_STATE_KEY = '\n';
 export const producerKeyOf = (author: string | null, id: string): string => `${author}\n${id}\n`;
 
@@ -131,6 +132,18 @@ export const NO_HEADERS: readonly HeaderInput[] = [];
 
 const NO_TOPIC: TopicFormat = { hasRows: false, seals: new TopicSeals('') };
 
+/** What servers know of a row beyond what pages get. Most rows end after the sequence. */
+type RowNotes = readonly [
+  writer: string | null,
+  sequence: number,
+  rare?: Partial<Pick<LogRecord, 'acceptedMs' | 'isSealed' | 'group' | 'firstOffset' | 'proof'>>,
+];
+
+interface RowOfRoom {
+  readonly room: string;
+  readonly row: StoredRow;
+}
+
 export class LogRecord implements RoomRecord {
   /** Empty if the record has no key. */
   readonly room: string;
@@ -159,7 +172,26 @@ export class LogRecord implements RoomRecord {
   declare readonly proof?: string;
   #encoded: Uint8Array | undefined;
 
-  constructor(record: KafkaRecord | OwnRecord, { hasRows, seals }: TopicFormat = NO_TOPIC) {
+  constructor(
+    record: KafkaRecord | OwnRecord | RowOfRoom,
+    { hasRows, seals }: TopicFormat = NO_TOPIC,
+  ) {
+    if ('row' in record) {
+      const { record: fields, encoded } = record.row;
+      const [writer, sequence, rare] = record.row.notes as RowNotes;
+      this.room = record.room;
+      this.key = fields.key;
+      this.value = fields.value;
+      this.offset = fields.offset;
+      this.acceptedMs = this.timestampMs = fields.timestampMs;
+      this.headers = fields.headers;
+      this.author = fields.author;
+      this.writer = writer ?? undefined;
+      this.sequence = sequence;
+      this.#encoded = encoded;
+      if (rare !== undefined) Object.assign(this, rare);
+      return;
+    }
     const { room, key } =
       'origin' in record
         ? record.origin
@@ -233,6 +265,21 @@ export class LogRecord implements RoomRecord {
   with(content: Partial<RoomRecord>): LogRecord {
     const empty = { offset: 0, timestampMs: 0, key: null, value: null, headers: NO_HEADERS };
     return Object.assign(new LogRecord(empty), this, content);
+  }
+
+  /** A tombstone outlives an erasure, so it is stored without its result. */
+  toRow(): StoredRow {
+    const { writer = null, sequence, acceptedMs, isSealed, group, firstOffset, proof } = this;
+    const rare: RowNotes[2] = {
+      ...(acceptedMs !== this.timestampMs && { acceptedMs }),
+      ...(!isSealed && { isSealed }),
+      ...(group && { group: this.value === null ? { ...group, result: undefined } : group }),
+      ...(Number.isFinite(firstOffset) && { firstOffset }),
+      ...(proof !== undefined && { proof }),
+    };
+    const notes: RowNotes =
+      Object.keys(rare).length > 0 ? [writer, sequence, rare] : [writer, sequence];
+    return { record: this, encoded: this.encoded, notes };
   }
 
   /** As pages get it. */

@@ -6,7 +6,7 @@ import { LogRecord } from './log-record.ts';
 
 const READ_BYTES = 256 * 1024;
 
-/** Returns some records from `from` on, which is below `partition.nextOffset`. The index has them all. */
+/** Returns some records from `from` on, which is below `partition.nextOffset`. The store has them all. */
 export async function readOnward(
   partition: FollowedPartition,
   from: number,

@@ -5,7 +5,7 @@ import { utf8Encode } from '@odradek/protocol/core';
 import { expect, it } from 'vitest';
 import type { PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
-import { CACHED_BYTES_MAX, STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';
+
 import { TopicSeals } from '@odradek/protocol/seal';
 
 const RECORDS = 2100;
@@ -48,7 +48,7 @@ it.each([7, 210, 700])('serves many readers with few fetches: batches of %i', as
   expect(await Promise.all(pairs.map((pair) => roomsAt(...pair)))).toEqual(
     pairs.map((pair) => pair.filter((at) => !isGone(at)).map((at) => `room/${at}`)),
   );
-  expect(log.fetches).toBeLessThan(6 * Math.ceil(RECORDS / STRETCH_OFFSETS));
+  expect(log.fetches).toBeLessThan(6 * Math.ceil(RECORDS / 256));
 });
 
 it('serves rooms whose records alternate in the log with the same fetches', async () => {
@@ -89,16 +89,4 @@ it('never serves a damaged batch, and still serves its neighbours', async () => 
     await expect(roomsAt(8)).rejects.toThrow('error 2');
     expect(await roomsAt(1)).toEqual(['room/1']);
   }
-});
-
-it('keeps a limited number of bytes, and nothing that was loaded before `clear`', async () => {
-  const cache = new StretchCache(new ManualClock(), async () => ({ bytes: CACHED_BYTES_MAX / 2 }));
-  const load = (at: number) => Promise.all([cache.get(at), cache.get(at), cache.get(at)]);
-  const starts = [0, STRETCH_OFFSETS, 2 * STRETCH_OFFSETS];
-  for (const at of starts) await load(at);
-  expect(starts.map((at) => cache.get(at) !== undefined)).toEqual([false, true, true]);
-  const loading = load(0);
-  cache.clear();
-  await loading;
-  expect(cache.get(0)).toBeUndefined();
 });

@@ -1,9 +1,8 @@
-/** Reads single records of a partition by their offsets. The latest records, and those in demand, come from memory. */
+/** Reads single records of a partition by their offsets. The latest records come from memory. */
 import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
 import type { RoomBudgets } from './budgets.ts';
 import { LogRecord, type KafkaRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
-import { STRETCH_OFFSETS, StretchCache } from './stretch-cache.ts';
 
 const RECENT_BYTES_MAX = 2 * 1024 * 1024;
 /** What the objects of a record need in memory, roughly. */
@@ -13,8 +12,7 @@ const READ_BYTES_MAX = 256 * 1024;
 const PARALLEL_FETCHES_MAX = 16;
 /** Offsets that are closer than this are read by one fetch. */
 const GAP_MAX = 32;
-/** A run is sparse if the log has at least so many offsets for each one that is wanted. */
-const SPARSE = 4;
+
 const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface Read {
@@ -22,15 +20,6 @@ export interface Read {
   readonly records: LogRecord[];
   /** How many of the offsets were looked for. At least one. */
   readonly count: number;
-}
-
-interface Stretch {
-  readonly start: number;
-  /** It has all records of the log from `start` to below this offset. */
-  readonly end: number;
-  /** By the distance from `start`. A record is decoded when it is first read. */
-  readonly records: (KafkaRecord | LogRecord | undefined)[];
-  readonly bytes: number;
 }
 
 /** A view would keep its whole decompressed batch in memory. `slice` of Node's `Buffer` does not copy. */
@@ -48,7 +37,7 @@ export class RecordReader {
   readonly #recent = new Map<number, LogRecord>();
   /** The fetches whose bytes the recent records refer to, oldest first. */
   #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
-  readonly #stretches: StretchCache<Stretch>;
+
   readonly #recentBytesMax: number;
   #recentBytes = 0;
   #usualRecordBytes = 256;
@@ -56,17 +45,11 @@ export class RecordReader {
   constructor(client: PartitionClient, format: TopicFormat, budgets: RoomBudgets = {}) {
     this.#client = client;
     this.#format = format;
-    const { clock } = client.cluster.host;
-    this.#stretches = new StretchCache(
-      clock,
-      (start) => this.#loadStretch(start),
-      budgets.stretchBytes,
-    );
+
     this.#recentBytesMax = budgets.recentBytes ?? RECENT_BYTES_MAX;
   }
 
   remember(records: readonly LogRecord[], fetchedBytes: number): void {
-    this.#stretches.clearIfUnused();
     const bytes = records.reduce(
       (sum, { value }) => sum + RECORD_OVERHEAD_BYTES + (value?.length ?? 0),
       fetchedBytes,
@@ -82,7 +65,6 @@ export class RecordReader {
   }
 
   forget(): void {
-    this.#stretches.clear();
     this.#recent.clear();
     this.#fetches = [];
     this.#recentBytes = 0;
@@ -100,7 +82,7 @@ export class RecordReader {
       else if (runs.length === PARALLEL_FETCHES_MAX) break;
       else reads.push((runs[runs.length] = [offset]));
     }
-    const fetched = await Promise.all(runs.map((run) => this.#readRun(run)));
+    const fetched = await Promise.all(runs.map((run) => this.#fetchRun(run)));
     const records: LogRecord[] = [];
     let [count, bytes] = [0, 0];
     for (const wanted of reads) {
@@ -120,57 +102,6 @@ export class RecordReader {
       at += read.count;
     }
     return records;
-  }
-
-  async #readRun(offsets: readonly number[]): Promise<Read> {
-    const span = offsets.at(-1)! - offsets[0]!;
-    // A long run is worth a fetch of its own, unless most of that fetch would be the records of other rooms.
-    if (span >= STRETCH_OFFSETS / 2 && span < SPARSE * offsets.length)
-      return this.#fetchRun(offsets);
-    const records: LogRecord[] = [];
-    let [count, bytes] = [0, 0];
-    while (count < offsets.length && bytes < READ_BYTES_MAX) {
-      const stretch = await this.#stretches.get(offsets[count]!);
-      if (stretch === undefined || stretch.end <= offsets[count]!) {
-        const rest = await this.#fetchRun(offsets.slice(count));
-        return { records: [...records, ...rest.records], count: count + rest.count };
-      }
-      for (; count < offsets.length && offsets[count]! < stretch.end; count++) {
-        const at = offsets[count]! - stretch.start;
-        const found = stretch.records[at];
-        if (found === undefined) continue;
-        const record = found instanceof LogRecord ? found : new LogRecord(found, this.#format);
-        records.push((stretch.records[at] = record));
-        bytes += record.sizeBytes;
-      }
-    }
-    return { records, count };
-  }
-
-  async #loadStretch(start: number): Promise<Stretch> {
-    const client = this.#client;
-    const records: Stretch['records'] = [];
-    const limit = start + STRETCH_OFFSETS;
-    let [end, fetchedBytes] = [start, 0];
-    for (let from = -1; from < end && end < limit && fetchedBytes < 2 * READ_BYTES_MAX;) {
-      from = end;
-      const data = await client.read(from, this.#bytesFor(1.25 * (limit - from)));
-      fetchedBytes += data?.records?.length ?? 0;
-      for (const batch of batchesIn(data?.records ?? new Uint8Array(0))) {
-        // Its records would keep any amount of decompressed bytes in memory.
-        if (end === limit || batch.compression !== undefined) break;
-        if (!isCrcValid(batch, client.cluster.host.crc32c))
-          throw client.error(ErrorCode.CORRUPT_MESSAGE);
-        end = Math.min(limit, batch.nextOffset);
-        for (const view of recordsIn(batch)) {
-          if (view.offset >= limit) break;
-          if (view.offset >= start) records[view.offset - start] = view;
-        }
-      }
-    }
-    // A record that was read has its encoded form, too.
-    const bytes = 2 * fetchedBytes + RECORD_OVERHEAD_BYTES * (1 + records.length);
-    return { start, end, records, bytes };
   }
 
   #bytesFor(records: number): number {

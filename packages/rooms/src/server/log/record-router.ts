@@ -1,22 +1,12 @@
-/** Puts the committed records of a partition into its index, and passes them to those who listen to their rooms. */
-import type { PartitionIndex } from '../../index-store/partition-index.ts';
+/** Puts the committed records of a partition into its store, and passes them to those who listen to their rooms. */
+import type { PartitionStore } from '../../store/partition-store.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import type { Changes } from '../waiting.ts';
-import { changeIn } from './change-marks.ts';
+import { applyRecord } from './apply-record.ts';
 import type { Place } from './log-port.ts';
-import {
-  STREAM_STATE_KEY,
-  earlyChangesKeyOf,
-  firstPositionKeyOf,
-  parseProof,
-  isOfPage,
-  producerKeyOf,
-  type LogRecord,
-} from './log-record.ts';
+import type { LogRecord } from './log-record.ts';
 import { OpenRounds } from './open-rounds.ts';
-import { addSizes } from './sizes.ts';
-import { SourcePositions } from './source-positions.ts';
 
 export interface RoomListener {
   onRecord(record: LogRecord): void;
@@ -27,12 +17,12 @@ export interface RoomListener {
 }
 
 export interface RouterOptions {
-  readonly index: PartitionIndex;
+  readonly store: PartitionStore;
   readonly hasRows: boolean;
   /** The number of partitions by which rooms are distributed. */
   readonly partitionCount: number;
   readonly warnings: RareWarnings;
-  /** Set if the index has the sizes of records. Gets each record and each deletion of a room. */
+  /** Set if the app has quotas. Gets all records and marks. */
   readonly onSized?: ((record: LogRecord, hasRows: boolean) => void) | undefined;
 }
 
@@ -42,7 +32,7 @@ export class RecordRouter {
   /** Counts the removals and erasures, which outdate what was read before. */
   removals = 0;
   readonly rounds: OpenRounds;
-  readonly positions: SourcePositions = new SourcePositions();
+
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
@@ -86,11 +76,11 @@ export class RecordRouter {
       this.#options.warnings.warn(message, { topic, partition, offset });
       return false;
     }
-    this.#index(record);
-    if (group?.source) {
-      this.positions.note(room, group.source);
-      this.rounds.note(room, group.source.writer, group.hasMore === true);
-    }
+    const { store, hasRows, onSized } = this.#options;
+    applyRecord(store, record, hasRows);
+    onSized?.(record, hasRows);
+    if (mark === 'removed' || mark === 'erased') this.removals++;
+    if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
     const isOwn = this.onApplied(record);
     const listeners = this.#listeners.get(room);
     if (listeners !== undefined)
@@ -101,40 +91,5 @@ export class RecordRouter {
       }
     if (mark === undefined && listeners !== undefined) this.#deliveredCount++;
     return mark === undefined && (isOwn || listeners !== undefined);
-  }
-
-  #index(record: LogRecord): void {
-    const { index, hasRows, onSized } = this.#options;
-    const { room, offset, timestampMs, mark, writer } = record;
-    if (writer !== undefined && isOfPage(writer))
-      index.addWrite(room, writer, record.sequence, offset, mark === 'refused');
-    const source = record.group?.source;
-    if (source !== undefined) index.addWrite(room, source.writer, source.sequence, offset, false);
-    if (record.stream !== undefined) index.addWrite(room, STREAM_STATE_KEY, 0, offset, false);
-    if (record.producer !== undefined)
-      index.addWrite(room, producerKeyOf(record.author, record.producer.id), 0, offset, false);
-    if (record.firstOffset !== undefined) {
-      const first = { offset: record.firstOffset, timestampMs: record.acceptedMs };
-      index.addWrite(room, firstPositionKeyOf(first), 0, offset, false);
-    }
-    const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
-    if (awaited !== undefined)
-      index.addWrite(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset, false);
-    if (mark === 'deleted') index.deleteRoom(room, offset);
-    else if (mark !== undefined) {
-      this.#indexChange(record);
-      if (mark !== 'edited' && mark !== 'called') return;
-    } else if (hasRows) index.addRow(room, record.key!, offset, timestampMs, record.value === null);
-    else index.addEvent(room, offset, timestampMs, record.author);
-    if (onSized === undefined) return;
-    addSizes(index, record, hasRows);
-    onSized(record, hasRows);
-  }
-
-  #indexChange(record: LogRecord): void {
-    const change = changeIn(record);
-    if (change === undefined) return;
-    this.#options.index.addChange(record.room, record.offset, record.timestampMs, change);
-    if (change.type !== 'edited') this.removals++;
   }
 }

@@ -1,6 +1,6 @@
 /** All partitions that a server follows, and which of them has a room. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { IndexStore } from '../../index-store/partition-index.ts';
+import type { Stores } from '../../store/open-stores.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import { Appender, type AppenderOptions, type RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
@@ -8,6 +8,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
+import { readRows } from './room-rows.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
 const PARTITION_COUNTS = '\u0000partitions';
@@ -25,7 +26,7 @@ export type RoomLogsOptions = Pick<
 > &
   AppenderOptions & {
     readonly brokers: Brokers;
-    readonly indexes: IndexStore;
+    readonly stores: Stores;
   };
 
 export class RoomLogs {
@@ -65,7 +66,7 @@ export class RoomLogs {
     await this.state.partition.whenCurrent();
     this.#lineage = await noteLineage(writer, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
-    await this.#options.indexes.removeOthers();
+    await this.#removeUnusedStores();
     await Promise.all(
       [...this.#topics.values()].flat().map(({ partition }) => partition.whenCurrent()),
     );
@@ -80,10 +81,8 @@ export class RoomLogs {
   async declared(): Promise<string[]> {
     const { partition } = this.state;
     await partition.sync();
-    const { offsets } = await partition.ask((index) => index.rows(PARTITION_COUNTS, -1));
-    const rows = await partition.readAll(Array.from(offsets));
-    const names = rows.flatMap(({ room, key }) =>
-      room === PARTITION_COUNTS ? key!.split('/', 1) : [],
+    const names = (await readRows(partition, PARTITION_COUNTS)).flatMap(({ key }) =>
+      key!.split('/', 1),
     );
     return [...new Set(names)].sort();
   }
@@ -93,7 +92,9 @@ export class RoomLogs {
     names: readonly string[],
     factsOf: (name: string) => Promise<TopicFacts>,
   ): Promise<void> {
-    for (const name of this.#others) if (!names.includes(name)) this.#leave(name);
+    const left = [...this.#others].filter((name) => !names.includes(name));
+    for (const name of left) this.#leave(name);
+    if (left.length > 0) await this.#removeUnusedStores();
     for (const name of names) {
       this.#others.add(name);
       try {
@@ -127,11 +128,18 @@ export class RoomLogs {
     return (await partition.row(PARTITION_COUNTS, `${client.topic}/${topicId}`))?.timestampMs;
   }
 
-  /** Resolves when nothing is added to the indexes any more. The caller closes the cluster meanwhile. */
+  /** Resolves when nothing is added to the stores any more. The caller closes the cluster meanwhile. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const log of [...this.#topics.values()].flat()) stop(log);
     await Promise.all(this.#running);
+  }
+
+  /** No erasure would reach their rows. */
+  #removeUnusedStores(): Promise<void> {
+    return this.#options.stores.keepOnly(
+      [...this.#topics].flatMap(([topic, logs]) => logs.map((_, at) => storeNameOf(topic, at))),
+    );
   }
 
   #leave(other: string): void {
@@ -191,10 +199,9 @@ export class RoomLogs {
     const hasQuotas = name !== this.#stateTopic && !this.#others.has(name);
     const onSized = hasQuotas ? this.#options.onSized : undefined;
     for (let number = 0; number < partitionCount; number++) {
-      // An index with sizes has a name of its own, so it is built when the app first has quotas.
-      const index = await this.#options.indexes.open(`${name}-${number}${onSized ? '.sized' : ''}`);
+      const store = await this.#options.stores.open(storeNameOf(name, number), hasRows);
       const client = new PartitionClient(this.#options.brokers, name, number);
-      const options = { ...this.#options, client, index, hasRows, partitionCount, tombstonesMs };
+      const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
       const partition = new FollowedPartition({
         ...options,
         topicId: id,
@@ -208,6 +215,8 @@ export class RoomLogs {
     }
   }
 }
+
+const storeNameOf = (topic: string, partition: number): string => `${topic}-${partition}`;
 
 function stop({ partition, appender }: RoomLog): void {
   appender.close();

@@ -99,11 +99,17 @@ async function lastOffsets(
   await partition.sync();
   const { nextOffset } = partition;
   const end = Math.min(before, nextOffset);
-  const found = await partition.ask(async (index) =>
-    partition.hasRows
-      ? Array.from((await index.rows(room, -1)).offsets).filter((offset) => offset < end)
-      : index.events(room, { after: -1, before: end }, count + 1, 'newest'),
-  );
+  const found = await partition.ask(({ rows, events }) => {
+    const range = { after: -1, before: end };
+    if (!partition.hasRows) return events.offsets(room, range, count + 1, 'newest');
+    const offsets: number[] = [];
+    for (let isAll = false; !isAll && offsets.length <= count; range.before = offsets[0]!) {
+      const some = rows.between(room, range, { count: count + 1, isBackward: true });
+      for (const { record } of some.rows) offsets.unshift(record.offset);
+      isAll = some.isAll;
+    }
+    return offsets;
+  });
   return {
     partition: partition.client.partition,
     offsets: found.slice(-count),

@@ -2,14 +2,11 @@
 import type { Exchanges, RoomSummary, TopicUse } from '../../operator/questions.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import { listRooms } from '../readers/list-rooms.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { Summary } from '../../store/state/room-store.ts';
 import type { Services } from '../services.ts';
 
 /** Of rooms times topics in one answer, which limits its size and its work. */
 const USES_MAX = 2000;
-/** To count the events of all authors. */
-const NO_AUTHOR = '\u0000';
-const ALL = { after: -1, before: Number.MAX_SAFE_INTEGER };
 
 type Listing = Exchanges['list']['answer'];
 
@@ -36,7 +33,7 @@ export async function listStored(
   let names = listed.rooms.map(({ room }) => room).filter((it) => problemOfRoom(it) === undefined);
   for (const other of earlier) {
     const found = await lookUp(services, names, other);
-    names = names.filter((room) => !found.some(({ rooms }) => rooms.has(room)));
+    names = names.filter((room) => !found.has(room));
   }
   const uses = new Map(listed.rooms.map(({ room, ...use }) => [room, { topic, ...use }]));
   const rooms = (await summariesOf(services, names, topics.slice(at + 1))).map((summary) => ({
@@ -67,14 +64,8 @@ export async function summariesOf(
 ): Promise<RoomSummary[]> {
   const uses = new Map(names.map((room) => [room, [] as TopicUse[]]));
   for (const topic of topics)
-    for (const { partition, rooms } of await lookUp(services, names, topic)) {
-      const offsets = Array.from(rooms.values(), ({ lastOffset }) => lastOffset);
-      for (const { room, timestampMs } of await partition.readAll(offsets.sort((a, b) => a - b))) {
-        const count = rooms.get(room)?.count;
-        if (count !== undefined)
-          uses.get(room)!.push({ topic, count, lastTimestampMs: timestampMs });
-      }
-    }
+    for (const [room, summary] of await lookUp(services, names, topic))
+      uses.get(room)!.push({ topic, ...summary });
   return Array.from(uses, ([room, used]) => ({
     room,
     topics: used,
@@ -82,34 +73,18 @@ export async function summariesOf(
   }));
 }
 
-interface Found {
-  readonly partition: FollowedPartition;
-  /** Only those that have records. */
-  readonly rooms: Map<string, { readonly count: number; readonly lastOffset: number }>;
-}
-
+/** Only the rooms that have records. */
 async function lookUp(
   { logs }: Services,
   names: readonly string[],
   topic: string,
-): Promise<Found[]> {
-  const found = new Map<FollowedPartition, Found['rooms']>();
-  for (const room of names) {
-    const { partition } = logs.of(topic, room);
-    if (!found.has(partition)) {
-      await partition.sync();
-      found.set(partition, new Map());
-    }
-    const [count, lastOffset] = await partition.ask(async (index) => {
-      if (!partition.hasRows)
-        return Promise.all([
-          index.countEvents(room, -1, NO_AUTHOR, Infinity),
-          index.events(room, ALL, 1, 'newest').then(([last]) => last),
-        ]);
-      const { offsets } = await index.rows(room, -1);
-      return [offsets.length, offsets[offsets.length - 1]] as const;
-    });
-    if (lastOffset !== undefined) found.get(partition)!.set(room, { count, lastOffset });
+): Promise<Map<string, Summary>> {
+  const partitions = names.map((room) => logs.of(topic, room).partition);
+  for (const partition of new Set(partitions)) await partition.sync();
+  const found = new Map<string, Summary>();
+  for (const [at, room] of names.entries()) {
+    const summary = await partitions[at]!.ask((store) => store.summary(room));
+    if (summary.count > 0) found.set(room, summary);
   }
-  return Array.from(found, ([partition, rooms]) => ({ partition, rooms }));
+  return found;
 }

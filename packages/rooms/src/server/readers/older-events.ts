@@ -8,8 +8,8 @@ export class OlderEvents extends RoomRead {
     this.begin(async (attempt) => {
       const offsets = await attempt.lookUp(async () => {
         await partition.reach(before - 1);
-        return partition.ask((index) =>
-          index.events(membership.room, { after: -1, before }, count + 1, 'newest'),
+        return partition.ask((store) =>
+          store.events.offsets(membership.room, { after: -1, before }, count + 1, 'newest'),
         );
       });
       const hasOlder = offsets.length > count;

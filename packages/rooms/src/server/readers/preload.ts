@@ -3,13 +3,14 @@ import type { User } from '../../app/rules.ts';
 import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
-import { readCurrent } from '../log/current-events.ts';
+import { eventsAt } from '../log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
 import { Asker } from '../users/asker.ts';
 import { RuleFailed } from '../log/writes/write.ts';
+import { RowSnapshot } from '../log/room-rows.ts';
 
 /** A page stores these in one transaction. */
 const ROWS_MAX = 5000;
@@ -23,35 +24,51 @@ export interface PreloadRequest {
 }
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
-  const { room, topic, user, last } = request;
+  const { room, topic, last } = request;
   const { partition } = services.logs.of(topic, room);
-  const { hasRows } = partition;
   await partition.sync();
-  const found = await partition.ask(async (index) =>
-    hasRows
-      ? Array.from((await index.rows(room, -1)).offsets)
-      : index.events(room, { after: -1, before: partition.nextOffset }, last + 1, 'newest'),
+  const found = await partition.ask<RowSnapshot | number[]>((store) =>
+    partition.hasRows
+      ? new RowSnapshot(partition, store, room, {})
+      : store.events.offsets(room, { after: -1, before: partition.nextOffset }, last + 1, 'newest'),
   );
-  // The rule comes second, so that nothing is included that was written after the user has lost the right.
-  await checkRight(services, request);
+  try {
+    // The rule comes second, so that nothing is included that was written after the user has lost the right.
+    await checkRight(services, request);
+    return await pack(services, request, found);
+  } finally {
+    if (found instanceof RowSnapshot) found.close();
+  }
+}
+
+async function pack(
+  services: Services,
+  { room, topic, user, last }: PreloadRequest,
+  found: RowSnapshot | number[],
+): Promise<Preloaded> {
+  const { partition } = services.logs.of(topic, room);
+  const hasRows = found instanceof RowSnapshot;
   const hasOlder = !hasRows && found.length > last;
-  const offsets = hasOlder ? found.slice(1) : found;
+
   const tooLarge = (limit: string): RoomError =>
     new RoomError({ errorName: 'TooLarge', reason: `at most ${limit} can be preloaded` }, room);
-  if (offsets.length > ROWS_MAX) throw tooLarge(`${ROWS_MAX} rows of ${topic}`);
+  if (hasRows && found.room.rows > ROWS_MAX) throw tooLarge(`${ROWS_MAX} rows of ${topic}`);
   const kind = kindOfTopic(services.app, topic);
   const show = kind && shownTo(services, kind, topic, user);
   const records: Preloaded['records'][number][] = [];
-  for (let [at, bytes] = [0, 0]; at < offsets.length;) {
-    const read = await readCurrent(partition, room, offsets.slice(at));
-    at += read.count;
-    for (const record of show ? read.records.map(show) : read.records) {
+  const steps = hasRows
+    ? found.steps()
+    : eventsAt(partition, room, hasOlder ? found.slice(1) : found);
+  let bytes = 0;
+  for await (const step of steps) {
+    for (const record of show ? step.map(show) : step) {
       bytes += record.sizeBytes;
       if (bytes > BYTES_MAX) throw tooLarge(`${BYTES_MAX} bytes of ${topic}`);
       records.push(packed(record, originOf(record, user)));
     }
   }
-  const { changedAt } = await partition.ask((index) => index.lastChanges(room));
+  const { changedAt, deletedAt } = await partition.ask(({ rooms }) => rooms.get(room));
+  if (hasRows && deletedAt !== found.room.deletedAt) records.length = 0;
   return {
     version: PRELOADED_VERSION,
     kind: hasRows ? 'rows' : 'events',

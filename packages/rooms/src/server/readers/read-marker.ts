@@ -52,8 +52,8 @@ export class ReadMarker {
   async isInLog({ offset, timestampMs }: Position): Promise<boolean> {
     if (!(await this.#partition.reach(offset))) return false;
     // The record at the offset may be erased. Then the room's event in front of it tells.
-    const earlier = await this.#partition.ask((index) =>
-      index.events(this.#room, { after: -1, before: offset }, 1, 'newest'),
+    const earlier = await this.#partition.ask((store) =>
+      store.events.offsets(this.#room, { after: -1, before: offset }, 1, 'newest'),
     );
     const record = (await this.#partition.readAll([...earlier, offset])).at(-1);
     return record === undefined || record.timestampMs <= timestampMs;
@@ -63,8 +63,8 @@ export class ReadMarker {
   async countReadByTime({ offset: after, timestampMs }: Position, before: number): Promise<number> {
     if (timestampMs < 0) return 0;
     const [partition, room] = [this.#partition, this.#room];
-    const offsets = await partition.ask((index) =>
-      index.events(room, { after, before }, UNREAD_MAX, 'oldest'),
+    const offsets = await partition.ask((store) =>
+      store.events.offsets(room, { after, before }, UNREAD_MAX, 'oldest'),
     );
     let readCount = 0;
     for (let at = 0; at < offsets.length;) {

@@ -8,6 +8,7 @@ import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Request, RoomAccess } from './recipient.ts';
 import { failRequest } from './fail-request.ts';
 import type { SavedRequest } from './saved-request.ts';
+import type { RowSnapshot } from '../log/room-rows.ts';
 
 const RETRY_MS_MAX = 2000;
 const OFFSETS_PER_READ = 500;
@@ -36,7 +37,9 @@ export interface Attempt {
   /** Calls `send` at a moment at which the page may read the room. */
   whenAllowed(send: () => void): Promise<void>;
   /** Sends the records at these offsets, as fast as the page reads them. */
-  sendAll(offsets: ArrayLike<number>, isPartial?: true): Promise<void>;
+  sendAll(offsets: readonly number[], isPartial?: true): Promise<void>;
+  /** The same for rows. It ends before the snapshot is done if that is lost. */
+  sendRows(snapshot: RowSnapshot, isPartial?: true): Promise<void>;
 }
 
 export abstract class RoomRead implements Request {
@@ -124,24 +127,35 @@ export abstract class RoomRead implements Request {
       check();
       send();
     };
-    const sendAll = async (offsets: ArrayLike<number>, isPartial?: true): Promise<void> => {
+    const trySend = async (records: LogRecord[], isPartial?: true): Promise<boolean> => {
+      const { showing } = this;
+      const show = showing && (await showing);
+      if (isOutdated() || membership.state !== 'granted') return false;
+      output.sendRecords(id, show ? records.map(show) : records, isPartial);
+      return true;
+    };
+    const sendRows = async (snapshot: RowSnapshot, isPartial?: true): Promise<void> => {
+      for (let isLost = false; !isLost && !snapshot.isDone;)
+        isLost = await step(async () => {
+          const read = await snapshot.read();
+          if (read && (await trySend(read.records, isPartial))) snapshot.after = read.reached;
+          return read === undefined;
+        });
+    };
+    const sendAll = async (offsets: readonly number[], isPartial?: true): Promise<void> => {
       account.addOffsets(offsets.length);
       try {
         for (let at = 0; at < offsets.length;)
           at += await step(async () => {
-            const some = Array.prototype.slice.call(offsets, at, at + OFFSETS_PER_READ) as number[];
+            const some = offsets.slice(at, at + OFFSETS_PER_READ);
             const { records, count } = await readCurrent(partition, membership.room, some);
-            const { showing } = this;
-            const show = showing && (await showing);
-            if (isOutdated() || membership.state !== 'granted') return 0;
-            output.sendRecords(id, show ? records.map(show) : records, isPartial);
-            return count;
+            return (await trySend(records, isPartial)) ? count : 0;
           });
       } finally {
         account.addOffsets(-offsets.length);
       }
     };
-    work({ step, lookUp: (run) => step(run, true), whenAllowed, sendAll }).catch(
+    work({ step, lookUp: (run) => step(run, true), whenAllowed, sendAll, sendRows }).catch(
       (error: unknown) => {
         if (isOutdated()) return;
         services.warnings.warn('a request of a page has failed', { error });

@@ -2,7 +2,7 @@
  * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
  * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
  */
-import type { PartitionIndex } from '../../index-store/partition-index.ts';
+
 import type { JoinedRoom } from '../../operator/user-report.ts';
 import type { Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
@@ -11,10 +11,11 @@ import { asSent, changeIn } from '../log/change-marks.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
-import type { MaybePromise } from '../waiting.ts';
+
 import { failRequest } from './fail-request.ts';
 import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
+import { RowSnapshot } from '../log/room-rows.ts';
 
 /** What may arrive during the last step of catching up. With more there is another step. */
 const HELD_MAX = 256;
@@ -22,8 +23,11 @@ const HELD_BYTES_MAX = 256 * 1024;
 /** So often a page that loads rows waits for a moment between two rounds. */
 const ROUND_WAITS_MAX = 3;
 
-const merged = (some: ArrayLike<number>, others: readonly number[]): ArrayLike<number> =>
-  others.length === 0 ? some : Float64Array.from([...Array.from(some), ...others]).sort();
+/** What a page lacks at one moment. */
+type Missed = { readonly ownSequence?: number | undefined } & (
+  | { readonly rows: RowSnapshot }
+  | { readonly offsets: readonly number[]; readonly reached: number; readonly isAll: boolean }
+);
 
 type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 
@@ -47,6 +51,7 @@ export class Subscription extends RoomRead implements RoomListener {
   #isPartial = false;
   /** What the page learns when they take effect. */
   #ownSequence: number | undefined;
+  #snapshot: RowSnapshot | undefined;
 
   /** With 'live', the page has everything so far. */
   constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
@@ -71,6 +76,7 @@ export class Subscription extends RoomRead implements RoomListener {
 
   override end(): void {
     this.parts.partition.router.remove(this.parts.membership.room, this);
+    this.#snapshot?.close();
     super.end();
   }
 
@@ -154,6 +160,7 @@ export class Subscription extends RoomRead implements RoomListener {
 
   #reset(cause: ResetCause): void {
     [this.#isLive, this.#held] = [false, undefined];
+    this.#snapshot?.close();
     this.begin((attempt) => this.#start(attempt, undefined, cause));
   }
 
@@ -183,7 +190,7 @@ export class Subscription extends RoomRead implements RoomListener {
       const range = { after: this.#after, before: partition.nextOffset };
       return Promise.all([
         range.before,
-        partition.ask((index) => index.events(room, range, last + 1, 'newest')),
+        partition.ask((store) => store.events.offsets(room, range, last + 1, 'newest')),
       ]);
     });
     const hasOlder = offsets.length > last;
@@ -200,12 +207,12 @@ export class Subscription extends RoomRead implements RoomListener {
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
     if (!(await partition.reach(offset))) return 'changed';
-    const [deletedAt, { changedAt, erasedAt }, isThere] = await partition.ask((index) =>
-      Promise.all([
-        index.deletedAt(membership.room),
-        index.lastChanges(membership.room),
-        partition.hasRows || index.hasEvent(membership.room, offset, timestampMs),
-      ]),
+    const [{ deletedAt, changedAt, erasedAt }, isThere] = await partition.ask(
+      ({ rooms, events }) =>
+        [
+          rooms.get(membership.room),
+          partition.hasRows || events.has(membership.room, offset, timestampMs),
+        ] as const,
     );
     if (deletedAt > offset) return 'deleted';
     if (!isThere) return erasedAt > offset ? 'behind' : 'changed';
@@ -221,17 +228,16 @@ export class Subscription extends RoomRead implements RoomListener {
     const { output } = membership.page;
     for (let isDone = false, waits = 0; !isDone;) {
       let wasInRound = false;
-      const { offsets, reached, isAll, ofRows, ownSequence } = await attempt.lookUp(() => {
+      const missed = await attempt.lookUp(() => {
         wasInRound = this.#isInRound;
         return this.#missed();
       });
+      const { ownSequence } = missed;
       // Only the latest record of each row is sent, so any part of them may have half a mutation or round.
       const showsRounds = partition.router.rounds.hasSource && (this.#after >= 0 || !live);
       this.#isPartial ||= ownSequence !== undefined || (partition.hasRows && showsRounds);
       this.#ownSequence = ownSequence;
-      await attempt.sendAll(offsets, this.#isPartial || undefined);
-      this.#after = reached;
-      if (!isAll) continue;
+      if (!(await this.#send(attempt, missed))) continue;
       if (wasInRound && live && partition.hasRows && waits++ < ROUND_WAITS_MAX) {
         await partition.changes.until(() => !this.#isInRound, ROUND_SILENCE_MS_MAX);
         continue;
@@ -240,6 +246,7 @@ export class Subscription extends RoomRead implements RoomListener {
       const show = showing && (await showing);
       await attempt.whenAllowed(() => {
         if (live !== undefined) {
+          const ofRows = 'rows' in missed && summaryOf(missed.rows);
           output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
           [this.#isPartial, this.#ownSequence] = [false, undefined];
         } else if (!wasInRound) this.#complete();
@@ -249,50 +256,53 @@ export class Subscription extends RoomRead implements RoomListener {
         this.#isPartial ||= this.#isInRound;
         output.sendRecords(id, records, this.#isPartial || undefined);
         if (!this.#isInRound) this.#complete();
-        this.#after = this.#held.records.at(-1)?.offset ?? reached;
+        this.#after = this.#held.records.at(-1)?.offset ?? this.#after;
         [isDone, this.#isLive, this.#held] = [true, true, undefined];
       });
     }
   }
 
+  /** Resolves with whether that was all which the page lacked. */
+  async #send(attempt: Attempt, missed: Missed): Promise<boolean> {
+    if ('offsets' in missed) {
+      await attempt.sendAll(missed.offsets, this.#isPartial || undefined);
+      this.#after = missed.reached;
+      return missed.isAll;
+    }
+    await attempt.sendRows(missed.rows, this.#isPartial || undefined);
+    missed.rows.close();
+    [this.#after, this.#snapshot] = [missed.rows.after, undefined];
+    return missed.rows.isDone;
+  }
+
   /** Looks up what the page lacks at this moment. What arrives from now on is held. */
-  async #missed(): Promise<{
-    offsets: ArrayLike<number>;
-    reached: number;
-    isAll: boolean;
-    ofRows?: { digest: number; deletedAt?: number };
-    /** Set if the topic has mutations. */
-    ownSequence?: number | undefined;
-  }> {
+  #missed(): Promise<Missed> {
     const { membership, partition } = this.parts;
+    const { room, page } = membership;
     const range = { after: this.#after, before: partition.nextOffset };
     this.#held = { records: [], bytes: 0 };
-    const changesIn = (index: PartitionIndex): MaybePromise<number[]> =>
-      this.#wantsChanges ? index.changes(membership.room, range, PAGE_RECORDS_MAX) : [];
-    if (partition.hasRows) {
-      const { room, page } = membership;
-      const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
-      const [{ offsets: rows, digest }, deletedAt, ownSequence, erasures] = await partition.ask(
-        (index) =>
-          Promise.all([
-            index.rows(room, range.after),
-            index.deletedAt(room),
-            isMutated ? index.lastWrite(room, page.output.writer!) : undefined,
-            changesIn(index),
-          ]),
-      );
-      const offsets = merged(rows, erasures);
-      const ofRows = deletedAt < 0 ? { digest } : { digest, deletedAt };
-      return { offsets, ofRows, ownSequence, reached: range.before - 1, isAll: true };
-    }
-    const [events, changes] = await partition.ask((index) =>
-      Promise.all([
-        index.events(membership.room, range, PAGE_RECORDS_MAX, 'oldest'),
-        changesIn(index),
-      ]),
-    );
-    const offsets = Array.from(merged(events, changes)).slice(0, PAGE_RECORDS_MAX);
-    const isAll = offsets.length < PAGE_RECORDS_MAX;
-    return { offsets, reached: isAll ? range.before - 1 : offsets.at(-1)!, isAll };
+    return partition.ask(async (store) => {
+      const marks = this.#wantsChanges ? store.events.changes(room, range, PAGE_RECORDS_MAX) : [];
+      if (partition.hasRows) {
+        const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
+        const ownSequence = isMutated ? store.writes.last(room, page.output.writer!) : undefined;
+        this.#snapshot?.close();
+        this.#snapshot = new RowSnapshot(partition, store, room, {
+          after: range.after,
+          marks,
+          account: page.account,
+        });
+        return { rows: this.#snapshot, ownSequence };
+      }
+      const events = await store.events.offsets(room, range, PAGE_RECORDS_MAX, 'oldest');
+      const offsets = [...events, ...marks].sort((a, b) => a - b).slice(0, PAGE_RECORDS_MAX);
+      const isAll = offsets.length < PAGE_RECORDS_MAX;
+      return { offsets, reached: isAll ? range.before - 1 : offsets.at(-1)!, isAll };
+    });
   }
 }
+
+const summaryOf = ({
+  room: { digest, deletedAt },
+}: RowSnapshot): { digest: number; deletedAt?: number } =>
+  deletedAt < 0 ? { digest } : { digest, deletedAt };

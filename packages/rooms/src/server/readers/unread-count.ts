@@ -17,7 +17,7 @@ export class UnreadCount extends RoomRead {
   #ofDevice: Position | undefined;
   readonly #unlisten: (() => void)[];
   #state: Unread = { count: 0, readOffset: -1, lastOffset: -1 };
-  /** Whether `#state` has to be computed from the index. */
+  /** Whether `#state` has to be computed from the store. */
   #isUnknown = true;
   #isSending = false;
   #hasChanged = true;
@@ -102,7 +102,9 @@ export class UnreadCount extends RoomRead {
     const { membership, partition } = this.parts;
     const { changes, allowance } = membership.page;
     const all = { after: -1, before: partition.nextOffset };
-    const events = await partition.ask((index) => index.events(membership.room, all, 1, 'newest'));
+    const events = await partition.ask((store) =>
+      store.events.offsets(membership.room, all, 1, 'newest'),
+    );
     // A reader could leave a row for each name of a room.
     if (events.length === 0) return false;
     const waitMs = allowance.waitMs('recordsPerSecond');
@@ -178,10 +180,10 @@ export class UnreadCount extends RoomRead {
       // Events that arrive during the queries are counted from here on, and added.
       this.#state = { count: 0, readOffset, lastOffset: -1 };
       const all = { after: -1, before: partition.nextOffset };
-      const [count, [last = -1]] = await partition.ask((index) =>
+      const [count, [last = -1]] = await partition.ask((store) =>
         Promise.all([
-          index.countEvents(room, readOffset, page.publicUser.id, UNREAD_MAX),
-          index.events(room, all, 1, 'newest'),
+          store.events.count(room, readOffset, page.publicUser.id, UNREAD_MAX),
+          store.events.offsets(room, all, 1, 'newest'),
         ]),
       );
       const readCount = await this.#marker.countReadByTime(marker, all.before);

@@ -8,6 +8,7 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { fraction } from '../waiting.ts';
+import { rowsIn } from '../log/room-rows.ts';
 
 /** Longer than a write may take, so a stream is not looked at before it is created. */
 const SHORTEST_MS = 60_000;
@@ -93,19 +94,19 @@ export class ExpiryQueues {
   async #sweepQueue(queue: string): Promise<void> {
     const { clock, logs } = this.#services;
     const { partition } = logs.state;
-    const { offsets } = await partition.ask((index) => index.rows(queue, -1));
+
     const failures: unknown[] = [];
-    for (let at = 0; at < offsets.length && !this.#isClosed;) {
-      const some = Array.prototype.slice.call(offsets, at, at + ROWS_PER_STEP) as number[];
-      const { records, count } = await partition.read(queue, some);
+    for await (const records of rowsIn(partition, queue, { count: ROWS_PER_STEP })) {
+      if (this.#isClosed) break;
       const nowMs = clock.wallTimeMs();
       const due = records.filter((row) => dueOf(row) <= nowMs);
       if (due.length > 0) this.#notBeforeMs = nowMs + SHORTEST_MS;
       // One stream that cannot be read must not keep the others.
       await Promise.all(due.map((row) => this.#visit(row).catch((error) => (failures[0] = error))));
       const waiting = records.find((row) => dueOf(row) > nowMs);
-      if (waiting !== undefined) this.#wakeAt(dueOf(waiting));
-      at = waiting === undefined ? at + count : Infinity;
+      if (waiting === undefined) continue;
+      this.#wakeAt(dueOf(waiting));
+      break;
     }
     if (failures.length > 0) throw failures[0];
   }

@@ -1,4 +1,4 @@
-/** The state of one stream in this server's memory. It is read through the index once, and then follows the log. */
+/** The state of one stream in this server's memory. It is read through the store once, and then follows the log. */
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomListener } from '../log/record-router.ts';
 import { STREAM_STATE_KEY, type LogRecord } from '../log/log-record.ts';
@@ -82,11 +82,11 @@ export class FollowedStream implements RoomListener {
     for (const changes of this.watchers) changes.notify();
   }
 
-  /** The last record since the room's deletion that the index has under this key. */
+  /** The last record since the room's deletion that the store has under this key. */
   async lastRecord(key: string): Promise<LogRecord | undefined> {
     const { partition, room } = this;
-    const [found, deletedAt] = await partition.ask((index) =>
-      Promise.all([index.write(room, key, 0), index.deletedAt(room)]),
+    const [found, deletedAt] = await partition.ask(
+      ({ writes, rooms }) => [writes.find(room, key, 0), rooms.get(room).deletedAt] as const,
     );
     if (typeof found !== 'object' || found.offset <= deletedAt) return undefined;
     return (await partition.read(room, [found.offset])).records[0];
@@ -96,11 +96,11 @@ export class FollowedStream implements RoomListener {
     const { partition, room } = this;
     const end = partition.nextOffset;
     const [deletedAt, noted] = await Promise.all([
-      partition.ask((index) => index.deletedAt(room)),
+      partition.ask((store) => store.rooms.get(room).deletedAt),
       this.lastRecord(STREAM_STATE_KEY),
     ]);
     const range = { after: -1, before: Math.min(end, (noted && noteIn(noted).closedAt) ?? end) };
-    const offsets = await partition.ask((index) => index.events(room, range, 1, 'newest'));
+    const offsets = await partition.ask((store) => store.events.offsets(room, range, 1, 'newest'));
     const [event] = offsets[0] === noted?.offset ? [] : await partition.readAll(offsets);
     const last = [noted, event].filter((record) => record !== undefined);
     const records = [...last.sort((a, b) => a.offset - b.offset), ...this.#held!];

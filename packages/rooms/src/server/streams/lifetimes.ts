@@ -21,6 +21,7 @@ import {
   type Fork,
   type StreamState,
 } from './stream-state.ts';
+import { rowsIn } from '../log/room-rows.ts';
 
 /** A reference without a fork counts for so long, because the fork may be about to be created. */
 const CREATION_MS_MAX = 5 * 60_000;
@@ -142,9 +143,8 @@ export class Lifetimes {
   async #hasForks({ topic, room }: FollowedStream): Promise<boolean> {
     const { partition } = this.#services.logs.state;
     await partition.sync();
-    const { offsets } = await partition.ask((index) => index.rows(referencesOf(topic, room), -1));
-    for (let at = 0; at < offsets.length; at++)
-      for (const { key, value, timestampMs } of await partition.readAll([offsets[at]!])) {
+    for await (const rows of rowsIn(partition, referencesOf(topic, room)))
+      for (const { key, value, timestampMs } of rows) {
         const exists = async (fork: FollowedStream): Promise<boolean> => {
           await fork.partition.sync();
           return fork.state.note?.fork?.id === key;

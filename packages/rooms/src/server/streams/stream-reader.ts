@@ -1,4 +1,4 @@
-/** Reads the messages behind a position, through the index. Nothing that was removed is skipped in silence. */
+/** Reads the messages behind a position, through the store. Nothing that was removed is skipped in silence. */
 import { lifted, versionOf } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
@@ -124,7 +124,7 @@ export class StreamReader {
     const { partition } = this.#services.logs.of(stream.topic, part.room);
     if (offset >= partition.nextOffset && !(await partition.reach(offset))) return false;
     if (offset > part.until) return false;
-    if (await partition.ask((index) => index.hasEvent(part.room, offset, stamp))) return true;
+    if (await partition.ask((store) => store.events.has(part.room, offset, stamp))) return true;
     // The position of a stream that was created empty is a mark.
     const [record] = (await partition.read(part.room, [offset])).records;
     return record !== undefined && record.timestampMs >>> 0 === stamp;
@@ -179,11 +179,12 @@ export class StreamReader {
     count: number,
   ): Promise<number[]> {
     if (until >= partition.nextOffset) await partition.sync();
-    const [offsets, deletedNowAt] = await partition.ask((index) =>
-      Promise.all([
-        index.events(room, { after, before: until + 1 }, count, 'oldest'),
-        index.deletedAt(room),
-      ]),
+    const [offsets, deletedNowAt] = await partition.ask(
+      async ({ events, rooms }) =>
+        [
+          await events.offsets(room, { after, before: until + 1 }, count, 'oldest'),
+          rooms.get(room).deletedAt,
+        ] as const,
     );
     if (deletedNowAt > deletedAt)
       throw new StreamError('Gone', 'the stream, or the source of this fork, was deleted');

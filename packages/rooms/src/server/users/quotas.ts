@@ -1,25 +1,24 @@
 /**
- * Keeps rooms and users within their quotas of stored bytes. A tally is counted from the index once, and then only grows
+ * Keeps rooms and users within their quotas of stored bytes. A tally is counted from the store once, and then only grows
  * with the log. It is counted again when it stands in the way of a write, and something may have been freed.
  */
 import type { Clock } from '@odradek/ports';
 import type { App } from '../../app/rules.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
+
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
-import { ownerOfRoom, ownerOfUser, resultBytesOf, resultsOf, storedBytesOf } from '../log/sizes.ts';
+import { storedBytesOf } from '../log/sizes.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
 
 const TALLIES_MAX = 10_000;
 /** Retention, and what others write, free space without a tally's knowledge. */
 const COUNT_AGE_MS_MAX = 10_000;
-/** So many entries of the index, and so many records of the log, cost as much work as a write. */
-const ENTRIES_PER_WORK = 4096;
-const RECORDS_PER_WORK = 256;
-const OFFSETS_PER_READ = 500;
-/** Compaction leaves a mark or a deletion in the log for so long. */
-const RESULT_AGE_MS_MAX = 7 * 86_400_000;
+/** So many items of the store cost as much work as a write. */
+const ITEMS_PER_WORK = 4096;
+
+const ownerOfRoom = (room: string): string => `room|${room}`;
+const ownerOfUser = (userId: string): string => `user|${userId}`;
 
 interface Tally {
   /** At least what is stored. */
@@ -58,9 +57,11 @@ export class Quotas {
     this.#clock = clock;
   }
 
-  /** Takes each record of the app's topics, and each deletion of a room. */
+  /** Takes each record and mark of the app's topics. */
   applied(record: LogRecord, hasRows: boolean): void {
-    if (record.mark === 'deleted') return this.doubtAll();
+    const { mark } = record;
+    if (mark === 'deleted' || mark === 'erased') return this.doubtAll();
+    if (mark !== undefined && mark !== 'edited' && mark !== 'called') return;
     for (const owner of [ownerOfRoom(record.room), record.author && ownerOfUser(record.author)]) {
       const tally = this.#tallies.get(owner ?? '');
       if (tally === undefined) continue;
@@ -92,7 +93,7 @@ export class Quotas {
         const isOver = (): boolean => tally.bytes + tally.reservedBytes + bytes > each.quota;
         const ageMs = this.#clock.monotonicMs() - tally.countedMs;
         if (ageMs === -Infinity || (isOver() && (tally.mayHaveShrunk || ageMs > COUNT_AGE_MS_MAX)))
-          await (tally.counting ??= this.#count(tally, each, bytes, allowance));
+          await (tally.counting ??= this.#count(tally, each.room, userId, allowance));
         if (isOver()) {
           release();
           const subject = each.room === undefined ? 'a user' : 'a room';
@@ -122,10 +123,11 @@ export class Quotas {
     return tally;
   }
 
+  /** Without `room` it counts the user's bytes. */
   async #count(
     tally: Tally,
-    { owner, room, quota }: { owner: string; room: string | undefined; quota: number },
-    wantedBytes: number,
+    room: string | undefined,
+    userId: string,
     allowance: Allowance,
   ): Promise<void> {
     const partitions = [...this.#app.topics.keys()]
@@ -136,69 +138,17 @@ export class Quotas {
     const before = tally.bytes;
     tally.mayHaveShrunk = false;
     try {
-      const sizes = await Promise.all(
-        partitions.map((it) => it.ask((index) => index.sizes(owner))),
+      const counts = await Promise.all(
+        partitions.map((it) =>
+          it.ask(({ usage }) => (room === undefined ? usage.ofUser(userId) : usage.ofRoom(room))),
+        ),
       );
-      const entries = sizes.reduce((sum, { offsets }) => sum + offsets.length, 0);
-      let bytes = sizes.reduce((sum, each) => sum + each.bytes, 0);
-      allowance.take('work', entries / ENTRIES_PER_WORK);
-      // The index does not tell a user's entries when their room is deleted, or somebody else replaces their row.
-      if (room === undefined && bytes + tally.reservedBytes + wantedBytes > quota) {
-        allowance.take('work', entries / RECORDS_PER_WORK);
-        bytes = 0;
-        for (const [at, { offsets }] of sizes.entries())
-          bytes += await bytesInUse(partitions[at]!, offsets);
-      }
-      const sinceMs = this.#clock.wallTimeMs() - RESULT_AGE_MS_MAX;
-      for (const partition of partitions)
-        if (partition.hasRows) bytes += await bytesOfResults(partition, owner, sinceMs, allowance);
+      allowance.take('work', counts.reduce((sum, { items }) => sum + items, 0) / ITEMS_PER_WORK);
+      const bytes = counts.reduce((sum, each) => sum + each.bytes, 0);
       tally.bytes += bytes - before;
       tally.countedMs = this.#clock.monotonicMs();
     } finally {
       tally.counting = undefined;
     }
   }
-}
-
-async function bytesInUse(partition: FollowedPartition, offsets: Float64Array): Promise<number> {
-  let bytes = 0;
-  for (let at = 0; at < offsets.length;) {
-    const some = Array.from(offsets.subarray(at, at + OFFSETS_PER_READ));
-    const { records, count } = await partition.readSome(some);
-    for (const record of records) {
-      const { room, key, offset } = record;
-      const isInUse = await partition.ask(async (index) =>
-        partition.hasRows
-          ? (await index.row(room, key!)) === offset
-          : (await index.deletedAt(room)) < offset,
-      );
-      if (isInUse) bytes += storedBytesOf(record);
-    }
-    at += count;
-  }
-  return bytes;
-}
-
-/** The index has no times, so this reads back from the latest result. */
-async function bytesOfResults(
-  partition: FollowedPartition,
-  owner: string,
-  sinceMs: number,
-  allowance: Allowance,
-): Promise<number> {
-  const { offsets } = await partition.ask((index) => index.sizes(resultsOf(owner)));
-  let [bytes, isRecent] = [0, true];
-  for (let end = offsets.length; end > 0 && isRecent; end -= OFFSETS_PER_READ) {
-    const unread = Array.from(offsets.subarray(Math.max(0, end - OFFSETS_PER_READ), end));
-    allowance.take('work', unread.length / RECORDS_PER_WORK);
-    while (unread.length > 0) {
-      const { records, count } = await partition.readSome(unread);
-      unread.splice(0, count);
-      for (const { room, offset, timestampMs, group } of records)
-        if (timestampMs < sinceMs) isRecent = false;
-        else if ((await partition.ask((index) => index.deletedAt(room))) < offset)
-          bytes += resultBytesOf(group?.result);
-    }
-  }
-  return bytes;
 }

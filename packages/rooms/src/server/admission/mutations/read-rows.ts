@@ -6,9 +6,9 @@ import { LISTED_ROWS_MAX, type StoredRows } from '../../../mutations/draft.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { ServerOutdated } from '../../log/writes/write.ts';
+import { countRows, mapRows } from '../../log/room-rows.ts';
 
 const READ_BYTES_MAX = 16 * 1024 * 1024;
-const OFFSETS_PER_READ = 500;
 
 export class ReadRows implements StoredRows {
   count = 0;
@@ -16,7 +16,7 @@ export class ReadRows implements StoredRows {
   readonly #partition: FollowedPartition;
   readonly #topic: AnyTopic;
   readonly #room: string;
-  /** A key is here from the moment at which the index is asked. */
+  /** A key is here from the moment at which the store is asked. */
   readonly #rows = new Map<string, LogRecord | undefined>();
   #isListed = false;
 
@@ -41,20 +41,12 @@ export class ReadRows implements StoredRows {
 
   async all(): Promise<Map<string, LogRecord>> {
     this.#isListed = true;
-    const found = await this.#partition.ask((index) => index.rows(this.#room, -1));
-    if (found.offsets.length > LISTED_ROWS_MAX) throw tooMuch();
-    const offsets = Array.from(found.offsets);
-    const rows = new Map<string, LogRecord>();
-    for (let at = 0; at < offsets.length;) {
-      const some = offsets.slice(at, at + OFFSETS_PER_READ);
-      const { records, count } = await this.#partition.read(this.#room, some);
-      for (const record of records) {
-        this.#take(record);
-        rows.set(record.key!, record);
-      }
-      at += count;
-    }
-    return rows;
+    if ((await countRows(this.#partition, this.#room)) > LISTED_ROWS_MAX) throw tooMuch();
+    const rows = await mapRows(this.#partition, this.#room, (records) => {
+      for (const record of records) this.#take(record);
+      return records;
+    });
+    return new Map(rows.map((row) => [row.key!, row]));
   }
 
   #take(row: LogRecord | undefined): void {

@@ -252,7 +252,7 @@ export class Lane {
   async #decideRepeated(pending: Pending, version: number): Promise<Decision> {
     const { partition } = this.#options;
     const { room, writer, sequence } = pending.write;
-    const earlier = await partition.ask((index) => index.write(room, writer.key, sequence));
+    const earlier = await partition.ask((store) => store.writes.find(room, writer.key, sequence));
     if (typeof earlier === 'object') {
       const [record] = (await partition.read(room, [earlier.offset])).records;
       return {

@@ -1,5 +1,7 @@
 /** Users choose the names of rooms and keys. Without the secret key they cannot make two of them collide. */
-import { OWNER_BITS } from './entries.ts';
+import { remembering } from './remembering.ts';
+
+export const NO_AUTHOR = 0;
 
 export type HashKey = readonly [number, number];
 
@@ -38,12 +40,12 @@ export function hashText(key0: number, key1: number, text: string, into: Uint32A
   }
 }
 
-/** Each method returns the same array every time. Use it before the next call. */
+/** A method that returns an array returns the same one every time. Use it before the next call. */
 export class Hashes {
   readonly #key: HashKey;
   readonly #room = new Uint32Array(3);
   readonly #writer = new Uint32Array(3);
-  readonly #owner = new Uint32Array(3);
+
   readonly #name = new Uint32Array(2);
   #lastRoom: string | undefined;
 
@@ -64,16 +66,16 @@ export class Hashes {
     return this.#writer;
   }
 
-  owner(owner: string): Uint32Array {
-    hashText(this.#key[0], this.#key[1], owner, this.#owner);
-    this.#owner[0] = OWNER_BITS[0];
-    this.#owner[1]! |= OWNER_BITS[1];
-    return this.#owner;
-  }
+  /** 52 bits, so that the difference of two is a safe integer. */
+  readonly author: (author: string | null) => number = remembering((author) => {
+    if (author === null) return NO_AUTHOR;
+    hashText(this.#key[0], this.#key[1], author, this.#name);
+    return 1 + this.#name[0]! * 2 ** 20 + (this.#name[1]! >>> 12);
+  });
 
-  /** Of an author, or of a key within a room. */
-  name(name: string): Uint32Array {
-    hashText(this.#key[0], this.#key[1], name, this.#name);
-    return this.#name;
+  /** Only 26 bits. */
+  rowKey(key: string): number {
+    hashText(this.#key[0], this.#key[1], key, this.#name);
+    return this.#name[0]! >>> 6;
   }
 }

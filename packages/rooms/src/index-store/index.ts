@@ -1,2 +1,0 @@
-export * from './open-index-store.ts';
-export * from './partition-index.ts';

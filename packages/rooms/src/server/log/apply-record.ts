@@ -1,0 +1,85 @@
+/** The one place where a committed record gets its meaning for the state of its room. */
+import type { PartitionStore } from '../../store/partition-store.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
+import { changeIn, ownerOf } from './change-marks.ts';
+import {
+  STREAM_STATE_KEY,
+  earlyChangesKeyOf,
+  firstPositionKeyOf,
+  isOfPage,
+  parseProof,
+  producerKeyOf,
+  type LogRecord,
+} from './log-record.ts';
+import { resultBytesOf, storedBytesOf } from './sizes.ts';
+
+/** Takes the records of rooms in the order of the log. */
+export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: boolean): void {
+  if (!store.takes(record.offset)) return;
+  const { state } = store;
+  const { room, offset, mark } = record;
+  try {
+    rememberWrite(state, record);
+    if (hasRows && (mark === 'deleted' || mark === 'erased') && state.rooms.get(room).id > 0)
+      store.requestErasure();
+    if (mark === 'deleted') state.rooms.delete(room, offset);
+    else if (mark !== undefined) applyMark(state, record);
+    else if (hasRows) {
+      state.rows.put(room, record.toRow(), storedBytesOf(record));
+      state.history.addVersion(room, record.key!, offset);
+      addContent(state, record);
+    } else {
+      const bytes = storedBytesOf(record);
+      state.events.add(record, record.author, bytes);
+      addToAuthors(state, record, bytes);
+    }
+  } catch (error) {
+    store.fail(error);
+    throw error;
+  }
+}
+
+function rememberWrite({ writes }: RoomStore, record: LogRecord): void {
+  const { room, offset, mark, writer } = record;
+  if (writer !== undefined && isOfPage(writer))
+    writes.add(room, writer, record.sequence, offset, mark === 'refused');
+  const source = record.group?.source;
+  if (source !== undefined) writes.add(room, source.writer, source.sequence, offset);
+  if (record.stream !== undefined) writes.add(room, STREAM_STATE_KEY, 0, offset);
+  if (record.producer !== undefined)
+    writes.add(room, producerKeyOf(record.author, record.producer.id), 0, offset);
+  if (record.firstOffset !== undefined) {
+    const first = { offset: record.firstOffset, timestampMs: record.acceptedMs };
+    writes.add(room, firstPositionKeyOf(first), 0, offset);
+  }
+  const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
+  if (awaited !== undefined)
+    writes.add(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset);
+}
+
+function applyMark(state: RoomStore, mark: LogRecord): void {
+  const change = changeIn(mark);
+  if (change === undefined) return addContent(state, mark);
+  const bytes = change.type === 'edited' ? storedBytesOf(mark) : 0;
+  state.events.change(mark, change, ownerOf(mark), bytes);
+  if (change.type === 'erased' || hasContent(mark)) addToAuthors(state, mark, bytes);
+}
+
+/** Whether an erasure would take something from it. */
+const hasContent = ({ value, group }: LogRecord): boolean =>
+  value !== null || Boolean(group?.result);
+
+function addContent(state: RoomStore, record: LogRecord): void {
+  const { room, author, value, group } = record;
+  if (!hasContent(record)) return;
+  addToAuthors(state, record, 0);
+  if (value === null) state.usage.addResult(room, author, record, resultBytesOf(group?.result));
+}
+
+/** An edit counts for its writer, and is erased with the author of its event. */
+function addToAuthors({ history }: RoomStore, record: LogRecord, bytes: number): void {
+  const { room, offset, author } = record;
+  if (author !== null) history.addToAuthor(author, room, offset, bytes);
+  const owner = ownerOf(record);
+  if (owner && owner !== author) history.addToAuthor(owner, room, offset, 0);
+}

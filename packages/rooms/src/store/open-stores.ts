@@ -1,0 +1,87 @@
+import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
+import { DamagedStore, type Engine } from './engine/port.ts';
+import { PartitionStore } from './partition-store.ts';
+import { WriteBehind } from './write-behind.ts';
+
+const MEMORY_BYTES = 16 * 1024 * 1024;
+
+export interface StoresOptions {
+  /** It is closed with the stores. */
+  readonly engine: Engine;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** The most that all stores together use for changes that are not written yet. 16 MiB by default. */
+  readonly memoryBytes?: number | undefined;
+  /** Asked for each changed store at the end. Without it all are written. The next start reads the rest again. */
+  readonly isWorthStoring?: (unwrittenLogBytes: number) => boolean;
+}
+
+/** The stores of one server. They are derived from the log, and written behind it. */
+export interface Stores {
+  /**
+   * Opens the store of a partition as it was at some checkpoint. It is empty if it is missing or damaged.
+   *
+   * @param name - a valid segment of a file name
+   */
+  open(name: string, hasRows: boolean): Promise<PartitionStore>;
+  /** Removes all other stores, open or not. */
+  keepOnly(names: readonly string[]): Promise<void>;
+  close(): Promise<void>;
+}
+
+export function openStores(options: StoresOptions): Stores {
+  const { engine, clock, random, logger, memoryBytes = MEMORY_BYTES } = options;
+  if (!(memoryBytes > 0)) throw new RangeError(`memoryBytes is ${memoryBytes}: use more than 0`);
+  const writeBehind = new WriteBehind(clock, logger, memoryBytes);
+  const parts = { clock, random, writeBehind, slices: new WorkSlices(clock) };
+  const stores = new Map<string, Promise<PartitionStore>>();
+  let closed: Promise<void> | undefined;
+
+  async function load(name: string, hasRows: boolean): Promise<PartitionStore> {
+    const store = new PartitionStore(parts, name, await engine.open(name), hasRows);
+    try {
+      store.load();
+    } catch (error) {
+      if (!(error instanceof DamagedStore)) throw error;
+      logger.warn('the store of rooms is built again', { store: name, cause: error.message });
+      await store.clear();
+    }
+    return store;
+  }
+
+  async function closeAllBut(names: readonly string[]): Promise<void> {
+    for (const [name, opened] of stores) {
+      if (names.includes(name)) continue;
+      stores.delete(name);
+      // Whoever has opened it has got the error.
+      await (await opened.catch(() => undefined))?.close();
+    }
+  }
+
+  async function close(): Promise<void> {
+    await writeBehind.close(options.isWorthStoring);
+    await closeAllBut([]);
+    await engine.close();
+  }
+
+  return {
+    async open(name, hasRows) {
+      if (closed !== undefined) throw new Error('the stores of rooms are closed');
+      assertFileName(name);
+      if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
+      if (!stores.has(name)) stores.set(name, load(name, hasRows));
+      return stores.get(name)!;
+    },
+    async keepOnly(names) {
+      if (closed !== undefined) return;
+      await closeAllBut(names);
+      try {
+        await engine.keepOnly(names);
+      } catch (error) {
+        logger.warn('unused stores of rooms stay until the next start', { error });
+      }
+    },
+    close: () => (closed ??= close()),
+  };
+}

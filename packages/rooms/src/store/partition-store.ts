@@ -1,0 +1,255 @@
+/** Keeps the state of one partition in its table: how far it has come, when it is tidied, and how it begins anew. */
+import type { Clock, Random, WorkSlices } from '@odradek/ports';
+import { DamagedStore, type Table } from './engine/port.ts';
+import { Hashes, type HashKey } from './state/keyed-hash.ts';
+import { FORMAT_VERSION, SPACES, type Header } from './state/layout.ts';
+import { REMEMBERED_MS, RoomStore } from './state/room-store.ts';
+import { BufferedTable, StoreRetired, retired } from './table/buffered-table.ts';
+import { jsonCodec } from './table/codecs.ts';
+import type { Steps } from './table/lists.ts';
+import type { Buffered, WriteBehind } from './write-behind.ts';
+
+const HEADER = jsonCodec<Header>();
+const EXPIRY_PAUSE_MS = 86_400_000;
+const EXPIRY_RECORDS_MIN = 10_000;
+
+export interface StoreParts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly slices: WorkSlices;
+  readonly writeBehind: WriteBehind;
+}
+
+/** What compaction has left of a log. */
+export interface Remains {
+  readonly count: number;
+  /** False if in doubt. */
+  readonly lacks: (offset: number) => boolean;
+}
+
+interface Waiter {
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
+export class PartitionStore implements Buffered {
+  readonly name: string;
+  /** `clear` replaces it. */
+  state!: RoomStore;
+  /** The store is of no use until its owner has called `clear`. */
+  onDamage: (error: unknown) => void = () => {};
+  unwrittenLogBytes = 0;
+  readonly #parts: StoreParts;
+  readonly #engineTable: Table;
+  readonly #hasRows: boolean;
+  #table!: BufferedTable;
+  #header!: Header;
+  /** The engine's table takes one change at a time. Never rejects. */
+  #changing: Promise<unknown> = Promise.resolve();
+  #tidying: Promise<void> | undefined;
+  /** Set while an erasure is wanted that has not begun. */
+  #erasure: Waiter[] | undefined;
+
+  constructor(parts: StoreParts, name: string, table: Table, hasRows: boolean) {
+    this.#parts = parts;
+    this.name = name;
+    this.#engineTable = table;
+    this.#hasRows = hasRows;
+  }
+
+  /** Throws `DamagedStore` if the table has to be cleared. */
+  load(): void {
+    this.#begin(this.#newHeader());
+    const header = this.#table.get(SPACES.header, HEADER);
+    if (header === undefined && !this.#table.hasKeysUnder('')) return;
+    if (header?.version !== FORMAT_VERSION) throw new DamagedStore('its format is unknown');
+    this.#begin(header);
+    if (header.needsErasure) this.requestErasure();
+  }
+
+  /** What was last passed to `advance`. Undefined for an empty store. */
+  get checkpoint(): unknown {
+    return this.#header.checkpoint;
+  }
+
+  get bufferedBytes(): number {
+    return this.#table.bufferedBytes;
+  }
+
+  get isUrgent(): boolean {
+    return this.#erasure !== undefined && !this.#header.hasGarbage && !this.#table.isRetired;
+  }
+
+  /** Comes before a record is applied. False if it has been, which happens when a batch was broken off. */
+  takes(offset: number): boolean {
+    if (offset < this.#header.end) return false;
+    this.#header.end = offset + 1;
+    return true;
+  }
+
+  setLogStart(offset: number): void {
+    this.#header.logStart = Math.max(this.#header.logStart, offset);
+  }
+
+  /**
+   * Says that everything up to `checkpoint` (small, JSON) has been applied, from `logBytes` more bytes of the log. The
+   * caller awaits the result before it applies more. If the memory is used up, that takes until a write has succeeded.
+   */
+  advance(checkpoint: unknown, logBytes: number): Promise<void> | undefined {
+    if (this.#table.isRetired) return undefined;
+    this.#header.checkpoint = checkpoint;
+    this.unwrittenLogBytes += logBytes;
+    this.#tidy();
+    return this.#parts.writeBehind.changed(this);
+  }
+
+  /** The rows that were deleted or replaced so far are to leave the files soon. */
+  requestErasure(): void {
+    this.#header.needsErasure = true;
+    this.#erasure ??= [];
+  }
+
+  /** Resolves when they have. Rejects if the table cannot be written; the store goes on trying. */
+  whenErased(): Promise<void> {
+    if (!this.#hasRows) return Promise.resolve();
+    if (this.#table.isRetired) return Promise.reject(retired());
+    return new Promise((resolve, reject) => {
+      this.requestErasure();
+      this.#erasure!.push({ resolve, reject });
+      void this.advance(this.checkpoint, 0);
+    });
+  }
+
+  /** An expiry reads everything. So it waits until half as much again was written, or for a month. */
+  isExpiryDue(nowMs: number): boolean {
+    const { expiredMs, expireAt, end } = this.#header;
+    return nowMs - expiredMs > (end >= expireAt ? EXPIRY_PAUSE_MS : REMEMBERED_MS);
+  }
+
+  /** `survey` is called for a log of rows. */
+  async expire(survey: () => Promise<Remains>): Promise<void> {
+    const [header, state] = [this.#header, this.state];
+    // One that is broken off is repeated after the pause.
+    [header.expiredMs, header.expireAt] = [this.#parts.clock.wallTimeMs(), 0];
+    const { count, lacks } = this.#hasRows
+      ? await survey()
+      : { count: header.end - header.logStart, lacks: () => false };
+    await this.#inBackground(state.expire(lacks));
+    header.expireAt = header.end + Math.max(EXPIRY_RECORDS_MIN, Math.ceil(count / 2));
+  }
+
+  /** Forgets everything. With the key of an earlier index, the state can inherit from that. */
+  async clear(hashKey?: HashKey): Promise<void> {
+    this.#retire();
+    await this.#inTurn(() => this.#engineTable.clear());
+    this.#begin(this.#newHeader(hashKey));
+  }
+
+  /** For when a change may have been made in part. Nothing more is written. */
+  fail(error: unknown): void {
+    if (this.#table.isRetired || error instanceof StoreRetired) return;
+    this.#retire();
+    this.onDamage(error);
+  }
+
+  write(): Promise<void> {
+    return this.#inTurn(() => this.#write());
+  }
+
+  /** Writes nothing more. */
+  async close(): Promise<void> {
+    this.#retire();
+    await this.#changing;
+  }
+
+  async #write(): Promise<void> {
+    const [table, header, logBytes] = [this.#table, this.#header, this.unwrittenLogBytes];
+    const waiters = this.isUrgent ? this.#erasure : undefined;
+    if (waiters !== undefined) this.#erasure = undefined;
+    try {
+      await table.write(() => table.put(SPACES.header, { ...header }, HEADER));
+      this.unwrittenLogBytes = Math.max(0, this.unwrittenLogBytes - logBytes);
+      if (waiters === undefined) return;
+      await this.#engineTable.erase();
+      header.needsErasure = this.#erasure !== undefined;
+      // Or each start would erase again.
+      await table.write(() => table.put(SPACES.header, { ...header }, HEADER));
+      for (const waiter of waiters) waiter.resolve();
+    } catch (error) {
+      if (waiters !== undefined) this.#erasure = [...waiters, ...(this.#erasure ?? [])];
+      for (const waiter of this.#erasure?.splice(0) ?? []) waiter.reject(error);
+      if (error instanceof DamagedStore) this.fail(error);
+      throw error;
+    }
+  }
+
+  #inTurn(change: () => Promise<void>): Promise<void> {
+    const changed = this.#changing.then(change);
+    this.#changing = changed.catch(() => {});
+    return changed;
+  }
+
+  #retire(): void {
+    this.#table.retire();
+    this.unwrittenLogBytes = 0;
+    for (const waiter of this.#erasure?.splice(0) ?? []) waiter.reject(retired());
+    void this.#parts.writeBehind.changed(this);
+  }
+
+  /** Removes deleted rooms, and rows that the log has lost. */
+  #tidy(): void {
+    const { hasGarbage, rowsStart, logStart } = this.#header;
+    const isDue = hasGarbage || (this.#hasRows && rowsStart < logStart);
+    if (!isDue || this.#tidying !== undefined || this.#table.isRetired) return;
+    const { rooms, rows } = this.state;
+    const steps = hasGarbage
+      ? rooms.collectGarbage((it) => rows.release(it))
+      : rows.followLogStart();
+    this.#tidying = this.#inBackground(steps).then(() => {
+      this.#tidying = undefined;
+      this.#tidy();
+    });
+  }
+
+  /** Never rejects. */
+  async #inBackground(steps: Steps): Promise<void> {
+    const step = (): boolean => {
+      try {
+        return steps.next().done === true;
+      } catch (error) {
+        this.fail(error);
+        return true;
+      }
+    };
+    for (let isDone = false; !isDone;) {
+      isDone = await this.#parts.slices.step(step);
+      await this.#parts.writeBehind.changed(this);
+    }
+  }
+
+  #begin(header: Header): void {
+    const { clock, slices } = this.#parts;
+    this.#header = header;
+    this.#table = new BufferedTable(this.#engineTable);
+    this.state = new RoomStore({
+      ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
+      hashes: new Hashes(header.hashKey),
+      async run(steps) {
+        let step = steps.next();
+        while (!step.done) step = await slices.step(() => steps.next());
+        return step.value;
+      },
+    });
+  }
+
+  #newHeader(hashKey?: HashKey): Header {
+    const { clock, random } = this.#parts;
+    return {
+      version: FORMAT_VERSION,
+      hashKey: hashKey ?? [random.uint32(), random.uint32()],
+      ...{ checkpoint: undefined, end: 0, logStart: 0, rowsStart: 0, prunedTo: 0 },
+      ...{ hasInherited: false, hasGarbage: false, needsErasure: false },
+      ...{ expiredMs: clock.wallTimeMs(), expireAt: EXPIRY_RECORDS_MIN },
+    };
+  }
+}

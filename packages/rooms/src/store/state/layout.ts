@@ -1,0 +1,89 @@
+/** What a partition's table holds, and what the parts of its state share. */
+import type { Clock, WorkSlices } from '@odradek/ports';
+import type { BufferedTable } from '../table/buffered-table.ts';
+import type { Between } from '../table/keys.ts';
+import type { Steps } from '../table/lists.ts';
+import type { HashKey, Hashes } from './keyed-hash.ts';
+
+/** A table with another version is built again. */
+export const FORMAT_VERSION = 1;
+
+/** The first letter of the keys in which a room's id follows. They go when the room is deleted. */
+export const OF_ROOM = {
+  /** A list (events.ts). */
+  events: 'e',
+  /** A list of edits, removals and erasures (events.ts). */
+  changes: 'c',
+  /** By author: the offset of the last erasure. */
+  erasures: 'x',
+  /** By key: where the row or its tombstone is (rows.ts). */
+  keys: 'k',
+  /** By offset: the record (row-format.ts). */
+  rows: 'r',
+  tombstones: 't',
+  /** A list of all versions of rows (history.ts). */
+  history: 'h',
+  /** A list (usage.ts). */
+  results: 's',
+} as const;
+
+/** The first letter of all other keys. */
+export const SPACES = {
+  /** The `Header`. */
+  header: 'H',
+  /** By name (rooms.ts). */
+  rooms: 'N',
+  /** By the hash of a name: what the index of an earlier version knew of a room. */
+  inherited: 'I',
+  /** The ids of deleted rooms, and of those whose entries are still there. */
+  deleted: 'D',
+  garbage: 'G',
+  /** A list for each writer in a room (writes.ts). */
+  writes: 'W',
+  /** For each author: a list of records (history.ts), the bytes of rows, and a list of results (usage.ts). */
+  authored: 'A',
+  rowBytes: 'B',
+  results: 'S',
+} as const;
+
+/** Is stored with each write. */
+export interface Header {
+  readonly version: number;
+  readonly hashKey: HashKey;
+  /** Of the last call of `advance`. */
+  checkpoint: unknown;
+  /** The records below were applied. That can be more than the checkpoint says. */
+  end: number;
+  logStart: number;
+  /** No row lies below. */
+  rowsStart: number;
+  /** Below this offset, the history lacks records that the leader had compacted. */
+  prunedTo: number;
+  hasInherited: boolean;
+  hasGarbage: boolean;
+  /** Whether the engine's files may have something that must be erased. */
+  needsErasure: boolean;
+  /** When the last expiry began, and the `end` from which the next one is worth its cost. */
+  expiredMs: number;
+  expireAt: number;
+}
+
+export interface Shared {
+  readonly table: BufferedTable;
+  readonly header: Header;
+  readonly hashes: Hashes;
+  readonly hasRows: boolean;
+  readonly clock: Clock;
+  readonly slices: WorkSlices;
+  /** Does the first step at once. */
+  run<Result>(steps: Steps<Result>): Promise<Result>;
+}
+
+/** The part of the range that the log has at this moment. */
+export const inLog = ({ logStart, end }: Header, { after, before }: Between): Between => ({
+  after: Math.max(after, logStart - 1),
+  before: Math.min(before, end),
+});
+
+/** A Kafka program can write any timestamp. This keeps real ones, and the 32 bits by which all are compared. */
+export const stampOf = (timestampMs: number): number => Math.trunc(timestampMs) % 2 ** 48;

@@ -1,0 +1,65 @@
+/** The present state of all rooms in one partition, which has either events or rows. */
+import { EVERYTHING } from '../table/keys.ts';
+import type { Steps } from '../table/lists.ts';
+import { Events } from './events.ts';
+import { History } from './history.ts';
+import type { Shared } from './layout.ts';
+import { Rooms } from './rooms.ts';
+import { Rows } from './rows.ts';
+import { Usage } from './usage.ts';
+import { Writes } from './writes.ts';
+
+/** Writes and tombstones are kept for at least so long. */
+export const REMEMBERED_MS: number = 30 * 86_400_000;
+
+export interface Summary {
+  /** Of its events, or its existing rows. */
+  readonly count: number;
+  /** Of the latest of these. */
+  readonly lastTimestampMs: number;
+}
+
+/** A query that returns a promise leaves out what is applied after the call, but may see its removals. */
+export class RoomStore {
+  readonly rooms: Rooms;
+  readonly rows: Rows;
+  readonly events: Events;
+  readonly writes: Writes;
+  readonly history: History;
+  readonly usage: Usage;
+  readonly #shared: Shared;
+
+  constructor(shared: Shared) {
+    this.#shared = shared;
+    this.rooms = new Rooms(shared);
+    this.rows = new Rows(shared, this.rooms);
+    this.events = new Events(shared, this.rooms);
+    this.writes = new Writes(shared);
+    this.history = new History(shared, this.rooms);
+    this.usage = new Usage(shared, this);
+  }
+
+  /** Runs one step of a long read when it is its turn. */
+  step<Result>(work: () => Result): Promise<Result> {
+    return this.#shared.slices.step(work);
+  }
+
+  async summary(room: string): Promise<Summary> {
+    return this.step<Summary | Promise<Summary>>(() => {
+      if (!this.#shared.hasRows) return this.events.summary(room);
+      const [last] = this.rows.between(room, EVERYTHING, { count: 1, isBackward: true }).rows;
+      return { count: this.rooms.get(room).rows, lastTimestampMs: last?.record.timestampMs ?? -1 };
+    });
+  }
+
+  /** Drops what is too old, or points to records that the log does not have any more. */
+  *expire(isCompacted: (offset: number) => boolean): Steps {
+    const sinceMs = this.#shared.clock.wallTimeMs() - REMEMBERED_MS;
+    yield* this.rows.expire(sinceMs);
+    yield* this.events.expire();
+    yield* this.history.expire(isCompacted);
+    yield* this.writes.expire(sinceMs);
+    yield* this.usage.expire();
+    yield* this.rooms.expire();
+  }
+}

@@ -1,0 +1,31 @@
+/** A row is stored as pages get it, so a join encodes nothing. What only servers know follows as JSON. */
+import { Reader } from '@odradek/protocol/reader';
+import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
+import type { RoomRecord } from '../../records/room-record.ts';
+import { readRecord } from '../../wire/records.ts';
+
+export interface StoredRow {
+  readonly record: RoomRecord;
+  /** A result of `encodeRecord`. */
+  readonly encoded: Uint8Array;
+  readonly notes: unknown;
+}
+
+export function encodeRow({ encoded, notes }: StoredRow): Uint8Array {
+  const text = JSON.stringify(notes);
+  const bytes = new Uint8Array(encoded.length + utf8Length(text));
+  bytes.set(encoded);
+  utf8Write(text, bytes, encoded.length);
+  return bytes;
+}
+
+export function decodeRow(bytes: Uint8Array): StoredRow {
+  const reader = new Reader(bytes, 0);
+  const record = readRecord(reader, Infinity);
+  const end = bytes.length - reader.bytesLeft;
+  return {
+    record,
+    encoded: bytes.subarray(0, end),
+    notes: JSON.parse(utf8Decode(bytes.subarray(end))),
+  };
+}

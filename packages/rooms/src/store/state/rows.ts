@@ -1,0 +1,177 @@
+/**
+ * The rows of each room with their values. They lie in the order of their positions, in which pages get them. Tombstones
+ * lie apart, so that a first join does not pass over them.
+ */
+import { toggleRow } from '../../records/digest.ts';
+import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
+import { BYTES, integersCodec } from '../table/codecs.ts';
+import {
+  endOfNumber,
+  keysBetween,
+  keysUnder,
+  numberKey,
+  textKey,
+  type Between,
+} from '../table/keys.ts';
+import type { Steps } from '../table/lists.ts';
+import { NO_AUTHOR } from './keyed-hash.ts';
+import { OF_ROOM, SPACES, stampOf, type Shared } from './layout.ts';
+import type { Room, Rooms } from './rooms.ts';
+import { decodeRow, encodeRow, type StoredRow } from './row-format.ts';
+
+const ROWS_PER_STEP = 128;
+
+/** `bytes` is what the row counts for in a quota. A tombstone has 0. */
+type Place = readonly [offset: number, stamp: number, author: number, bytes: number];
+const PLACE = integersCodec<Place>(4);
+const SUM = integersCodec<[number]>(1);
+
+export interface RowsOptions {
+  readonly count: number;
+  readonly isBackward?: boolean;
+  /** In place of the rows. */
+  readonly ofTombstones?: boolean;
+}
+
+export interface SomeRows {
+  readonly rows: StoredRow[];
+  /** False if the count or the size has ended the list. Then it has at least one. */
+  readonly isAll: boolean;
+}
+
+const placeKeyOf = (roomKey: string, key: string): string => OF_ROOM.keys + roomKey + textKey(key);
+
+const recordKeyOf = (roomKey: string, place: Place): string =>
+  (place[3] > 0 ? OF_ROOM.rows : OF_ROOM.tombstones) + roomKey + numberKey(place[0]);
+
+export class Rows {
+  readonly #shared: Shared;
+  readonly #rooms: Rooms;
+  readonly #watchers = new Map<string, Set<(offset: number, isTombstone: boolean) => void>>();
+
+  constructor(shared: Shared, rooms: Rooms) {
+    this.#shared = shared;
+    this.#rooms = rooms;
+  }
+
+  put(name: string, row: StoredRow, bytes: number): void {
+    const { table, hashes } = this.#shared;
+    const { key, offset, timestampMs, author, value } = row.record;
+    let room = this.#rooms.getOrCreate(name, offset);
+    const placeKey = placeKeyOf(room.key, key!);
+    const earlier = table.get(placeKey, PLACE);
+    if (earlier !== undefined) room = this.#without(name, room, earlier);
+    const place: Place = [offset, stampOf(timestampMs), hashes.author(author), value ? bytes : 0];
+    table.put(placeKey, place, PLACE);
+    table.insert(recordKeyOf(room.key, place), encodeRow(row));
+    this.#rooms.put(name, this.#counted(room, place, 1));
+  }
+
+  /** Undefined if it is missing, or deleted unless `orTombstone` is set. */
+  get(name: string, key: string, orTombstone = false): StoredRow | undefined {
+    const { table } = this.#shared;
+    const room = this.#rooms.get(name);
+    const place = room.id === 0 ? undefined : table.get(placeKeyOf(room.key, key), PLACE);
+    if (place === undefined || (place[3] === 0 && !orTombstone)) return undefined;
+    const bytes = table.get(recordKeyOf(room.key, place), BYTES);
+    if (bytes === undefined) throw new DamagedStore('a row is missing');
+    return decodeRow(bytes);
+  }
+
+  /** The first rows in a range of offsets, of about `SCAN_BYTES` at most. */
+  between(name: string, range: Between, options: RowsOptions): SomeRows {
+    const { count, isBackward, ofTombstones } = options;
+    const prefix = (ofTombstones ? OF_ROOM.tombstones : OF_ROOM.rows) + this.#rooms.get(name).key;
+    const keys = { ...keysBetween(prefix, range), isBackward };
+    const rows: StoredRow[] = [];
+    let size = 0;
+    for (const [, bytes] of this.#shared.table.entries(keys, BYTES, count)) {
+      size += bytes.length;
+      if (rows.push(decodeRow(bytes)) >= count || size >= SCAN_BYTES) return { rows, isAll: false };
+    }
+    return { rows, isAll: true };
+  }
+
+  /** `watcher` hears of each record that leaves the room, unless the whole room is deleted. The result ends that. */
+  watch(name: string, watcher: (offset: number, isTombstone: boolean) => void): () => void {
+    const watchers = this.#watchers.get(name) ?? new Set();
+    this.#watchers.set(name, watchers.add(watcher));
+    return () => {
+      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(name);
+    };
+  }
+
+  /** What the rows that the author has written last count for. */
+  bytesOf(author: number): number {
+    return this.#shared.table.get(SPACES.rowBytes + numberKey(author), SUM)?.[0] ?? 0;
+  }
+
+  /** Takes the rows of a deleted room from their authors' sums. */
+  *release(roomKey: string): Steps {
+    const { table } = this.#shared;
+    for (const entries of table.pages(keysUnder(OF_ROOM.keys + roomKey), PLACE, ROWS_PER_STEP)) {
+      for (const [key, place] of entries) {
+        table.delete(key);
+        this.#charge(place, -1);
+      }
+      yield;
+    }
+  }
+
+  /** Removes the rows that retention has taken from the log. */
+  *followLogStart(): Steps {
+    const { table, header } = this.#shared;
+    const before = header.logStart;
+    for (const name of this.#rooms.names())
+      for (let after = -1, isDone = false; !isDone; yield) {
+        const { rows, isAll } = this.between(name, { after, before }, { count: ROWS_PER_STEP });
+        for (const { record } of rows) {
+          const room = this.#rooms.get(name);
+          const placeKey = placeKeyOf(room.key, record.key!);
+          this.#rooms.put(name, this.#without(name, room, table.get(placeKey, PLACE)!));
+          table.delete(placeKey);
+          after = record.offset;
+        }
+        isDone = isAll;
+      }
+    header.rowsStart = before;
+  }
+
+  /** Removes old tombstones. A page that was away for longer learns of them through the digest. */
+  *expire(sinceMs: number): Steps {
+    const { table, header } = this.#shared;
+    for (const entries of table.pages(keysUnder(OF_ROOM.tombstones), BYTES, ROWS_PER_STEP)) {
+      for (const [key, bytes] of entries) {
+        const { record } = decodeRow(bytes);
+        if (record.timestampMs >= sinceMs && record.offset >= header.logStart) continue;
+        table.delete(key);
+        table.delete(placeKeyOf(key.slice(1, endOfNumber(key, 1)), record.key!));
+      }
+      yield;
+    }
+  }
+
+  #without(name: string, room: Room, place: Place): Room {
+    this.#shared.table.delete(recordKeyOf(room.key, place));
+    for (const watcher of this.#watchers.get(name) ?? []) watcher(place[0], place[3] === 0);
+    return this.#counted(room, place, -1);
+  }
+
+  #counted(room: Room, place: Place, sign: 1 | -1): Room {
+    if (place[3] === 0) return room;
+    this.#charge(place, sign);
+    return {
+      ...room,
+      rows: room.rows + sign,
+      digest: toggleRow(room.digest, place[0], place[1]),
+      rowBytes: room.rowBytes + sign * place[3],
+    };
+  }
+
+  #charge([, , author, bytes]: Place, sign: 1 | -1): void {
+    if (author === NO_AUTHOR || bytes === 0) return;
+    const [key, sum] = [SPACES.rowBytes + numberKey(author), this.bytesOf(author) + sign * bytes];
+    if (sum === 0) this.#shared.table.delete(key);
+    else this.#shared.table.put(key, [sum], SUM);
+  }
+}
