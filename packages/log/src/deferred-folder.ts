@@ -13,6 +13,7 @@ import { PARTITION_METADATA } from './names.ts';
  * leaves records in a folder that a later topic with the same name could take for its own.
  */
 export class DeferredFolder implements Volume {
+  readonly overwrite: Volume['overwrite'];
   readonly #volume: Volume;
   readonly #folder: string;
   readonly #topicId: Uuid;
@@ -20,6 +21,7 @@ export class DeferredFolder implements Volume {
   #exists = false;
 
   constructor(volume: Volume, folder: string, topicId: Uuid) {
+    this.overwrite = volume.overwrite?.bind(volume);
     this.#volume = volume;
     this.#folder = folder;
     this.#topicId = topicId;

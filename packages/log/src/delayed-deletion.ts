@@ -5,7 +5,7 @@
  */
 import type { Clock, TimerHandle, Volume } from '@odradek/ports';
 import type { LogConfig } from './log-config.ts';
-import { segmentFile } from './names.ts';
+import { derivedSuffixes, segmentFile } from './names.ts';
 import type { Serial } from './serial.ts';
 import type { Segment } from './segment.ts';
 
@@ -93,6 +93,6 @@ function remove(log: DeletingLog, segment: Segment): Promise<void> {
 /** Waits for the readers of the segment. */
 export async function removeSegment({ ports, folder }: LogFolder, segment: Segment): Promise<void> {
   await segment.file.remove();
-  for (const suffix of ['.index', '.timeindex', '.txnindex', '.snapshot'] as const)
+  for (const suffix of [...derivedSuffixes(ports.volume), '.snapshot'] as const)
     await ports.volume.remove(segmentFile(folder, segment.baseOffset, suffix));
 }

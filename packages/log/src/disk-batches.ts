@@ -2,11 +2,13 @@
  * Takes bytes read from a segment file, selects the record batches that the reader asked for, and checks them for
  * corruption.
  */
+import { joined } from '@odradek/ports/joined';
 import { BATCH_HEADER_BYTES, BatchView, isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetPosition } from './offset-index.ts';
+import { isHeaderNeeded, isPadded, unpadded } from './padded-batch.ts';
 import { STOP, walk } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { ReadOptions, ReadResult } from './read-result.ts';
@@ -48,6 +50,8 @@ export function selectBatches(
   const taken: BatchView[] = [];
   let size = 0;
   let isPast = false;
+  let hasPadding = false;
+  let takenEnd = -1;
   const end = walk(bytes, position, segment.baseOffset, (batch, at) => {
     const { lastOffset, sizeBytes } = batch;
     if (at === entry?.position && lastOffset !== entry.offset)
@@ -55,12 +59,21 @@ export function selectBatches(
     if (lastOffset >= endOffset)
       return `a batch ends at offset ${lastOffset}, but the next batches begin at offset ${endOffset}`;
     if (lastOffset < from) return undefined;
+    if (isPadded(batch)) {
+      // Without its padding it gets a new checksum, which would hide damage.
+      if (!isCrcValid(batch, crc32c)) return WRONG_CHECKSUM;
+      hasPadding = true;
+      // Some clients make no progress if a response has only empty batches.
+      if (batch.recordCount === 0 && !isHeaderNeeded(log, batch, segmentEnd(log, segment)))
+        return undefined;
+    }
     isPast = lastOffset >= below || (size + sizeBytes > maxBytes && (size > 0 || !atLeastOneBatch));
     if (isPast) return STOP;
     if ((verify === true || !segment.isVerified) && !isCrcValid(batch, crc32c))
       return WRONG_CHECKSUM;
     taken.push(batch);
     size += sizeBytes;
+    takenEnd = at + sizeBytes;
     return undefined;
   });
   // The checksum does not cover offsets. So a batch counts only if the next batch, or the known end, confirms its
@@ -72,7 +85,12 @@ export function selectBatches(
   }
   const missingBytes = end.bytesMissing ?? 0;
   const hasNextHeader = position + bytes.length - end.position >= BATCH_HEADER_BYTES;
-  if (end.problem === undefined && !hasNextHeader && end.position < inMemory && taken.length > 0) {
+  if (
+    end.problem === undefined &&
+    !hasNextHeader &&
+    end.position < inMemory &&
+    takenEnd === end.position
+  ) {
     const unconfirmed = taken.pop()!;
     // A single unconfirmed batch is read again, together with the next header.
     if (taken.length === 0) return { position: position + unconfirmed.start, missingBytes };
@@ -86,7 +104,9 @@ export function selectBatches(
       ? { result: emptyResult(from), position: end.position, missingBytes }
       : { position: end.position, missingBytes };
   }
-  const records = bytes.subarray(first.start, last.start + last.sizeBytes);
+  const records = hasPadding
+    ? joined(taken.map((batch) => unpadded(batch, log.ports).slice()))
+    : bytes.subarray(first.start, last.start + last.sizeBytes);
   const result: ReadResult = {
     status: 'ok',
     records: [records],

@@ -5,7 +5,7 @@
 import { BATCH_HEADER_BYTES, BatchView } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { LogCorruptError } from './errors.ts';
-import { INDEX_GAP_BYTES_MAX, SMALL_SEGMENT_BYTES } from './limits.ts';
+import { INDEX_GAP_BYTES_MAX, SCAN_WINDOW_BYTES, SMALL_SEGMENT_BYTES } from './limits.ts';
 import { segmentEnd } from './log-state.ts';
 import type { LogContents } from './log-state.ts';
 import { segmentFile } from './names.ts';
@@ -44,6 +44,7 @@ export async function scanFrom(
   segment: Segment,
   target: Offset,
   visit: Visit,
+  windowBytes: number = SCAN_WINDOW_BYTES,
 ): Promise<WalkEnd> {
   for (let attempt = 0; ; attempt++) {
     const { offsets } = await indexesOf(log, segment);
@@ -58,7 +59,7 @@ export async function scanFrom(
     };
     const end = await scan(
       bytesOf(log, segment),
-      { from, to: segment.sizeBytes, minOffset: segment.baseOffset },
+      { from, to: segment.sizeBytes, minOffset: segment.baseOffset, windowBytes },
       checked,
     );
     if (end.problem === undefined) return end;

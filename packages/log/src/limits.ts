@@ -82,6 +82,17 @@ export const ERASURE_CHECKPOINT_BYTES = 4 * 1024 * 1024;
 /** In a log with this many segments, erasure joins two segments that together have at most this size. */
 export const ERASURE_MERGE_SEGMENTS_MIN = 32;
 export const ERASURE_MERGE_BYTES_MAX = 4 * 1024 * 1024;
+/** Erasure rewrites a smaller segment, which costs hardly more than to replace batches in it. */
+export const PATCHED_SEGMENT_BYTES_MIN = 256 * 1024;
+/** The share of a segment that erasure replaces in place before it rewrites the segment. */
+export const PATCHED_SHARE_MAX = 0.5;
+/** Replaced batches are collected and written in groups of about this size. */
+export const PATCH_GROUP_BYTES = 4 * 1024 * 1024;
+/** A segment with erased records in more places than this is rewritten. */
+export const PATCHED_SPANS_MAX = 100_000;
+/** One chunk of an owner index describes so many bytes of the log. With more entries it rules nothing out. */
+export const OWNER_CHUNK_LOG_BYTES = 2 * 1024 * 1024;
+export const OWNER_CHUNK_ENTRIES_MAX = 256 * 1024;
 /** Memory for the tails of all logs of one LogResources. Bytes that are not yet written may exceed it. */
 export const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 /** A tail chunk that is older than this is dropped, even if there is enough memory. */

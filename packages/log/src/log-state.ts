@@ -107,6 +107,10 @@ export interface LogState extends LogContents {
   erasureTimer: TimerHandle | undefined;
   /** The bytes that erasure has read since it stored its checkpoint. */
   bytesSinceErasureSaved: number;
+  /** The bytes that were appended since the log last asked whether it holds rooms. */
+  bytesSinceSample: number;
+  /** The next pass of erasure extends the owner indexes, even if the log does not erase yet. */
+  isOwnerIndexDue: boolean;
   readonly deletions: DelayedDeletion;
   /** Number of exclusive operations that wait. A running compaction stops for them. */
   waitingOperations: number;

@@ -1,11 +1,11 @@
 /** The names of the files in the folder of a partition. Most names are the same as in Kafka. */
 import { offset } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
-import type { FileEntry } from '@odradek/ports';
+import type { FileEntry, Volume } from '@odradek/ports';
 
 export const LEADER_EPOCHS = 'leader-epoch-checkpoint';
 export const PARTITION_METADATA = 'partition.metadata';
-/** Not a Kafka file. It exists while a compacted segment replaces older segments (cleaner/swap.ts). */
+/** Not a Kafka file. It exists while a compacted segment replaces older segments, or erasure replaces batches. */
 export const SWAP = 'compaction-swap';
 /**
  * Not a Kafka file. It is empty, and exists while the log may lack acknowledged records, because the end of the log was
@@ -21,7 +21,20 @@ export type SegmentSuffix =
   | '.timeindex'
   | '.txnindex'
   | '.snapshot'
-  | '.log.cleaned';
+  | '.log.cleaned'
+  | '.owners'
+  | '.patched';
+
+/** Not Kafka's files. They exist only on a volume that can overwrite. */
+export const ERASURE_SUFFIXES = ['.owners', '.patched'] as const;
+
+/** The files that describe the bytes of a segment, and go when these change. */
+export const derivedSuffixes = (volume: Volume): readonly SegmentSuffix[] => [
+  '.index',
+  '.timeindex',
+  '.txnindex',
+  ...(volume.overwrite === undefined ? [] : ERASURE_SUFFIXES),
+];
 
 export const folderOf = (topic: string, partition: number): string => `${topic}-${partition}`;
 
@@ -37,6 +50,7 @@ export interface SegmentFiles {
   index?: number;
   timeIndex?: number;
   txnIndex?: number;
+  hasErasureFiles?: true;
 }
 
 /** The files in the folder of a partition, sorted by kind. */
@@ -54,7 +68,8 @@ export interface FolderFiles {
   readonly isIncomplete: boolean;
 }
 
-const segmentName = /^(\d{20})(\.log|\.index|\.timeindex|\.txnindex|\.snapshot|\.log\.cleaned)$/;
+const segmentName =
+  /^(\d{20})(\.log|\.index|\.timeindex|\.txnindex|\.snapshot|\.log\.cleaned|\.owners|\.patched)$/;
 
 /** Ignores files with unknown names. */
 export function sortedFiles(folder: string, entries: readonly FileEntry[]): FolderFiles {
@@ -79,7 +94,8 @@ export function sortedFiles(folder: string, entries: readonly FileEntry[]): Fold
       if (suffix === '.log') files.log = sizeBytes;
       else if (suffix === '.index') files.index = sizeBytes;
       else if (suffix === '.timeindex') files.timeIndex = sizeBytes;
-      else files.txnIndex = sizeBytes;
+      else if (suffix === '.txnindex') files.txnIndex = sizeBytes;
+      else files.hasErasureFiles = true;
     }
   }
   const rising = (a: number, b: number): number => a - b;

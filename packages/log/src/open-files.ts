@@ -9,7 +9,7 @@
  * - Written bytes are synced on the handle that wrote them, because a sync on another handle might not report a write
  *   error. So a file with unsynced bytes is synced before it is closed.
  */
-import type { AppendFile, Volume } from '@odradek/ports';
+import type { AppendFile, FilePatch, Volume } from '@odradek/ports';
 import { LogClosedError, assert } from './errors.ts';
 
 export class OpenFiles {
@@ -83,6 +83,7 @@ export class LogFile {
   /** What `#file` has resolved to. */
   #opened: AppendFile | undefined;
   #closing: Promise<void> | undefined;
+  #overwriting: Promise<void> | undefined;
   #users = 0;
   #pins = 0;
   #isGone = false;
@@ -107,6 +108,7 @@ export class LogFile {
    * Runs `work` with the open file. The file stays open until `work` is done. Creates the file if it does not exist.
    */
   async use<T>(work: (file: AppendFile) => Promise<T>): Promise<T> {
+    while (this.#overwriting !== undefined) await this.#overwriting;
     if (this.#isGone) throw new LogClosedError(this.name);
     this.#users++;
     try {
@@ -130,6 +132,14 @@ export class LogFile {
 
   truncate(sizeBytes: number): Promise<void> {
     return this.use((file) => file.truncate(sizeBytes));
+  }
+
+  /** For a file without appends, on a volume that can overwrite. A read sees all of the patches or none. */
+  overwrite(patches: readonly FilePatch[]): Promise<void> {
+    const done = this.close().then(() => this.#volume.overwrite!(this.name, patches));
+    const end = (): void => (this.#overwriting = undefined);
+    this.#overwriting = done.then(end, end);
+    return done;
   }
 
   /**

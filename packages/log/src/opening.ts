@@ -102,6 +102,8 @@ export function startParts(
     erasedOffset: contents.erasedOffset,
     erasureTimer: undefined,
     bytesSinceErasureSaved: 0,
+    bytesSinceSample: 0,
+    isOwnerIndexDue: false,
     tail: new Tail(resources.tails),
     writer,
     background,

@@ -6,7 +6,7 @@ import { DECOMPRESSED_BYTES_MAX } from './limits.ts';
 const LENGTH_AT = 8;
 const CRC_AT = 17;
 const ATTRIBUTES_AT = 21;
-const CODEC_MASK = 0x07;
+export const CODEC_MASK = 0x07;
 const CODECS: readonly (CompressionName | undefined)[] = [
   undefined,
   'gzip',
@@ -26,6 +26,15 @@ export function recompressed(
       ? batch.payload()
       : compression.decompress(from, batch.payload(), DECOMPRESSED_BYTES_MAX);
   const payload = codec === undefined ? plain : compression.compress(codec, plain);
+  return withPayload(batch, codec, payload, crc32c);
+}
+
+export function withPayload(
+  batch: BatchView,
+  codec: CompressionName | undefined,
+  payload: Uint8Array,
+  crc32c: Crc32c,
+): BatchView {
   const bytes = new Uint8Array(BATCH_HEADER_BYTES + payload.length);
   bytes.set(batch.bytes.subarray(batch.start, batch.start + BATCH_HEADER_BYTES));
   bytes.set(payload, BATCH_HEADER_BYTES);

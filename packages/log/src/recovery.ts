@@ -14,7 +14,7 @@ import { rebuildIndexes } from './indexes.ts';
 import type { LogConfig } from './log-config.ts';
 import { activeSegment, newSegment } from './log-state.ts';
 import type { LogContents, LogHost } from './log-state.ts';
-import { PARTITION_METADATA, segmentFile, sortedFiles } from './names.ts';
+import { ERASURE_SUFFIXES, PARTITION_METADATA, segmentFile, sortedFiles } from './names.ts';
 import type { FolderFiles, SegmentFiles } from './names.ts';
 import { ProducerStates } from './producer-state.ts';
 import type { RecoveryOptions } from './recovery-options.ts';
@@ -138,8 +138,11 @@ async function findSegments(log: LogContents, files: FolderFiles): Promise<void>
 
 async function removeOrphans(
   { ports, folder }: LogContents,
-  { baseOffset, index, timeIndex, txnIndex }: SegmentFiles,
+  { baseOffset, index, timeIndex, txnIndex, hasErasureFiles }: SegmentFiles,
 ): Promise<void> {
+  if (hasErasureFiles)
+    for (const suffix of ERASURE_SUFFIXES)
+      await ports.volume.remove(segmentFile(folder, baseOffset, suffix));
   if (index !== undefined) await ports.volume.remove(segmentFile(folder, baseOffset, '.index'));
   if (timeIndex !== undefined)
     await ports.volume.remove(segmentFile(folder, baseOffset, '.timeindex'));

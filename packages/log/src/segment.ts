@@ -50,6 +50,8 @@ export class Segment {
   isSealed = false;
   /** All bytes of the segment were written, or their checksums verified, since the log was opened. */
   isVerified = true;
+  /** The owner index covers the bytes below. Undefined until it has been compared with the segment. */
+  ownersEnd: number | undefined;
   readonly #rollJitterMs: number;
   #bytesSinceIndexEntry = 0;
 

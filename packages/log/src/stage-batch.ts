@@ -5,6 +5,7 @@
  */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';
+import { sampleBatch } from './erasure-schedule.ts';
 import { activeSegment } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import { roll, saveLeaderEpochsInBackground } from './sealing.ts';
@@ -56,6 +57,7 @@ export function commit(
   }
   log.producers.endOffset = nextOffset;
   log.logEndOffset = nextOffset;
+  sampleBatch(log, batch);
   log.ports.observer?.appended(batch.baseOffset, nextOffset, batch.slice());
   log.writer.write(chunk, batch.start, batch.start + batch.sizeBytes, nextOffset);
   return true;

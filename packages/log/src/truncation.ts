@@ -12,7 +12,7 @@ import { indexesOf, scanFrom } from './indexes.ts';
 import { isCompacted } from './log-config.ts';
 import { newSegment, retireRemoved, segmentIndexOf } from './log-state.ts';
 import type { LogState } from './log-state.ts';
-import { LEADER_EPOCHS, segmentFile } from './names.ts';
+import { LEADER_EPOCHS, derivedSuffixes, segmentFile } from './names.ts';
 import { loadNewestSnapshot, replayProducers } from './producer-replay.ts';
 import { removeSegment } from './delayed-deletion.ts';
 import { roll, saveLeaderEpochs } from './sealing.ts';
@@ -59,9 +59,10 @@ export function truncateTo(log: LogState, end: Offset): Promise<boolean> {
     log.tail.clear();
     setBounds(log, target);
     cutInMemory(log, segment, indexes, target, position);
+    segment.ownersEnd = undefined;
     await removeNewestFirst(log, later, () => segment.file.sync());
     await Promise.all(
-      (['.index', '.timeindex', '.txnindex'] as const).map((suffix) =>
+      derivedSuffixes(log.ports.volume).map((suffix) =>
         log.ports.volume.remove(segmentFile(log.folder, segment.baseOffset, suffix)),
       ),
     );

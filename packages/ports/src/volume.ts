@@ -46,12 +46,22 @@ export interface Volume {
    */
   readEnd?(name: string, length: number): Promise<Uint8Array | undefined>;
   /**
+   * Replaces bytes within an existing file, durably. After a crash or a failure each of them may be old or new. Rejects
+   * with 'locked' or 'invalid' if the file is open, and with 'invalid' if it would grow. Absent if the adapter cannot.
+   */
+  readonly overwrite?: ((name: string, patches: readonly FilePatch[]) => Promise<void>) | undefined;
+  /**
    * Returns the size of the disk or of the storage quota, and what is left of it. Absent if the host does not provide
    * these numbers.
    */
   space?(): Promise<VolumeSpace>;
   /** Waits for all earlier calls, closes all open files and releases the lock. May be called again. */
   close(): Promise<void>;
+}
+
+export interface FilePatch {
+  readonly position: number;
+  readonly bytes: Uint8Array;
 }
 
 export interface VolumeSpace {

@@ -78,6 +78,7 @@ export const FEATURES = [
     isUsed: (image) => isSetAnywhere(image, isForDeadLetters),
   },
   { name: 'odradek.erase.author.version', level: 1, what: 'topics that erase authors' },
+  { name: 'odradek.erase.event.version', level: 1, what: 'topics that erase single events' },
   { name: 'odradek.erase.row.version', level: 1, what: 'topics that erase rows and results' },
   {
     name: 'odradek.erase.version',

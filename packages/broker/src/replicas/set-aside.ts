@@ -19,7 +19,7 @@ const EXPLANATION = 'why.txt';
 const COPY_BYTES = 1 << 20;
 /** A file system allows names of 255 characters. The partition, the topic id and the suffix need the rest. */
 const TOPIC_LENGTH_MAX = 200;
-const DERIVED = ['.index', '.timeindex', '.txnindex'];
+const DERIVED = ['.index', '.timeindex', '.txnindex', '.owners', '.patched'];
 
 /**
  * The folder of the copy. Its name has the suffix that Kafka gives to stray folders, so that Kafka's tools ignore it.

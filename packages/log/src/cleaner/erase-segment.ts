@@ -1,19 +1,20 @@
 /**
- * Rewrites one segment without the records that deletion marks erase. All other records keep their bytes and offsets.
+ * Removes the records that deletion marks erase from one segment. All other records keep their bytes and offsets.
  */
-import { filterBatch, recordsIn } from '@odradek/protocol';
-import type { BatchView, Offset } from '@odradek/protocol';
+import { BatchView, filterBatch, offset, recordsIn } from '@odradek/protocol';
 import { firstTimestampMs } from '../indexes.ts';
 import {
   DECOMPRESSED_BYTES_MAX,
   ERASURE_MERGE_BYTES_MAX,
   ERASURE_MERGE_SEGMENTS_MIN,
+  PATCHED_SPANS_MAX,
   SEGMENT_SPAN_MAX,
 } from '../limits.ts';
 import { maxSegmentMs } from '../log-config.ts';
 import { activeSegment, segmentEnd, segmentIndexOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { maxTimestampOf } from '../max-timestamp.ts';
+import { isHeaderNeeded, isPadded, unpadded } from '../padded-batch.ts';
 import { STOP } from '../scan.ts';
 import type { Visit } from '../scan.ts';
 import { roll } from '../sealing.ts';
@@ -22,7 +23,9 @@ import type { Segment } from '../segment.ts';
 import { abortedOf } from '../transactions.ts';
 import { replaceGroup } from './clean-group.ts';
 import { blankResult, type Marks } from './deletion-marks.ts';
-import { walkSegment } from './round.ts';
+import { spansWith } from './owner-index.ts';
+import { patchSegment, patchableBytes } from './patch-segment.ts';
+import { addSpan, spanAt, walkSegment, type Span } from './round.ts';
 import type { Throttle } from './throttle.ts';
 
 export interface Pass {
@@ -33,13 +36,56 @@ export interface Pass {
   lastMarkOffset: number;
 }
 
-export async function hasErasedRecords(pass: Pass, segment: Segment): Promise<boolean> {
-  let isFound = false;
-  await walkSegment(pass, segment, (batch) => {
-    isFound = isAffected(pass, batch);
-    return isFound || batch.baseOffset >= pass.lastMarkOffset ? STOP : undefined;
-  });
-  return isFound;
+/** Resolves with false if the segment has no such records. */
+export async function eraseSegment(pass: Pass, segment: Segment): Promise<boolean> {
+  const affected = await affectedIn(pass, segment);
+  if (affected !== 'many' && affected.length === 0) return false;
+  await seal(pass, segment);
+  const group = await groupOf(pass.log, segment);
+  const isPatched =
+    affected !== 'many' &&
+    group.length === 1 &&
+    (await patchSegment(
+      pass,
+      segment,
+      affected,
+      (it) => new BatchView(remainder(pass, it, true)!),
+    ));
+  if (!isPatched) await rewrite(pass, group);
+  return true;
+}
+
+/** The batches with erased records, unless they are too many to be replaced in place. */
+async function affectedIn(pass: Pass, segment: Segment): Promise<readonly Span[] | 'many'> {
+  const affected: Span[] = [];
+  let bytesLeft = patchableBytes(pass.log, segment);
+  const areMany = (): boolean => bytesLeft < 0 || affected.length > PATCHED_SPANS_MAX;
+  const visit: Visit = (batch, from) => {
+    if (isAffected(pass, batch)) {
+      addSpan(affected, { from, to: from + batch.sizeBytes });
+      bytesLeft -= batch.sizeBytes;
+    }
+    return areMany() || batch.baseOffset >= pass.lastMarkOffset ? STOP : undefined;
+  };
+  for (const span of await candidatesIn(pass, segment)) {
+    await walkSegment(pass, segment, visit, undefined, span);
+    if (areMany()) return 'many';
+  }
+  return affected;
+}
+
+async function candidatesIn(pass: Pass, segment: Segment): Promise<readonly Span[]> {
+  const { log, marks, throttle } = pass;
+  const found = await spansWith(pass, segment, marks.names);
+  const end = segmentEnd(log, segment);
+  for (const at of marks.offsets) {
+    if (!(at >= segment.baseOffset && at < end)) continue;
+    await throttle.step(0);
+    found.push(await spanAt(log, segment, offset(at)));
+  }
+  const spans: Span[] = [];
+  for (const span of found.sort((a, b) => a.from - b.from)) addSpan(spans, span);
+  return spans;
 }
 
 function isAffected({ log, marks, lastMarkOffset }: Pass, batch: BatchView): boolean {
@@ -49,14 +95,15 @@ function isAffected({ log, marks, lastMarkOffset }: Pass, batch: BatchView): boo
   return false;
 }
 
-export async function eraseSegment(pass: Pass, segment: Segment): Promise<void> {
+async function rewrite(pass: Pass, group: readonly Segment[]): Promise<void> {
   const { log, throttle } = pass;
-  await seal(pass, segment);
-  const group = await groupOf(log, segment);
-  const end = segmentEnd(log, segment);
+  const end = segmentEnd(log, group.at(-1)!);
   await replaceGroup(pass, group, async (output) => {
     const visit: Visit = (batch) => {
-      const bytes = isAffected(pass, batch) ? remainder(pass, batch, end) : batch.slice();
+      const bytes =
+        isPadded(batch) || isAffected(pass, batch)
+          ? remainder(pass, batch, isHeaderNeeded(log, batch, end))
+          : batch.slice();
       if (bytes !== undefined) output.add(bytes);
       return undefined;
     };
@@ -102,9 +149,13 @@ async function groupOf(log: LogState, segment: Segment): Promise<readonly Segmen
 }
 
 /** Undefined if nothing remains of the batch. */
-function remainder({ log, marks }: Pass, batch: BatchView, end: Offset): Uint8Array | undefined {
+function remainder(
+  { log, marks }: Pass,
+  batch: BatchView,
+  keepsHeader: boolean,
+): Uint8Array | undefined {
   const { decompress, compression, crc32c } = log.ports;
-  return filterBatch(batch, {
+  return filterBatch(unpadded(batch, log.ports), {
     keep(record) {
       if (!marks.erase(record)) return true;
       if (record.value !== null) return false;
@@ -113,22 +164,10 @@ function remainder({ log, marks }: Pass, batch: BatchView, end: Offset): Uint8Ar
       return true;
     },
     overwrites: true,
-    whenEmpty: batch.nextOffset === end || isHeaderNeeded(log, batch) ? 'keepHeader' : 'drop',
+    whenEmpty: keepsHeader ? 'keepHeader' : 'drop',
     crc32c,
     decompress,
     compress: (codec, bytes) => compression.compress(codec, bytes),
     limitBytes: DECOMPRESSED_BYTES_MAX,
   }).bytes;
-}
-
-/**
- * Recovery and new replicas learn from headers where transactions and leader epochs begin, and the sequence numbers.
- */
-function isHeaderNeeded({ producers, epochs }: LogState, batch: BatchView): boolean {
-  const { isTransactional, producerId, lastOffset, baseOffset, leaderEpoch } = batch;
-  return (
-    isTransactional ||
-    producers.get(producerId)?.batches.some((it) => it.lastOffset === lastOffset) === true ||
-    epochs.entries.some((it) => it.epoch === leaderEpoch && it.startOffset >= baseOffset)
-  );
 }

@@ -1,31 +1,34 @@
 /**
  * Removes the records that deletion marks erase (deletion-marks.ts) from the files of a log. A pass has four steps:
  *
- * 1. Read the log from the checkpoint to the high watermark, and collect the marks. Without marks the pass ends here.
+ * 1. Collect the marks between the checkpoint and the high watermark. Without marks the pass ends here.
  * 2. Delete the files that wait for their delayed deletion.
- * 3. Search the segments below the last mark, and rewrite those that contain erased records (erase-segment.ts).
+ * 3. Remove the erased records from the segments below the last mark (erase-segment.ts).
  * 4. Store the new checkpoint.
  *
+ * Steps 1 and 3 read only what the owner index (owner-index.ts) does not rule out.
  * The steps can be repeated, so after a crash the next pass simply begins at the old checkpoint.
  */
 import { offset, recordsIn } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { saveErasedOffset } from '../erasure-checkpoint.ts';
-import { scanFrom } from '../indexes.ts';
 import {
   DECOMPRESSED_BYTES_MAX,
   ERASURE_CHECKPOINT_BYTES,
+  ERASURE_DELAY_MS,
   ERASURE_MAP_BYTES_MAX,
 } from '../limits.ts';
 import { segmentIndexOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { STOP } from '../scan.ts';
 import type { Visit } from '../scan.ts';
-import { Marks, isDeletionMark } from './deletion-marks.ts';
-import { eraseSegment, hasErasedRecords } from './erase-segment.ts';
+import { MARKS_HASH, Marks, isDeletionMark } from './deletion-marks.ts';
+import { eraseSegment } from './erase-segment.ts';
 import type { Pass } from './erase-segment.ts';
 import { KeyOffsets } from './key-offsets.ts';
-import { walkSegment } from './round.ts';
+import { WantedNames } from './owner-chunk.ts';
+import { extendOwnerIndex, spansWith } from './owner-index.ts';
+import { spanAt, walkSegment } from './round.ts';
 import { Interrupted, Throttle } from './throttle.ts';
 
 export interface ErasureOptions {
@@ -49,6 +52,7 @@ export function erase(log: LogState, options: ErasureOptions = {}): Promise<Eras
       try {
         if (log.config.erases === true && log.erasedOffset < log.highWatermark)
           await runPass(log, options);
+        if (log.isOwnerIndexDue) await extendIndexes(log);
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
       }
@@ -56,6 +60,18 @@ export function erase(log: LogState, options: ErasureOptions = {}): Promise<Eras
       return { isComplete, tookMs: clock.monotonicMs() - startMs };
     }),
   );
+}
+
+/** Only so long that marks, of other logs too, hardly wait for the first index of a large log. */
+async function extendIndexes(log: LogState): Promise<void> {
+  const { clock } = log.ports;
+  const walker = { log, throttle: new Throttle(log, Infinity) };
+  const untilMs = clock.monotonicMs() + ERASURE_DELAY_MS;
+  const isLate = (): boolean => clock.monotonicMs() > untilMs;
+  log.isOwnerIndexDue = false;
+  for (const segment of [...log.segments])
+    if (!isLate()) await extendOwnerIndex(walker, segment, isLate);
+  log.isOwnerIndexDue ||= isLate();
 }
 
 async function runPass(
@@ -71,11 +87,8 @@ async function runPass(
   const end = await collectMarks(pass);
   if (marks.size > 0 || mayMissMarks) await log.background.run(() => log.deletions.finish(log));
   let segments = 0;
-  for (const segment of log.segments.filter((it) => it.baseOffset < pass.lastMarkOffset)) {
-    if (!(await hasErasedRecords(pass, segment))) continue;
-    await eraseSegment(pass, segment);
-    segments++;
-  }
+  for (const segment of log.segments.filter((it) => it.baseOffset < pass.lastMarkOffset))
+    if (await eraseSegment(pass, segment)) segments++;
   if (marks.size > 0 || mayMissMarks || log.bytesSinceErasureSaved >= ERASURE_CHECKPOINT_BYTES) {
     await log.writer.flush();
     await saveErasedOffset(log, end);
@@ -109,12 +122,9 @@ async function collectMarks(pass: Pass): Promise<Offset> {
   };
   for (const segment of log.segments.slice(Math.max(0, segmentIndexOf(log.segments, from)))) {
     if (segment.baseOffset >= end) break;
-    let position = 0;
-    if (segment.baseOffset < from) {
-      const isRead: Visit = (batch) => (batch.lastOffset < from ? undefined : STOP);
-      ({ position } = await scanFrom(log, segment, from, isRead));
-    }
-    await walkSegment(pass, segment, visit, undefined, position);
+    const position = segment.baseOffset < from ? (await spanAt(log, segment, from)).from : 0;
+    for (const span of await spansWith(pass, segment, new WantedNames().add(MARKS_HASH), position))
+      await walkSegment(pass, segment, visit, undefined, span);
   }
   return offset(end);
 }

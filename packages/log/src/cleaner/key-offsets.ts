@@ -109,7 +109,7 @@ function grown<T extends Int32Array | Float64Array>(from: T, to: T): T {
 }
 
 /** Austin Appleby's MurmurHash3_x86_32. Producers do not know the seed, so they cannot choose keys that collide. */
-function murmur3(bytes: Uint8Array, seed: number): number {
+export function murmur3(bytes: Uint8Array, seed: number): number {
   const blocksEnd = bytes.length - (bytes.length % 4);
   let hash = seed | 0;
   for (let at = 0; at < blocksEnd; at += 4) {

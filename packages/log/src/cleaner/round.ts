@@ -5,9 +5,10 @@
 import { isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { LogCorruptError, asError } from '../errors.ts';
-import { CLEANER_READ_BYTES } from '../limits.ts';
+import { scanFrom } from '../indexes.ts';
+import { CLEANER_READ_BYTES, READ_SLACK_BYTES } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
-import { scan } from '../scan.ts';
+import { STOP, scan } from '../scan.ts';
 import type { Visit } from '../scan.ts';
 import { bytesOf } from '../segment-bytes.ts';
 import type { Segment } from '../segment.ts';
@@ -29,12 +30,39 @@ export interface Round {
   expiredBytes: number;
 }
 
+export type Walker = Pick<Round, 'log' | 'throttle'>;
+
+/** The positions of consecutive batches in a segment. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Joins it with the last one if they touch. It must not begin before that one. */
+export function addSpan(spans: Span[], span: Span): void {
+  const last = spans.at(-1);
+  if (last === undefined || last.to < span.from) spans.push(span);
+  else spans[spans.length - 1] = { from: last.from, to: Math.max(last.to, span.to) };
+}
+
+/** The first batch that ends at the offset or later. Empty if there is none. */
+export async function spanAt(log: LogState, segment: Segment, at: Offset): Promise<Span> {
+  let sizeBytes = 0;
+  const visit: Visit = (batch) => {
+    if (batch.lastOffset < at) return undefined;
+    sizeBytes = batch.sizeBytes;
+    return STOP;
+  };
+  const { position } = await scanFrom(log, segment, at, visit, READ_SLACK_BYTES);
+  return { from: position, to: position + sizeBytes };
+}
+
 export async function walkSegment(
-  round: Pick<Round, 'log' | 'throttle'>,
+  round: Walker,
   segment: Segment,
   visit: Visit,
   between: () => Promise<void> = async () => {},
-  fromPosition = 0,
+  span: Span = { from: 0, to: segment.sizeBytes },
 ): Promise<void> {
   const { throttle } = round;
   let problem: unknown;
@@ -51,8 +79,7 @@ export async function walkSegment(
     }
   };
   const range = {
-    from: fromPosition,
-    to: segment.sizeBytes,
+    ...span,
     minOffset: segment.baseOffset,
     windowBytes: CLEANER_READ_BYTES,
   };

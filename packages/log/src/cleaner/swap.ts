@@ -19,10 +19,11 @@ import type { Offset } from '@odradek/protocol';
 import { LogCorruptError } from '../errors.ts';
 import { SCAN_WINDOW_BYTES } from '../limits.ts';
 import type { LogHost } from '../log-state.ts';
-import { SWAP, segmentFile } from '../names.ts';
+import { SWAP, derivedSuffixes, segmentFile } from '../names.ts';
 import type { FolderFiles } from '../names.ts';
 import { LogFile } from '../open-files.ts';
 import { asciiBytes, asciiText } from '../text.ts';
+import { decodePatches } from './patch-file.ts';
 
 export interface Swap {
   readonly baseOffset: Offset;
@@ -63,7 +64,7 @@ export async function moveIntoPlace(
 ): Promise<void> {
   for (const file of others) await file.remove();
   for (const baseOffset of swap.replaced) {
-    for (const suffix of ['.index', '.timeindex', '.txnindex'] as const)
+    for (const suffix of derivedSuffixes(volume))
       await volume.remove(segmentFile(folder, baseOffset, suffix));
     if (baseOffset !== swap.baseOffset)
       await volume.remove(segmentFile(folder, baseOffset, '.snapshot'));
@@ -89,10 +90,10 @@ export async function moveIntoPlace(
 export async function closeSwap(
   { volume }: LogHost,
   folder: string,
-  cleaned: LogFile,
+  cleaned?: LogFile,
 ): Promise<void> {
   await volume.replace(`${folder}/${SWAP}`, DONE);
-  await cleaned.remove();
+  await cleaned?.remove();
   await volume.remove(`${folder}/${SWAP}`);
 }
 
@@ -104,6 +105,13 @@ export async function finishSwap(
 ): Promise<boolean> {
   const name = `${folder}/${SWAP}`;
   const bytes = files.hasSwap ? await ports.volume.readSmall(name) : undefined;
+  const redo = bytes && decodePatches(bytes, ports.crc32c);
+  if (redo !== undefined && ports.volume.overwrite !== undefined) {
+    await ports.volume.overwrite(segmentFile(folder, redo.baseOffset, '.log'), redo.patches);
+    await closeSwap(ports, folder);
+    ports.logger.info('completed an interrupted erasure', { folder, baseOffset: redo.baseOffset });
+    return true;
+  }
   if (bytes === undefined || asciiText(bytes) === asciiText(DONE)) {
     for (const baseOffset of files.cleaned)
       await ports.volume.remove(segmentFile(folder, baseOffset, '.log.cleaned'));

@@ -12,6 +12,7 @@ export class JournaledVolume implements Volume {
   readonly traits: VolumeTraits;
   readonly readEnd?: (name: string, length: number) => Promise<Uint8Array | undefined>;
   readonly space?: () => Promise<VolumeSpace>;
+  readonly overwrite: Volume['overwrite'];
   readonly #volume: Volume;
   readonly #disk: JournalDisk;
   readonly #journal: Journal;
@@ -39,7 +40,15 @@ export class JournaledVolume implements Volume {
     };
     // An earlier owner may have been killed after a removal.
     this.#removals.add();
-    const { readEnd, space } = volume;
+    const { readEnd, space, overwrite } = volume;
+    if (overwrite !== undefined)
+      this.overwrite = async (name, patches) => {
+        this.#assertNotInUse(name);
+        return this.#tasks.run(name, async () => {
+          if (this.#journal.entriesOf(name) !== undefined) await this.#journal.drain();
+          await overwrite.call(volume, name, patches);
+        });
+      };
     if (space !== undefined) this.space = () => space.call(volume);
     if (readEnd !== undefined)
       this.readEnd = (name, length) => this.#read(name, () => readEnd.call(volume, name, length));

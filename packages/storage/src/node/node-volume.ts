@@ -13,6 +13,7 @@ import {
   type AppendFile,
   type BufferPool,
   type FileEntry,
+  type FilePatch,
   type Volume,
   type VolumeSpace,
   type VolumeTraits,
@@ -36,6 +37,7 @@ import { listFiles } from './list-files.ts';
 import { acquireLock, type FolderLock } from './lock-file.ts';
 import { NodeFile, type FileHost } from './node-file.ts';
 import { openOrCreate } from './open-file.ts';
+import { overwrite } from './overwrite.ts';
 import { replayFolder } from './replay-folder.ts';
 import { Semaphore } from './semaphore.ts';
 import { endOfTinyFile } from './shortcuts.ts';
@@ -251,6 +253,23 @@ class NodeVolume implements Volume {
         throw volumeError(error, `replace of ${this.#path(name)}`, name);
       }
       this.#syncFailures.delete(name);
+    });
+  }
+
+  async overwrite(name: string, patches: readonly FilePatch[]): Promise<void> {
+    this.#assertNotInUse(name);
+    return this.#tasks.run(name, async () => {
+      await this.#lock.confirm();
+      const path = this.#path(name);
+      // Like a truncation, it changes bytes to which a snapshot may have a link.
+      const error = await new Promise<Error | null>((resolve) =>
+        this.#snapshots.truncating(
+          name,
+          (done) => void overwrite(this.#io, path, patches).then(() => done(null), done),
+          resolve,
+        ),
+      );
+      if (error !== null) throw volumeError(error, `overwrite of ${path}`, name);
     });
   }
 
