@@ -2,7 +2,7 @@
 import { asSent, changeIn, withEdit } from './change-marks.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
-import type { Read } from './record-reader.ts';
+import type { Read } from './shared-fetches.ts';
 
 /** An edit can be much larger than its event. */
 const EDIT_BYTES_MAX = 256 * 1024;

@@ -1,8 +1,9 @@
-/** Reads single records of a partition by their offsets. The latest records come from memory. */
+/** Reads single records of a partition by their offsets. Those that have arrived or were read lately come from memory. */
 import { ErrorCode, batchesIn, isCrcValid, recordsIn } from '@odradek/protocol';
 import type { RoomBudgets } from './budgets.ts';
 import { LogRecord, type KafkaRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
+import { GAP_MAX, SharedFetches, type Read } from './shared-fetches.ts';
 
 const RECENT_BYTES_MAX = 2 * 1024 * 1024;
 /** What the objects of a record need in memory, roughly. */
@@ -10,19 +11,11 @@ const RECORD_OVERHEAD_BYTES = 400;
 /** One call reads about this much. */
 const READ_BYTES_MAX = 256 * 1024;
 const PARALLEL_FETCHES_MAX = 16;
-/** Offsets that are closer than this are read by one fetch. */
-const GAP_MAX = 32;
 
+const KEPT_RECORDS_MAX = 128;
 const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
 
-export interface Read {
-  /** Without those that retention, compaction or erasure has removed. */
-  readonly records: LogRecord[];
-  /** How many of the offsets were looked for. At least one. */
-  readonly count: number;
-}
-
-/** A view would keep its whole decompressed batch in memory. `slice` of Node's `Buffer` does not copy. */
+/** A view would keep its whole batch in memory. `slice` of Node's `Buffer` does not copy. */
 const copyOf = ({ offset, timestampMs, key, value, headers }: KafkaRecord): KafkaRecord => ({
   offset,
   timestampMs,
@@ -39,7 +32,10 @@ export class RecordReader {
   #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
 
   readonly #recentBytesMax: number;
+  readonly #shared = new SharedFetches((offsets) => this.#fetchRun(offsets));
   #recentBytes = 0;
+  /** Counts the calls of `forget`. */
+  #era = 0;
   #usualRecordBytes = 256;
 
   constructor(client: PartitionClient, format: TopicFormat, budgets: RoomBudgets = {}) {
@@ -65,6 +61,7 @@ export class RecordReader {
   }
 
   forget(): void {
+    this.#era++;
     this.#recent.clear();
     this.#fetches = [];
     this.#recentBytes = 0;
@@ -82,7 +79,7 @@ export class RecordReader {
       else if (runs.length === PARALLEL_FETCHES_MAX) break;
       else reads.push((runs[runs.length] = [offset]));
     }
-    const fetched = await Promise.all(runs.map((run) => this.#fetchRun(run)));
+    const fetched = await Promise.all(runs.map((run) => this.#shared.read(run)));
     const records: LogRecord[] = [];
     let [count, bytes] = [0, 0];
     for (const wanted of reads) {
@@ -112,8 +109,11 @@ export class RecordReader {
     const client = this.#client;
     const { compression, crc32c } = client.cluster.host;
     const span = offsets.at(-1)! - offsets[0]!;
+    const era = this.#era;
     const data = await client.read(offsets[0]!, this.#bytesFor(2 * span));
     const wanted = new Set(offsets);
+    // A long run of neighbours is cheap to fetch again, and would push out everything else.
+    const isKept = offsets.length <= KEPT_RECORDS_MAX;
     const records: LogRecord[] = [];
     let end = data === undefined ? await client.offsetAt('start') : 0;
     let bytes = 0;
@@ -132,7 +132,10 @@ export class RecordReader {
       );
       for (const view of views) {
         if (wanted.has(view.offset)) {
-          const record = new LogRecord(batch.compression ? copyOf(view) : view, this.#format);
+          const record = new LogRecord(
+            batch.compression || isKept ? copyOf(view) : view,
+            this.#format,
+          );
           records.push(record);
           bytes += record.sizeBytes;
         }
@@ -142,6 +145,7 @@ export class RecordReader {
     const count = offsets.filter((offset) => offset < end).length;
     // A new leader may not serve these records yet. That must not pass for their absence.
     if (count === 0) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+    if (isKept && era === this.#era) this.remember(records, bytes);
     return { records, count };
   }
 }
